@@ -2,13 +2,15 @@
 
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{ClusterPlan, command_line, signal};
 use registry_chaos_tests::wait::eventually;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a shell may take to become the program that it was told to start.
+const START_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Programs that the demonstration starts; no other process is ever ended.
 const PROGRAMS: [&str; 2] = ["registry-node", "link-emulator"];
@@ -52,7 +54,7 @@ pub(crate) fn running(work_dir: &Path) -> anyhow::Result<Vec<(String, u32)>> {
         let pid: u32 =
             text.trim().parse().with_context(|| format!("process id in {}", path.display()))?;
         // The id may belong to another process by now.
-        if is_ours(pid, work_dir) {
+        if becomes_ours(pid, work_dir) {
             running.push((name, pid));
         }
     }
@@ -88,13 +90,49 @@ pub(crate) async fn stop(work_dir: &Path) -> anyhow::Result<Vec<String>> {
     Ok(running.into_iter().map(|(name, _)| name).collect())
 }
 
+/// Whoever starts a node by hand notes its id while the process is still the shell, or `nohup`.
+fn becomes_ours(pid: u32, work_dir: &Path) -> bool {
+    let asked = Instant::now();
+    while works_in(pid, work_dir) && asked.elapsed() < START_TIMEOUT {
+        if is_ours(pid, work_dir) {
+            return true;
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    false
+}
+
 /// Whether a process is one of our programs and works in this folder.
 fn is_ours(pid: u32, work_dir: &Path) -> bool {
     let Some(arguments) = command_line(pid) else { return false };
     let program = arguments
         .first()
         .map(|path| Path::new(path).file_name().unwrap_or_default().to_string_lossy().into_owned());
-    let works_here = fs::read_link(format!("/proc/{pid}/cwd"))
-        .is_ok_and(|cwd| fs::canonicalize(work_dir).is_ok_and(|work_dir| cwd == work_dir));
-    works_here && program.is_some_and(|program| PROGRAMS.contains(&program.as_str()))
+    works_in(pid, work_dir) && program.is_some_and(|program| PROGRAMS.contains(&program.as_str()))
+}
+
+fn works_in(pid: u32, work_dir: &Path) -> bool {
+    fs::read_link(format!("/proc/{pid}/cwd"))
+        .is_ok_and(|cwd| fs::canonicalize(work_dir).is_ok_and(|work_dir| cwd == work_dir))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn a_node_that_a_shell_is_still_starting_counts_as_running() {
+        let folder = tempfile::tempdir().unwrap();
+        let script = "sleep 0.3; exec -a registry-node sleep 60";
+        let mut node =
+            Command::new("bash").args(["-c", script]).current_dir(&folder).spawn().unwrap();
+        let recorded = [("wh-1".to_owned(), node.id())];
+        record(folder.path(), &recorded).unwrap();
+        let found = running(folder.path());
+        node.kill().unwrap();
+        node.wait().unwrap();
+        assert_eq!(found.unwrap(), recorded);
+    }
 }
