@@ -107,7 +107,8 @@ pub(crate) struct Restore {
     /// Log index of the old cluster up to which to restore; left out, all that the archive has.
     #[arg(long, value_name = "N", requires = "archive")]
     to_position: Option<u64>,
-    /// Configuration file of the node of the new cluster that is to have the data.
+    /// Configuration file of the node of the new cluster that is to have the data. Unlike an old
+    /// node's, it has a new `cluster_id`, certificates of new authorities and an empty `data_dir`.
     #[arg(long, value_name = "FILE")]
     node_config: PathBuf,
     /// Program registry-node; left out, the one beside this program or in PATH.

@@ -25,7 +25,7 @@ pub(crate) enum ClusterCommand {
     /// Registry, exchange, operators and auditors may ask. The first line is the verdict; anything
     /// but `serving` is exit code 1. Alarms name the runbook that helps.
     Status(Status),
-    /// Say whether nodes can be stopped now, and if not, why and what to do first (operator).
+    /// Say whether nodes can be stopped now, and if not, why and what to do first.
     ///
     /// Exit code 1 means no.
     CanStop(can_stop::CanStop),

@@ -148,8 +148,9 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
     let position = match (&*time, &*log_index) {
         ("", "0" | "") => String::new(),
         ("", _) => format!("log index {log_index}, term {term}, answered by node {node}"),
+        // Ledger time stands still while nothing is written: it is not the answer's age.
         _ => format!(
-            "as of {time} Beijing time, log index {log_index}, term {term}, answered by node {node}"
+            "last entry {time} Beijing time, log index {log_index}, term {term}, answered by node {node}"
         ),
     };
     let mut lines = match position.is_empty() {
