@@ -7,7 +7,7 @@ CARGO := . $(REGISTRY_CACHE)/build.env && cargo
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo demo-stop drill test test-console console-vendor examples chaos simulate traces planted upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-install lint fmt fmt-check deny clean
+.PHONY: help setup build demo demo-stop drill test test-rules test-console console-vendor examples chaos simulate traces planted upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-install lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
@@ -30,6 +30,9 @@ drill: build ## Rehearses every event on a six-node and a witnessed cluster: tar
 
 test: setup ## Runs every test in Rust, or those chosen as "cargo test" does (ARGS="-p registry-ledger")
 	@. $(REGISTRY_CACHE)/build.env && .ci/test $(ARGS)
+
+test-rules: ## Runs the ledger's tests alone, compiled for a quick answer while a rule is being changed (ARGS=surrender)
+	@cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
 
 test-console: build ## Tests the console in Chromium on six nodes; pictures of every page: target/console/pictures
 	@.ci/setup-console
