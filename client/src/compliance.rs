@@ -2,16 +2,19 @@
 
 use registry_proto::registry::compliance_service_client::ComplianceServiceClient;
 use registry_proto::registry::{
-    ApplySurrenderRequest, AssignProvinceReply, AssignProvinceRequest, CancelUnitsReply,
-    CancelUnitsRequest, Cancellation, Consistency, EmissionsReply, GetObligationReply,
-    GetObligationRequest, GetProvinceReply, GetProvinceRequest, ListAllocationsReply,
-    ListCancellationsReply, ListCancellationsRequest, ListCarryOversReply, ListCarryOversRequest,
-    ListComplianceRequest, ListEmissionsReply, ListObligationsReply, ListObligationsRequest,
-    ListSurrendersReply, Obligation, RecordEmissionsRequest, SurrenderReply,
+    ApplySurrenderRequest, AskHelpRequest, AssignProvinceReply, AssignProvinceRequest,
+    CancelUnitsReply, CancelUnitsRequest, Cancellation, Consistency, DeclineHelpRequest,
+    EmissionsReply, GetComplianceDocumentReply, GetComplianceDocumentRequest, GetObligationReply,
+    GetObligationRequest, GetProvinceReply, GetProvinceRequest, GiveHelpRequest,
+    ListAllocationsReply, ListCancellationsReply, ListCancellationsRequest, ListCarryOversReply,
+    ListCarryOversRequest, ListComplianceRequest, ListEmissionsReply, ListObligationsReply,
+    ListObligationsRequest, ListSurrendersReply, Obligation, RecordEmissionsRequest,
+    SurrenderReply,
 };
 
 use crate::calls::{read_calls, write_calls};
 use crate::error::ClientError;
+use crate::firm::FirmClient;
 use crate::reads::ReadClient;
 use crate::registry::RegistryClient;
 
@@ -30,12 +33,25 @@ impl RegistryClient {
     }
 }
 
+impl FirmClient {
+    write_calls! { ComplianceServiceClient:
+        /// Asks another holder for allowances to surrender.
+        ask_help(AskHelpRequest) -> SurrenderReply;
+        /// As that holder, sets them aside for the firm's province to approve.
+        give_help(GiveHelpRequest) -> SurrenderReply;
+        /// Says no to a request for help, or takes one's own back.
+        decline_help(DeclineHelpRequest) -> SurrenderReply;
+    }
+}
+
 impl ReadClient {
     read_calls! { ComplianceServiceClient:
         /// A province's own account and what it can allocate.
         get_province(GetProvinceRequest) -> GetProvinceReply;
         /// What a firm owes for a year.
         get_obligation(GetObligationRequest) -> GetObligationReply;
+        /// The same as a signed notice or certificate; [`crate::verify_compliance`] checks one.
+        get_compliance_document(GetComplianceDocumentRequest) -> GetComplianceDocumentReply;
         /// One page of a year's shortfall report.
         list_obligations(ListObligationsRequest) -> ListObligationsReply;
         /// One page of verified emissions.

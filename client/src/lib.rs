@@ -129,6 +129,7 @@ pub use platform::{INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, credit_
 pub use province::ProvinceClient;
 pub use reads::ReadClient;
 pub use registry::RegistryClient;
+pub use registry_core::compliance::verify_compliance;
 pub use registry_core::dial::{BoxedDuplex, Dialler, Duplex};
 #[doc(hidden)]
 pub use registry_core::dial::{HTTP_2, NodeConnector};

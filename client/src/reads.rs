@@ -6,6 +6,7 @@ use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::event_service_client::EventServiceClient;
 use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
 use registry_proto::registry::instrument_service_client::InstrumentServiceClient;
+use registry_proto::registry::parameter_service_client::ParameterServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::price_service_client::PriceServiceClient;
 use registry_proto::registry::query_service_client::QueryServiceClient;
@@ -24,12 +25,12 @@ use registry_proto::registry::{
     ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest,
     ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
     ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentTotalsReply,
-    ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListPlatformsReply,
-    ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListProposalsReply,
-    ListProposalsRequest, ListReposReply, ListReposRequest, ListTradesReply, ListTradesRequest,
-    ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest, Stamp,
-    TradeRecord, TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, Withdrawal,
-    verify_pledges_reply,
+    ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListParametersReply,
+    ListParametersRequest, ListPlatformsReply, ListPlatformsRequest, ListPledgesReply,
+    ListPledgesRequest, ListProposalsReply, ListProposalsRequest, ListReposReply, ListReposRequest,
+    ListTradesReply, ListTradesRequest, ListVouchersReply, ListVouchersRequest,
+    ListWithdrawalsReply, ListWithdrawalsRequest, Stamp, TradeRecord, TradeStatus,
+    VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, Withdrawal, verify_pledges_reply,
 };
 
 use crate::calls::read_calls;
@@ -106,6 +107,11 @@ impl ReadClient {
     read_calls! { ControlServiceClient:
         /// One page of the commands that wait for a checker.
         list_proposals(ListProposalsRequest) -> ListProposalsReply;
+    }
+
+    read_calls! { ParameterServiceClient:
+        /// The dated parameters: what stands on a day, and every row. Since version 7 of the rules.
+        list_parameters(ListParametersRequest) -> ListParametersReply;
     }
 
     read_calls! { PriceServiceClient:

@@ -25,7 +25,7 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
 }
 
 /// Newest version of the ledger's rules that this audit knows.
-pub(crate) const RULES_KNOWN: u32 = 6;
+pub(crate) const RULES_KNOWN: u32 = 7;
 
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;

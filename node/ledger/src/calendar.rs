@@ -38,6 +38,11 @@ pub fn beijing_day_number(time: LedgerTime) -> i64 {
     time.0.saturating_add(BEIJING_OFFSET_MS).div_euclid(DAY_MS)
 }
 
+/// Time since midnight in Beijing.
+pub(crate) fn beijing_ms_of_day(time: LedgerTime) -> i64 {
+    time.0.saturating_add(BEIJING_OFFSET_MS).rem_euclid(DAY_MS)
+}
+
 /// The date in Beijing at that time; none beyond the years that dates have.
 #[must_use]
 pub fn beijing_date(time: LedgerTime) -> Option<Date> {
@@ -54,6 +59,11 @@ pub fn beijing_date(time: LedgerTime) -> Option<Date> {
         .find(|(_, _, first)| *first <= wanted)?;
     let day = u32::try_from(wanted.saturating_sub(first)).ok()?.saturating_add(1);
     Date::from_ymd(year, month, day)
+}
+
+/// The next date; of the last that there is, that one.
+pub(crate) fn day_after(date: Date) -> Date {
+    beijing_date(beijing_day_end(date)).unwrap_or(date)
 }
 
 /// First millisecond of a date in Beijing.

@@ -9,6 +9,7 @@ use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
 use crate::freeze::FreezeCommand;
 use crate::inclusive::InclusiveCommand;
 use crate::ledger::Ledger;
+use crate::parameters::Setting;
 use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -294,6 +295,14 @@ pub enum Command {
     Compliance(ComplianceCommand),
     /// About the inclusive-platform instrument.
     Inclusive(InclusiveCommand),
+    /// Gives a parameter a value from a day on; needs a checker.
+    SetParameter {
+        setting: Setting,
+        /// `None` for today, or the first later day that is not decided yet.
+        valid_from: Option<Date>,
+        /// Reference of the authority's notice, 1 to 200 bytes.
+        document: String,
+    },
     /// About repos.
     Repo(RepoCommand),
 }
@@ -319,6 +328,7 @@ impl Command {
             self,
             Self::LoadAccounts { .. }
                 | Self::ChangeAccount { .. }
+                | Self::SetParameter { .. }
                 | Self::Issue { .. }
                 | Self::UseReserve { .. }
                 | Self::SuspendDay(_)
@@ -364,6 +374,9 @@ impl Ledger {
             }
             Command::Issue { account, instrument, quantity, document } => {
                 self.issue(*account, *instrument, *quantity, document)
+            }
+            Command::SetParameter { setting, valid_from, document } => {
+                self.set_parameter(setting, *valid_from, document)
             }
             Command::SetHolidays(dates) => self.set_holidays(dates),
             Command::OpenDay { date, topup_window_ms } => self.open_day(*date, *topup_window_ms),

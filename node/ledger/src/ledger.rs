@@ -15,6 +15,7 @@ use crate::freeze::Freezes;
 use crate::inclusive::Inclusive;
 use crate::instrument::Instrument;
 use crate::journal::{EventKind, Journal};
+use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
 use crate::proposals::Proposals;
 use crate::receipt::{Answer, Receipt};
@@ -52,6 +53,7 @@ pub struct Ledger {
     pub(crate) banks: Recorded<Banks>,
     pub(crate) instruments: Recorded<BTreeMap<InstrumentCode, Instrument>>,
     pub(crate) holidays: Recorded<BTreeSet<Date>>,
+    pub(crate) parameters: Recorded<Parameters>,
     pub(crate) days: Recorded<Days>,
     pub(crate) answers: Recorded<Answers>,
     pub(crate) journal: Journal,

@@ -48,6 +48,7 @@ mod ledger;
 mod opening;
 mod overview;
 mod packed;
+mod parameters;
 #[cfg(feature = "planted")]
 pub mod planted;
 mod pledge;
@@ -84,8 +85,8 @@ pub use codec::CorruptRecord;
 pub use command::Command;
 pub use compliance::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceCommand, ComplianceReceipt,
-    ComplianceYear, Emissions, EntryFilter, Means, Obligation, ProvinceCode, ProvinceView, Retired,
-    Surrender, SurrenderState, TransferCause,
+    ComplianceYear, Emissions, EntryFilter, Giver, HELP_ASKED_LIMIT, Means, Obligation,
+    ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState, TransferCause, YearStanding,
 };
 pub use control::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
@@ -105,6 +106,10 @@ pub use invariants::{BrokenInvariant, InvariantReport};
 pub use ledger::Ledger;
 pub use opening::OPENING_ACCOUNTS_LIMIT;
 pub use overview::{AccountOverview, HoldingValue};
+pub use parameters::{
+    Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent, PriceLimits, Scope, Scoped,
+    Setting, SurrenderTerms, Value, Vintages, YearDays,
+};
 pub use pledge::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
     PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
@@ -119,7 +124,7 @@ pub use repo::{
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
 pub use requests::ANSWER_RETENTION_MS;
-pub use rules::{FIRST_RULES, RULES_KNOWN};
+pub use rules::{FIRST_RULES, MARKET_RULES, RULES_KNOWN};
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS,

@@ -3,6 +3,7 @@
 use crate::cash::{ControlAccounts, OpenWithdrawal, ReportedBalance};
 use crate::compliance::ComplianceReceipt;
 use crate::inclusive::InclusiveReceipt;
+use crate::parameters::ParameterRow;
 use crate::pledge::PledgeState;
 use crate::rejection::Rejection;
 use crate::repo::Repo;
@@ -128,6 +129,8 @@ pub enum Receipt {
     Compliance(Box<ComplianceReceipt>),
     /// About the inclusive-platform instrument.
     Inclusive(InclusiveReceipt),
+    /// A parameter has a new row.
+    Parameter(Box<ParameterRow>),
     /// The repo after the change.
     Repo(Box<Repo>),
 }

@@ -285,6 +285,18 @@ reasons! {
     CarryOverLimit = 164, "CARRY_OVER_LIMIT";
     /// Giver and receiver are the same account.
     SelfTransfer = 165, "SELF_TRANSFER";
+    /// More would be pre-allocated than the share of the last verified emissions.
+    PreAllocationLimit = 166, "PRE_ALLOCATION_LIMIT";
+    /// The firm has as many open requests for help as are allowed.
+    TooManyRequests = 167, "TOO_MANY_REQUESTS";
+    /// The helper has not given the tonnes yet.
+    HelpNotGiven = 168, "HELP_NOT_GIVEN";
+    /// There is no certificate while something is owed.
+    ObligationOpen = 169, "OBLIGATION_OPEN";
+    /// A new value would begin on a day that the old one has decided.
+    ParameterInUse = 170, "PARAMETER_IN_USE";
+    /// A parameter has switched this off.
+    SwitchedOff = 171, "SWITCHED_OFF";
     /// The period ends before it begins.
     PeriodReversed = 210, "PERIOD_REVERSED";
     /// The position lies beyond what has happened.

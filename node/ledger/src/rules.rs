@@ -16,7 +16,7 @@ use crate::types::InstrumentCode;
 
 /// Newest version of the rules that this program applies. A node that meets a
 /// later one stops: it would come to other answers than the others.
-pub const RULES_KNOWN: u32 = 6;
+pub const RULES_KNOWN: u32 = 7;
 
 /// What every registry begins with.
 pub const FIRST_RULES: u32 = 1;
@@ -74,6 +74,11 @@ pub(crate) const SALTED_EVENTS: u32 = 5;
 /// Since version 6 an account's name and credit code change. Before, no log has such an entry.
 pub(crate) const HOLDERS_CHANGE: u32 = 6;
 
+/// Since version 7 parameters have dated rows, a year takes the vintages that they name, a
+/// pre-allocation has a limit, and others may surrender for a firm. Before, every parameter has
+/// its default, and a year takes the vintages of its era.
+pub const MARKET_RULES: u32 = 7;
+
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.
     #[must_use]
@@ -83,6 +88,18 @@ impl Ledger {
             (None, Some(restoration)) => restoration.rules_version,
             (None, None) => FIRST_RULES,
         }
+    }
+
+    /// For what is not there before version 7.
+    ///
+    /// # Errors
+    /// `RULES_VERSION`.
+    pub fn require_market_rules(&self) -> Result<(), Rejection> {
+        if self.rules_version() >= MARKET_RULES {
+            return Ok(());
+        }
+        let message = "this needs version 7 of the rules; have two officers put it in force";
+        Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
     }
 
     /// What a request is remembered by.

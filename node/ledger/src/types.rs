@@ -234,6 +234,11 @@ impl Date {
         Self::from_ymd(number(0..4)?, number(5..7)?, number(8..10)?)
     }
 
+    /// 31 December, of the nearest year that dates have.
+    pub(crate) fn last_of_year(year: u16) -> Self {
+        Self(u32::from(year.clamp(1990, 2199)).saturating_mul(10_000).saturating_add(1231))
+    }
+
     /// The decimal number YYYYMMDD.
     #[must_use]
     pub fn yyyymmdd(self) -> u32 {

@@ -4,9 +4,10 @@ use registry_ledger::{
     AllocationKind, Command, ComplianceCommand, Quantity, Reason, Rejection, TransferCause,
 };
 use registry_proto::registry::{
-    self as proto, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest,
-    AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder, DeclineSurrenderRequest,
-    EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest,
+    self as proto, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest, AskHelpRequest,
+    AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder, DeclineHelpRequest,
+    DeclineSurrenderRequest, EmissionsCorrection, EntrustedSurrender, GiveHelpRequest,
+    NonTradeTransfer, RecallOrder, RecordEmissionsRequest,
 };
 
 use super::fields;
@@ -56,6 +57,42 @@ pub(crate) fn decline(message: &DeclineSurrenderRequest) -> Result<Command, Reje
         province: fields::province(message.province, "province")?,
         surrender: fields::number(message.surrender_id, "surrender_id")?,
         reason: fields::line(&message.reason, "reason")?,
+    }))
+}
+
+pub(crate) fn ask_help(message: &AskHelpRequest) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::AskHelp {
+        account: fields::account(message.account_id, "account_id")?,
+        helper: fields::account(message.helper_account_id, "helper_account_id")?,
+        year: fields::year(message.year, "year")?,
+        instrument: fields::instrument(&message.instrument, "instrument")?,
+        quantity: fields::quantity(message.quantity_tco2e, QUANTITY)?,
+    }))
+}
+
+pub(crate) fn give_help(message: &GiveHelpRequest) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::GiveHelp {
+        helper: fields::account(message.account_id, "account_id")?,
+        surrender: fields::number(message.surrender_id, "surrender_id")?,
+    }))
+}
+
+pub(crate) fn decline_help(message: &DeclineHelpRequest) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::DeclineHelp {
+        party: fields::account(message.account_id, "account_id")?,
+        surrender: fields::number(message.surrender_id, "surrender_id")?,
+        reason: fields::line(&message.reason, "reason")?,
+    }))
+}
+
+pub(crate) fn entrusted(order: &EntrustedSurrender) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::EntrustSurrender {
+        province: fields::province(order.province, "province")?,
+        account: fields::account(order.account_id, "account_id")?,
+        year: fields::year(order.year, "year")?,
+        instrument: fields::instrument(&order.instrument, "instrument")?,
+        quantity: fields::quantity(order.quantity_tco2e, QUANTITY)?,
+        document: fields::line(&order.document, "document")?,
     }))
 }
 

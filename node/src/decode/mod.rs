@@ -10,6 +10,7 @@ pub(crate) mod compliance;
 pub(crate) mod fields;
 pub(crate) mod inclusive;
 pub(crate) mod instrument;
+pub(crate) mod parameter;
 pub(crate) mod pledge;
 pub(crate) mod repo;
 pub(crate) mod settlement;

@@ -9,7 +9,7 @@ use super::request::request;
 use super::rows::{Operation, caller_of, controlled, decoded, operations, rpc, since};
 use super::{control, request as asked};
 use crate::decode::{
-    account, cash, cluster, compliance, inclusive, instrument, pledge, repo, settlement,
+    account, cash, cluster, compliance, inclusive, instrument, parameter, pledge, repo, settlement,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, EXCHANGE, FIRM, FIRM_OWN, OPERATOR, PLATFORM_OWN, PROVINCE_OWN, REGISTRY, Rule,
@@ -103,6 +103,13 @@ operations! {
             of province |asked| asked.province;
         90 CancelUnits: compliance::cancel, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;
+        91 AskHelp: compliance::ask_help, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 7;
+        // No officer alone gives a holder's tonnes to another.
+        92 GiveHelp: compliance::give_help, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 7;
+        93 DeclineHelp: compliance::decline_help, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 7;
     }
     InclusiveService {
         120 OpenInclusiveAccounts: inclusive::open, by &[PLATFORM_OWN],
@@ -143,11 +150,14 @@ controlled! {
     10 FreezeLifting: pledge::freeze_lifting;
     11 FreezeExecution: pledge::freeze_execution;
     12 AccountChange: account::change, about account |change| change.account_id, since 6;
+    13 ParameterChange: parameter::change, since 7;
     20 Allocation: compliance::allocation, of province |order| order.province;
     21 Recall: compliance::recall, about account |order| order.account_id;
     22 EmissionsCorrection: compliance::correction;
     23 CarryOver: compliance::carry_over, about account |order| order.account_id;
     24 NonTradeTransfer: compliance::transfer;
+    25 EntrustedSurrender: compliance::entrusted, of province |order| order.province,
+        about account |order| order.account_id, since 7;
     40 InclusiveQuota: inclusive::quota;
     50 CityLeave: cluster::city_leave, by operators;
     51 CityReturn: cluster::city_return, by operators;

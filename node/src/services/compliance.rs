@@ -14,7 +14,7 @@ use crate::operations;
 use crate::security::Caller;
 use crate::services::gateway::{Gateway, page_size, unexpected};
 use crate::services::writes::writes;
-use crate::services::{encode, encode_compliance, writes};
+use crate::services::{compliance_document, encode, encode_compliance, writes};
 
 pub(super) struct Compliance(pub(super) Gateway);
 
@@ -28,6 +28,9 @@ impl ComplianceService for Compliance {
         apply_surrender: ApplySurrender(ApplySurrenderRequest) -> SurrenderReply;
         approve_surrender: ApproveSurrender(ApproveSurrenderRequest) -> SurrenderReply;
         decline_surrender: DeclineSurrender(DeclineSurrenderRequest) -> SurrenderReply;
+        ask_help: AskHelp(AskHelpRequest) -> SurrenderReply;
+        give_help: GiveHelp(GiveHelpRequest) -> SurrenderReply;
+        decline_help: DeclineHelp(DeclineHelpRequest) -> SurrenderReply;
     }
 
     async fn cancel_units(
@@ -94,11 +97,24 @@ impl ComplianceService for Compliance {
                 let year = fields::year(message.year, "year")?;
                 let province =
                     optional(message.province, |code| fields::province(code, "province"))?;
-                Ok(encode_compliance::obligation(&ledger.obligation(account, year, province)?))
+                Ok(encode_compliance::obligation(
+                    ledger,
+                    &ledger.obligation(account, year, province)?,
+                ))
             })
             .await?;
         let obligation = Some(obligation);
         Ok(Response::new(proto::GetObligationReply { stamp: Some(stamp), obligation }))
+    }
+
+    async fn get_compliance_document(
+        &self,
+        request: Request<proto::GetComplianceDocumentRequest>,
+    ) -> Reply<proto::GetComplianceDocumentReply> {
+        let asked = request.get_ref();
+        let (account, province) = (asked.account_id, asked.province);
+        let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
+        compliance_document::issue(&self.0, asked).await.map(Response::new)
     }
 
     async fn list_obligations(
@@ -120,7 +136,13 @@ impl ComplianceService for Compliance {
                 let mut found = ledger.obligations_after(year, province, short, after, limit + 1);
                 let more = found.len() > limit;
                 found.truncate(limit);
-                Ok((found.iter().map(encode_compliance::obligation).collect::<Vec<_>>(), more))
+                Ok((
+                    found
+                        .iter()
+                        .map(|line| encode_compliance::obligation(ledger, line))
+                        .collect::<Vec<_>>(),
+                    more,
+                ))
             })
             .await?;
         let last = obligations.last().map_or(0, |line| line.account_id);

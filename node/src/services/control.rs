@@ -8,8 +8,8 @@ use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::control_service_server::ControlService;
 use registry_proto::registry::{
     AccountsOpened, ApproveReply, ApproveRequest, Consistency, ControlReply, DeclineRequest,
-    ListProposalsReply, ListProposalsRequest, ProposeReply, ProposeRequest, Topology, TradeCovered,
-    WithdrawRequest,
+    EntrustedDone, ListProposalsReply, ListProposalsRequest, ProposeReply, ProposeRequest,
+    Topology, TradeCovered, WithdrawRequest,
 };
 use registry_proto::storage::Approve;
 use registry_proto::storage::log_command::Command;
@@ -19,7 +19,9 @@ use crate::operations::{is_of_operators, proposing_province};
 use crate::security::{Caller, Role, Scope};
 use crate::services::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::writes::Reply as _;
-use crate::services::{encode, encode_cluster, encode_compliance, encode_pledge, inclusive};
+use crate::services::{
+    encode, encode_cluster, encode_compliance, encode_pledge, inclusive, parameter,
+};
 
 /// Proposals of a page, at most and when the caller does not say.
 const MOST_PER_PAGE: u32 = 100;
@@ -91,6 +93,7 @@ impl ControlService for Control {
             Receipt::Inclusive(InclusiveReceipt::Platform(view)) => {
                 Approved::Platform(inclusive::encode_platform(&view))
             }
+            Receipt::Parameter(row) => Approved::Parameter(parameter::row(&row)),
             Receipt::Done => Approved::Topology(self.topology().await?),
             Receipt::Freeze { freeze, account, frozen, stayed } => {
                 Approved::Freeze(encode_pledge::freeze_step(freeze, account, frozen, &stayed))
@@ -199,6 +202,13 @@ fn approved(receipt: ComplianceReceipt) -> Result<Approved, Status> {
         }
         ComplianceReceipt::Transferred { from, to, moved } => {
             Approved::Transfer(encode_compliance::transfer(from, to, &moved))
+        }
+        ComplianceReceipt::Entrusted { surrender, surplus, shortfall } => {
+            Approved::Entrusted(EntrustedDone {
+                surrender: Some(encode_compliance::surrender(&surrender)),
+                surplus_tco2e: surplus.0,
+                shortfall_tco2e: shortfall.0,
+            })
         }
         other @ (ComplianceReceipt::Surrender { .. } | ComplianceReceipt::Cancelled { .. }) => {
             return Err(unexpected(&other.into()));

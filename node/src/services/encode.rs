@@ -227,6 +227,7 @@ pub(super) fn statement(stamp: proto::Stamp, statement: &Statement) -> proto::Ge
     }
 }
 
+/// Without the limits, which are the parameters' to say.
 pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
     let traded = |price: Option<Price>| price.map(format_price).unwrap_or_default();
     proto::DailyPrice {
@@ -242,6 +243,7 @@ pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
         block_tco2e: price.block_quantity.0,
         block_yuan: format_yuan(price.block_amount),
         settled: price.settled,
+        ..proto::DailyPrice::default()
     }
 }
 

@@ -1,8 +1,8 @@
 //! Yearly compliance to proto.
 
 use registry_ledger::{
-    AccountId, Allocation, AllocationKind, Cancellation, CarryOver, Emissions, InstrumentCode,
-    Obligation, Quantity, Surrender, SurrenderState, TransferCause,
+    AccountId, Allocation, AllocationKind, Cancellation, CarryOver, Emissions, Giver,
+    InstrumentCode, Ledger, Obligation, Quantity, Surrender, SurrenderState, TransferCause,
 };
 use registry_proto::registry as proto;
 
@@ -40,6 +40,11 @@ pub(super) fn surrender(entry: &Surrender) -> proto::Surrender {
         SurrenderState::Pending => proto::SurrenderState::Pending,
         SurrenderState::Approved => proto::SurrenderState::Approved,
         SurrenderState::Declined => proto::SurrenderState::Declined,
+        SurrenderState::Asked => proto::SurrenderState::Asked,
+    };
+    let entrusted_by = match &entry.giver {
+        Some(Giver::Province { document, .. }) => Some(document.clone()),
+        Some(Giver::Helper { .. }) | None => None,
     };
     proto::Surrender {
         surrender_id: entry.number,
@@ -52,6 +57,9 @@ pub(super) fn surrender(entry: &Surrender) -> proto::Surrender {
         applied_at_ms: entry.applied_at.0,
         decided_at_ms: entry.decided_at.map_or(0, |time| time.0),
         reason: entry.reason.clone(),
+        helper_account_id: entry.helper().map_or(0, |helper| helper.0.into()),
+        entrusted: entrusted_by.is_some(),
+        document: entrusted_by.unwrap_or_default(),
     }
 }
 
@@ -88,18 +96,24 @@ pub(super) fn transfer(
     to: AccountId,
     moved: &[(InstrumentCode, Quantity)],
 ) -> proto::TransferDone {
-    let moved = moved.iter().map(|(instrument, quantity)| proto::MovedTonnes {
-        instrument: instrument.to_string(),
-        quantity_tco2e: quantity.0,
-    });
     proto::TransferDone {
         from_account_id: from.0.into(),
         to_account_id: to.0.into(),
-        moved: moved.collect(),
+        moved: tonnes(moved),
     }
 }
 
-pub(super) fn obligation(line: &Obligation) -> proto::Obligation {
+pub(super) fn tonnes(lines: &[(InstrumentCode, Quantity)]) -> Vec<proto::MovedTonnes> {
+    let lines = lines.iter().map(|(instrument, quantity)| proto::MovedTonnes {
+        instrument: instrument.to_string(),
+        quantity_tco2e: quantity.0,
+    });
+    lines.collect()
+}
+
+pub(super) fn obligation(ledger: &Ledger, line: &Obligation) -> proto::Obligation {
+    let terms = ledger.surrender_terms(line.year);
+    let reductions_limit = terms.ccer_share.of(line.verified.0.into());
     proto::Obligation {
         account_id: line.account.0.into(),
         province: line.province.code().into(),
@@ -111,6 +125,12 @@ pub(super) fn obligation(line: &Obligation) -> proto::Obligation {
         pending_allowances_tco2e: line.pending.allowances.0,
         pending_reductions_tco2e: line.pending.reductions.0,
         shortfall_tco2e: line.shortfall().0,
+        deadline_date: terms.deadline.to_string(),
+        deadline_passed: terms.is_late,
+        first_vintage: terms.vintages.0.into(),
+        last_vintage: terms.vintages.1.into(),
+        // A share is at most the whole.
+        reductions_limit_tco2e: i64::try_from(reductions_limit).unwrap_or(line.verified.0),
     }
 }
 

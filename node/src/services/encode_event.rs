@@ -153,6 +153,24 @@ events! {
     SurrenderApplied { surrender_id: surrender, province: province, year: year };
     SurrenderApproved { surrender_id: surrender };
     SurrenderDeclined { surrender_id: surrender, reason: reason };
+    HelpAsked {
+        surrender_id: surrender, account_id: account, helper_account_id: helper, province: province,
+        year: year, instrument: instrument, quantity_tco2e: quantity
+    };
+    HelpGiven { surrender_id: surrender, account_id: account };
+    HelpApproved { surrender_id: surrender, account_id: account };
+    HelpDeclined {
+        surrender_id: surrender, account_id: account, helper_account_id: helper, reason: reason
+    };
+    SurrenderEntrusted {
+        surrender_id: surrender, account_id: account, province: province, year: year,
+        instrument: instrument, quantity_tco2e: quantity, allocation_id: allocation,
+        document: document
+    };
+    ParameterSet {
+        parameter_id: parameter, name: name, instrument: instrument, year: year, value: value,
+        valid_from_date: valid_from, document: document
+    };
     CarriedOver {
         carry_over_id: carry_over, sold_from_date: sold_from, sold_to_date: sold_to,
         net_sold_tco2e: net_sold, document: document

@@ -10,6 +10,7 @@ mod cash;
 mod cash_flow;
 mod cluster;
 mod compliance;
+mod compliance_document;
 mod control;
 mod deliver_day;
 mod encode;
@@ -27,6 +28,7 @@ mod health;
 mod inclusive;
 mod instrument;
 pub(crate) mod metrics;
+mod parameter;
 mod pledge;
 mod price;
 mod query;
@@ -60,6 +62,7 @@ use registry_proto::registry::control_service_server::ControlServiceServer;
 use registry_proto::registry::event_service_server::EventServiceServer;
 use registry_proto::registry::inclusive_service_server::InclusiveServiceServer;
 use registry_proto::registry::instrument_service_server::InstrumentServiceServer;
+use registry_proto::registry::parameter_service_server::ParameterServiceServer;
 use registry_proto::registry::pledge_service_server::PledgeServiceServer;
 use registry_proto::registry::price_service_server::PriceServiceServer;
 use registry_proto::registry::query_service_server::QueryServiceServer;
@@ -97,6 +100,7 @@ const SERVICES: &[&str] = &[
     "registry.v1.BackupService",
     "registry.v1.InclusiveService",
     "registry.v1.RepoService",
+    "registry.v1.ParameterService",
 ];
 
 /// A chunk and more can be on its way while the log is busy, so that the
@@ -227,6 +231,7 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
     let events = EventServiceServer::new(event::Events(gateway.clone()));
     let control = ControlServiceServer::new(control::Control(gateway.clone()));
     let compliance = ComplianceServiceServer::new(compliance::Compliance(gateway.clone()));
+    let parameters = ParameterServiceServer::new(parameter::Parameters(gateway.clone()));
     let queries = QueryServiceServer::new(query::Queries(gateway.clone()));
     let cluster = ClusterServiceServer::new(cluster::Cluster(gateway.clone()));
     let recovery = RecoveryServiceServer::new(recovery::Recovery(gateway.clone()));
@@ -242,6 +247,7 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
         .add_service(events.max_decoding_message_size(limit))
         .add_service(control.max_decoding_message_size(limit + PROPOSAL_FRAME_BYTES))
         .add_service(compliance.max_decoding_message_size(limit))
+        .add_service(parameters.max_decoding_message_size(limit))
         .add_service(queries.max_decoding_message_size(limit))
         .add_service(cluster.max_decoding_message_size(limit))
         .add_service(recovery.max_decoding_message_size(limit))

@@ -1,6 +1,8 @@
 //! The price board.
 
-use registry_ledger::{Date, InstrumentCode, Ledger, Reason, Rejection};
+use registry_ledger::amount::format_price;
+use registry_ledger::{DailyPrice, Date, InstrumentCode, Ledger, Price, Reason, Rejection};
+use registry_proto::registry as proto;
 use registry_proto::registry::price_service_server::PriceService;
 use registry_proto::registry::{
     GetDailyPriceReply, GetDailyPriceRequest, GetPriceBoardReply, GetPriceBoardRequest,
@@ -32,7 +34,7 @@ impl PriceService for Prices {
                     let message = format!("{instrument} has no price on {date}");
                     Rejection::new(Reason::UnknownDay, "date", message)
                 })?;
-                Ok(encode::daily_price(&price))
+                Ok(line(ledger, &price))
             })
             .await?;
         Ok(Response::new(GetDailyPriceReply { stamp: Some(stamp), price: Some(price) }))
@@ -54,7 +56,7 @@ impl PriceService for Prices {
                 let mut prices = ledger.daily_prices(instrument, from, to, limit + 1);
                 let next = prices.get(limit).map(|price| price.date.to_string());
                 prices.truncate(limit);
-                Ok((prices.iter().map(encode::daily_price).collect(), next))
+                Ok((prices.iter().map(|price| line(ledger, price)).collect(), next))
             })
             .await?;
         Ok(Response::new(ListDailyPricesReply {
@@ -84,14 +86,27 @@ impl PriceService for Prices {
                 };
                 let mut prices = ledger.price_board(date).ok_or_else(|| no_day(date))?;
                 prices.retain(|price| instrument.is_none_or(|only| only == price.instrument));
-                Ok((date, prices))
+                Ok((date, prices.iter().map(|price| line(ledger, price)).collect()))
             })
             .await?;
-        Ok(Response::new(GetPriceBoardReply {
-            stamp: Some(stamp),
-            date: date.to_string(),
-            prices: prices.iter().map(encode::daily_price).collect(),
-        }))
+        Ok(Response::new(GetPriceBoardReply { stamp: Some(stamp), date: date.to_string(), prices }))
+    }
+}
+
+/// With the day's limits.
+fn line(ledger: &Ledger, price: &DailyPrice) -> proto::DailyPrice {
+    let limits = ledger.price_limits(price.instrument, price.date, price.previous_close);
+    let both = |limits: Option<(Price, Price)>| {
+        limits.map(|(lower, upper)| (format_price(lower), format_price(upper))).unwrap_or_default()
+    };
+    let (listed_lower_limit_yuan, listed_upper_limit_yuan) = both(limits.listed);
+    let (block_lower_limit_yuan, block_upper_limit_yuan) = both(limits.block);
+    proto::DailyPrice {
+        listed_lower_limit_yuan,
+        listed_upper_limit_yuan,
+        block_lower_limit_yuan,
+        block_upper_limit_yuan,
+        ..encode::daily_price(price)
     }
 }
 

@@ -318,6 +318,12 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::OverSurrender
         | Reason::SurrenderClosed
         | Reason::CarryOverLimit
+        | Reason::PreAllocationLimit
+        | Reason::TooManyRequests
+        | Reason::HelpNotGiven
+        | Reason::ObligationOpen
+        | Reason::ParameterInUse
+        | Reason::SwitchedOff
         | Reason::NotCounterparty
         | Reason::VintageExpiring
         | Reason::AccountFrozen

@@ -4,9 +4,10 @@ use bytes::Bytes;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, BankId, ClusterChange, ComplianceYear, Date, Fen,
-    FreezeId, FreezeTarget, Grams, InclusiveAccountId, InstrumentCode, LedgerTime, PlatformId,
-    PledgeId, PledgeRef, Price, ProposalId, ProvinceCode, Quantity, RepoId, RepoShortage,
-    RepoTerms, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause, VoucherId,
+    FreezeId, FreezeTarget, Grams, InclusiveAccountId, InstrumentCode, LedgerTime, ParameterName,
+    PlatformId, PledgeId, PledgeRef, Price, ProposalId, ProvinceCode, Quantity, RepoId,
+    RepoShortage, RepoTerms, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause,
+    VoucherId,
 };
 use registry_proto::registry as proto;
 
@@ -49,12 +50,15 @@ on_wire! {
     Option<Date> => String: |date| date.map(|date| date.to_string()).unwrap_or_default();
     LedgerTime => i64: |time| time.0;
     InstrumentCode => String: |code| code.to_string();
+    Option<InstrumentCode> => String: |code| code.map(|code| code.to_string()).unwrap_or_default();
     Quantity => i64: |tonnes| tonnes.0;
     Grams => i64: |grams| grams.0;
     Fen => String: |amount| format_yuan(*amount);
     Price => String: |price| format_price(*price);
     ProvinceCode => u32: |province| province.code().into();
     ComplianceYear => u32: |year| year.year().into();
+    Option<ComplianceYear> => u32: |year| year.map_or(0, |year| year.year().into());
+    ParameterName => i32: |name| *name as i32;
     AccountKind => i32: |kind| encode::account_kind(*kind).into();
     AllocationKind => i32: |kind| encode_compliance::allocation_kind(*kind).into();
     TransferCause => i32: |cause| encode_compliance::transfer_cause(*cause).into();

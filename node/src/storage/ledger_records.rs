@@ -10,7 +10,9 @@ use std::thread;
 
 use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
-use registry_ledger::{Changes, CorruptRecord, Date, Ledger, Loader, is_dense, record_hash};
+use registry_ledger::{
+    Changes, CorruptRecord, Date, Ledger, Loader, MARKET_RULES, is_dense, record_hash,
+};
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
     BlockBasedOptions, DB, DBCompressionType, Direction, FlushOptions, IngestExternalFileOptions,
@@ -25,10 +27,12 @@ use crate::env::simulation;
 
 const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
-/// Latest format of the store that this version writes and reads: it has records of
-/// payments. Programs without them would take them for damage.
-pub(crate) const MARK_FORMAT: u32 = 4;
-/// The same without them.
+/// Latest format of the store that this version writes and reads: it has the records and
+/// answers of version 7 of the rules. Programs without them would take them for damage.
+pub(crate) const MARK_FORMAT: u32 = 5;
+/// The same without them, and with records of payments.
+const MARK_FORMAT_WITH_PAYMENTS: u32 = 4;
+/// The same without those.
 const MARK_FORMAT_BEFORE_PAYMENTS: u32 = 3;
 /// What a batch needs for one record beside its key and value, at most.
 const FRAME_BYTES: usize = 16;
@@ -317,7 +321,11 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 
 /// The earliest format that has everything of a ledger: whoever reads that can read it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
-    if ledger.has_payments() { MARK_FORMAT } else { MARK_FORMAT_BEFORE_PAYMENTS }
+    match (ledger.rules_version() >= MARKET_RULES, ledger.has_payments()) {
+        (true, _) => MARK_FORMAT,
+        (false, true) => MARK_FORMAT_WITH_PAYMENTS,
+        (false, false) => MARK_FORMAT_BEFORE_PAYMENTS,
+    }
 }
 
 /// Whether this version reads records of a format.

@@ -2,15 +2,15 @@
 //! too much.
 
 use super::{
-    Allocation, AllocationKind, ComplianceReceipt, ProvinceCode, into_pot, less_of, minus, more_of,
-    plus,
+    Allocation, AllocationKind, ComplianceReceipt, EntryFilter, ProvinceCode, QUANTITY, into_pot,
+    less_of, minus, more_of, plus,
 };
 use crate::journal::{EventKind, GoodsPot, Position};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FREEZE_BINDS_PROVINCES;
+use crate::rules::{FREEZE_BINDS_PROVINCES, MARKET_RULES};
 use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
@@ -29,18 +29,16 @@ impl Ledger {
             return Err(Rejection::new(Reason::Malformed, "kind", message));
         }
         self.check_own_firm(province, account)?;
-        let Some(own) = self.compliance.own_accounts.get(&province).copied() else {
-            let message = format!(
-                "province {province} has no account yet; open one of the kind province and assign it"
-            );
-            return Err(Rejection::new(Reason::ProvinceMissing, "province", message));
-        };
+        let own = self.own_account(province)?;
         if self.rules_version() >= FREEZE_BINDS_PROVINCES {
             self.require_unfrozen(own, "province")?;
         }
         let gives = self.registered(own, instrument, quantity)?;
         let takes = self.known_balances(account, "account_id")?.holding(instrument);
         text::check_line(document, "document")?;
+        if kind == AllocationKind::PreAllocation && self.rules_version() >= MARKET_RULES {
+            self.check_pre_allocation(account, instrument, quantity)?;
+        }
         let less = Holding { registered: minus(gives.registered, quantity)?, ..gives };
         let more = Holding { registered: plus(takes.registered, quantity)?, ..takes };
 
@@ -103,7 +101,41 @@ impl Ledger {
         Ok(ComplianceReceipt::Allocated { allocation, holding: after }.into())
     }
 
-    fn note_allocation(&mut self, allocation: Allocation) -> Allocation {
+    /// A firm without verified emissions of an earlier year has no limit: nothing says it.
+    fn check_pre_allocation(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Result<(), Rejection> {
+        let Some(vintage) = instrument.vintage_year() else { return Ok(()) };
+        let mut earlier = self.obligations_of(account).into_iter().rev();
+        let Some(last) = earlier.find(|line| line.year < vintage) else { return Ok(()) };
+        let filter = EntryFilter { account: Some(account), province: None };
+        let entries = self.allocations_after(filter, 0, usize::MAX).into_iter();
+        let before =
+            entries.filter(|entry| entry.instrument == instrument).fold(0_i128, |sum, entry| {
+                match entry.kind {
+                    AllocationKind::PreAllocation => sum.saturating_add(entry.quantity.0.into()),
+                    AllocationKind::Recall => sum.saturating_sub(entry.quantity.0.into()).max(0),
+                    AllocationKind::TrueUp => sum,
+                }
+            });
+        let share = self.pre_allocation_share(vintage);
+        let (all, limit) =
+            (before.saturating_add(quantity.0.into()), share.of(last.verified.0.into()));
+        if all <= limit {
+            return Ok(());
+        }
+        let message = format!(
+            "account {} would be pre-allocated {all} t of {instrument}; {share} % of its emissions \
+             of {} are {limit} t, and the rest comes with the true-up",
+            account.0, last.year
+        );
+        Err(Rejection::new(Reason::PreAllocationLimit, QUANTITY, message))
+    }
+
+    pub(super) fn note_allocation(&mut self, allocation: Allocation) -> Allocation {
         self.put(record::Allocation(allocation.number), allocation.clone());
         allocation
     }

@@ -12,6 +12,11 @@ use crate::types::AccountId;
 pub(crate) trait Entry {
     fn account(&self) -> AccountId;
     fn province(&self) -> Option<ProvinceCode>;
+
+    /// Another account that finds it among its own.
+    fn other_account(&self) -> Option<AccountId> {
+        None
+    }
 }
 
 macro_rules! entries {
@@ -32,9 +37,22 @@ macro_rules! entries {
 entries! {
     Allocation: |entry| Some(entry.province);
     Emissions: |entry| Some(entry.province);
-    Surrender: |entry| Some(entry.province);
     Cancellation: |_| None;
     CarryOver: |_| None;
+}
+
+impl Entry for Surrender {
+    fn account(&self) -> AccountId {
+        self.account
+    }
+
+    fn province(&self) -> Option<ProvinceCode> {
+        Some(self.province)
+    }
+
+    fn other_account(&self) -> Option<AccountId> {
+        self.helper()
+    }
 }
 
 /// All entries of a kind.
@@ -78,7 +96,9 @@ impl<T: Entry> Book<T> {
             *before = entry;
             return;
         }
-        self.by_account.entry(entry.account()).or_default().push(number);
+        for account in entry.other_account().into_iter().chain([entry.account()]) {
+            self.by_account.entry(account).or_default().push(number);
+        }
         if let Some(province) = entry.province() {
             self.by_province.entry(province).or_default().push(number);
         }

@@ -6,8 +6,8 @@
 //! themselves need not keep it.
 
 use super::{
-    CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, QUANTITY, into_pot, less_of,
-    minus, more_of, plus,
+    CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY,
+    into_pot, less_of, minus, more_of, plus,
 };
 use crate::account::{overflow, positive_quantity};
 use crate::calendar::{beijing_day_number, day_number};
@@ -21,17 +21,6 @@ use crate::rules::SALES_CANNOT_CHANGE;
 use crate::settlement::day::state_name;
 use crate::text;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Quantity};
-
-/// What every account may carry over.
-const BASE_TCO2E: i128 = 10_000;
-
-/// Most that may be carried over: 10,000 t and one and a half times what was
-/// sold net, rounded down.
-///
-/// Source: annex 5 of the national allocation plans 2023-24.
-fn limit(net_sold: i128) -> i128 {
-    BASE_TCO2E.saturating_add(net_sold.max(0).saturating_mul(3) / 2)
-}
 
 impl Ledger {
     pub(super) fn carry_over(&mut self, asked: &ComplianceCommand) -> Result<Receipt, Rejection> {
@@ -61,9 +50,9 @@ impl Ledger {
         if old.registered < quantity {
             self.registered(account, from, quantity)?;
         }
-        let net_sold = self.net_sold(account, vintage, *sold_from, *sold_to);
+        let net_sold = self.net_sold(account, vintage.year(), *sold_from, *sold_to);
         let carried = self.compliance.carried_into(account, to);
-        let (limit, all) = (limit(net_sold), plus(carried, quantity)?);
+        let (limit, all) = (self.carry_over_limit(vintage, net_sold), plus(carried, quantity)?);
         if i128::from(all.0) > limit {
             let message = format!(
                 "account {} would have carried {} t over into {to}; it sold {net_sold} t net, so \
@@ -155,10 +144,10 @@ impl Compliance {
 }
 
 /// An allowance into one of a later vintage, which is answered.
-fn check_vintages(from: InstrumentCode, to: InstrumentCode) -> Result<u16, Rejection> {
+fn check_vintages(from: InstrumentCode, to: InstrumentCode) -> Result<ComplianceYear, Rejection> {
     let refuse =
         |field: &str, message| Err(Rejection::new(Reason::VintageNotAllowed, field, message));
-    match (from.vintage(), to.vintage()) {
+    match (from.vintage_year(), to.vintage_year()) {
         (None, _) => refuse("from_instrument", format!("{from} is no allowance")),
         (Some(old), Some(new)) if old < new => Ok(new),
         _ => refuse("to_instrument", format!("{to} is no allowance later than {from}")),
@@ -180,8 +169,13 @@ mod tests {
             (3, 10_004),
             (100_001, 160_001),
         ];
+        let into = ComplianceYear::from_year(2025).unwrap();
         for (net_sold, expected) in rows {
-            assert_eq!(limit(net_sold), expected, "{net_sold} t sold");
+            assert_eq!(
+                Ledger::new().carry_over_limit(into, net_sold),
+                expected,
+                "{net_sold} t sold"
+            );
         }
     }
 }

@@ -84,6 +84,43 @@ pub enum ComplianceCommand {
         /// 1 to 200 bytes.
         reason: String,
     },
+    /// A firm asks another holder for allowances to surrender.
+    AskHelp {
+        account: AccountId,
+        helper: AccountId,
+        year: ComplianceYear,
+        instrument: InstrumentCode,
+        /// How much, > 0.
+        quantity: Quantity,
+    },
+    /// The helper sets them aside for the firm's province to approve.
+    GiveHelp {
+        helper: AccountId,
+        /// The application's number.
+        surrender: u64,
+    },
+    /// Ends a request for help that its helper has not answered.
+    DeclineHelp {
+        /// The helper, or the firm.
+        party: AccountId,
+        /// The application's number.
+        surrender: u64,
+        /// 1 to 200 bytes.
+        reason: String,
+    },
+    /// Surrenders a firm's withheld allocation from its province's account; needs a checker.
+    EntrustSurrender {
+        /// Whose account gives.
+        province: ProvinceCode,
+        /// Who owes.
+        account: AccountId,
+        year: ComplianceYear,
+        instrument: InstrumentCode,
+        /// What was withheld, > 0.
+        quantity: Quantity,
+        /// Reference of the decision, 1 to 200 bytes.
+        document: String,
+    },
     /// Turns tonnes of an old vintage into a later one; needs a checker.
     CarryOver {
         account: AccountId,
@@ -137,6 +174,7 @@ impl ComplianceCommand {
             Self::Allocate { .. }
             | Self::Recall { .. }
             | Self::CorrectEmissions { .. }
+            | Self::EntrustSurrender { .. }
             | Self::CarryOver { .. }
             | Self::Transfer { .. } => true,
             Self::AssignProvince { .. }
@@ -144,6 +182,9 @@ impl ComplianceCommand {
             | Self::ApplySurrender { .. }
             | Self::ApproveSurrender { .. }
             | Self::DeclineSurrender { .. }
+            | Self::AskHelp { .. }
+            | Self::GiveHelp { .. }
+            | Self::DeclineHelp { .. }
             | Self::Cancel { .. } => false,
         }
     }

@@ -17,11 +17,12 @@ impl Ledger {
         let mut pending: BTreeMap<_, i128> = BTreeMap::new();
         for entry in compliance.surrenders.iter() {
             let listed = compliance.waiting.contains(&(entry.account, entry.number));
-            ensure(listed == (entry.state == SurrenderState::Pending), || {
+            let of_holder = compliance.waiting.contains(&(entry.holder(), entry.number));
+            ensure(listed == entry.decided_at.is_none() && of_holder == listed, || {
                 format!("surrender {} is {:?}, waiting: {listed}", entry.number, entry.state)
             })?;
             if entry.state == SurrenderState::Pending {
-                let sum = pending.entry((entry.account.0, entry.instrument)).or_default();
+                let sum = pending.entry((entry.holder().0, entry.instrument)).or_default();
                 *sum = sum.saturating_add(entry.quantity.0.into());
             }
         }
@@ -101,12 +102,13 @@ impl Compliance {
             let means: Option<&mut Means> = match entry.state {
                 SurrenderState::Pending => Some(&mut line.pending),
                 SurrenderState::Approved => Some(&mut line.surrendered),
-                SurrenderState::Declined => None,
+                SurrenderState::Declined | SurrenderState::Asked => None,
             };
             if let Some(means) = means {
                 add(means.part_mut(entry.instrument), entry.quantity);
             }
-            let decided = entry.state != SurrenderState::Pending;
+            let decided =
+                matches!(entry.state, SurrenderState::Approved | SurrenderState::Declined);
             ensure(decided == entry.decided_at.is_some(), || {
                 format!("surrender {} is {:?}", entry.number, entry.state)
             })?;

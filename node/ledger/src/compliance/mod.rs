@@ -12,12 +12,15 @@ mod cancellation;
 mod carry_over;
 mod command;
 mod emissions;
+mod entrusted;
+mod help;
 mod invariants;
 mod net_sales;
 mod province;
 mod queries;
 mod receipt;
 mod records;
+mod standing;
 mod surrender;
 mod transfer;
 mod types;
@@ -34,11 +37,13 @@ use crate::types::{AccountId, InstrumentCode, Quantity};
 use book::Book;
 
 pub use command::ComplianceCommand;
+pub use help::HELP_ASKED_LIMIT;
 pub(crate) use net_sales::NetSales;
 pub use receipt::ComplianceReceipt;
+pub use standing::YearStanding;
 pub use types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, EntryFilter,
-    Means, Obligation, ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState,
+    Giver, Means, Obligation, ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState,
     TransferCause,
 };
 
@@ -61,7 +66,7 @@ pub(crate) struct Compliance {
     firms: BTreeMap<ProvinceCode, BTreeSet<AccountId>>,
     /// Index: what each firm owes for a year; none before its emissions.
     years: BTreeMap<(ComplianceYear, AccountId), YearLine>,
-    /// Index: applications that wait for their province.
+    /// Index: applications that wait for a helper or a province, by firm and by helper.
     waiting: BTreeSet<(AccountId, u64)>,
     /// Index: where tonnes went for good.
     retired: BTreeMap<InstrumentCode, Retired>,
@@ -76,6 +81,17 @@ struct YearLine {
     verified: Quantity,
     surrendered: Means,
     pending: Means,
+}
+
+impl YearLine {
+    fn shortfall(&self) -> Quantity {
+        types::left_of(self.verified, self.surrendered.total())
+    }
+
+    /// What is neither surrendered nor waits for a province.
+    fn not_asked_yet(&self) -> Quantity {
+        types::left_of(self.shortfall(), self.pending.total())
+    }
 }
 
 impl Ledger {
@@ -108,6 +124,23 @@ impl Ledger {
             }
             Command::DeclineSurrender { province, surrender, reason } => {
                 self.decline_surrender(*province, *surrender, reason)
+            }
+            Command::AskHelp { account, helper, year, instrument, quantity } => {
+                self.ask_help(*account, *helper, *year, *instrument, *quantity)
+            }
+            Command::GiveHelp { helper, surrender } => self.give_help(*helper, *surrender),
+            Command::DeclineHelp { party, surrender, reason } => {
+                self.decline_help(*party, *surrender, reason)
+            }
+            Command::EntrustSurrender {
+                province,
+                account,
+                year,
+                instrument,
+                quantity,
+                document,
+            } => {
+                self.entrust_surrender(*province, *account, *year, *instrument, *quantity, document)
             }
             Command::CarryOver { .. } => self.carry_over(command),
             Command::Cancel { account, instrument, quantity, beneficiary, reason } => {

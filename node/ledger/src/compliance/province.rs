@@ -55,6 +55,15 @@ impl Ledger {
         })
     }
 
+    pub(super) fn own_account(&self, province: ProvinceCode) -> Result<AccountId, Rejection> {
+        self.compliance.own_accounts.get(&province).copied().ok_or_else(|| {
+            let message = format!(
+                "province {province} has no account yet; open one of the kind province and assign it"
+            );
+            Rejection::new(Reason::ProvinceMissing, "province", message)
+        })
+    }
+
     /// The province that an account belongs to.
     pub(super) fn known_province_of(
         &self,

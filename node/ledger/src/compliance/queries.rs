@@ -89,7 +89,7 @@ impl Ledger {
         found
     }
 
-    /// A firm's applications to surrender that wait for its province, in order.
+    /// Applications to surrender that wait, of a firm or with it as their helper, in order.
     #[must_use]
     pub fn surrenders_waiting(&self, account: AccountId, limit: usize) -> Vec<&Surrender> {
         let all = (account, 0)..=(account, u64::MAX);

@@ -25,7 +25,7 @@ stored_enum! {
         Surrender = 3 {
             /// As it stands now.
             surrender: Surrender,
-            /// What the firm holds now.
+            /// What the firm holds now; in the answer to a helper, what that holds.
             holding: Holding,
         }
         /// Tonnes were given up.
@@ -52,6 +52,15 @@ stored_enum! {
             to: AccountId,
             /// Of what and how much.
             moved: Vec<(InstrumentCode, Quantity)>,
+        }
+        /// A withheld allocation was surrendered.
+        Entrusted = 7 {
+            /// The new entry.
+            surrender: Surrender,
+            /// What the firm got, because it did not owe it.
+            surplus: Quantity,
+            /// What it still owes.
+            shortfall: Quantity,
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::Compliance;
 use super::types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, ProvinceCode,
-    Surrender,
+    Surrender, SurrenderState,
 };
 use crate::codec::{Problem, Reader, Writer, known};
 use crate::journal::GoodsPot;
@@ -38,12 +38,58 @@ stored_struct!(Allocation:
     number, province, account, instrument, kind, quantity, document, decided_at);
 stored_struct!(Emissions:
     number, account, province, year, verified, report_sha256, corrects, document, recorded_at);
-stored_struct!(Surrender:
-    number, account, province, year, instrument, quantity, state, applied_at, decided_at, reason);
 stored_struct!(Cancellation:
     number, account, instrument, quantity, beneficiary, reason, cancelled_at);
 stored_struct!(CarryOver:
     number, account, from, to, quantity, sold_from, sold_to, net_sold, document, decided_at);
+
+/// Stands where the state does, and is none: the giver follows, then the state. A surrender of
+/// the firm's own tonnes has the bytes that every version of the rules gives it.
+const GIVER_FOLLOWS: u8 = 0;
+
+impl Stored for Surrender {
+    fn write(&self, writer: &mut Writer) {
+        self.number.write(writer);
+        self.account.write(writer);
+        self.province.write(writer);
+        self.year.write(writer);
+        self.instrument.write(writer);
+        self.quantity.write(writer);
+        if let Some(giver) = &self.giver {
+            writer.u8(GIVER_FOLLOWS);
+            giver.write(writer);
+        }
+        self.state.write(writer);
+        self.applied_at.write(writer);
+        self.decided_at.write(writer);
+        self.reason.write(writer);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        let (number, account) = Stored::read(reader)?;
+        let (province, year) = Stored::read(reader)?;
+        let (instrument, quantity) = Stored::read(reader)?;
+        let (giver, state) = match reader.u8()? {
+            GIVER_FOLLOWS => (Some(Stored::read(reader)?), Stored::read(reader)?),
+            state => (None, SurrenderState::read(&mut Reader::new(&[state]))?),
+        };
+        let (applied_at, decided_at) = Stored::read(reader)?;
+        let reason = Stored::read(reader)?;
+        Ok(Self {
+            number,
+            account,
+            province,
+            year,
+            instrument,
+            quantity,
+            state,
+            applied_at,
+            decided_at,
+            reason,
+            giver,
+        })
+    }
+}
 
 /// What entries add up to follows them, whether they are new or read.
 macro_rules! books {
@@ -91,7 +137,7 @@ books! {
         (line.emissions, line.verified) = (entry.number, entry.verified);
     };
     Surrender: surrenders, |all, before, entry| {
-        before.into_iter().for_each(|before| all.uncount_pending(before));
+        before.into_iter().for_each(|before| all.uncount_waiting(before));
         all.count_surrender(entry);
     };
     Cancellation: cancellations, |all, _, entry| {
@@ -111,7 +157,7 @@ impl Compliance {
         let surrender = entry.downcast_ref::<Surrender>();
         let planted = crate::planted::is(crate::planted::Bug::SurrenderedTwice);
         if let Some(surrender) =
-            surrender.filter(|of| planted && of.state == super::SurrenderState::Approved)
+            surrender.filter(|of| planted && of.state == SurrenderState::Approved)
         {
             self.count_surrendered(surrender);
         }

@@ -3,18 +3,17 @@
 
 use super::{
     Compliance, ComplianceReceipt, ComplianceYear, Means, ProvinceCode, QUANTITY, Surrender,
-    SurrenderState, YearLine, into_pot, less_of, minus, more_of, plus,
+    SurrenderState, YearLine, help, into_pot, less_of, minus, more_of, plus,
 };
 use crate::journal::{EventKind, GoodsPot, Position};
 use crate::ledger::Ledger;
+use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::MARKET_RULES;
 use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
-
-/// Certified reductions count for at most one part in so many of an obligation.
-const CCER_PARTS: i128 = 20;
 
 impl Ledger {
     pub(super) fn apply_surrender(
@@ -27,38 +26,14 @@ impl Ledger {
         let province = self.province_of_firm(account, "account_id")?;
         self.require_unfrozen(account, "account_id")?;
         let holding = self.registered(account, instrument, quantity)?;
-        check_vintage(year, instrument)?;
-        self.check_still_usable(instrument, "instrument")?;
-        let Some(line) = self.compliance.years.get(&(year, account)).copied() else {
-            let message = format!(
-                "the emissions of account {} in {year} are not verified yet; have them recorded \
-                 first",
-                account.0
-            );
-            return Err(Rejection::new(Reason::NoObligation, "year", message));
-        };
-        let mut asked = line.surrendered;
-        asked.allowances = plus(asked.allowances, line.pending.allowances)?;
-        asked.reductions = plus(asked.reductions, line.pending.reductions)?;
-        check_within(&line, asked, instrument, quantity, QUANTITY)?;
+        self.check_application(account, year, instrument, quantity, QUANTITY)?;
         let after = Holding {
             registered: minus(holding.registered, quantity)?,
             pending_out: plus(holding.pending_out, quantity)?,
             ..holding
         };
 
-        let surrender = Surrender {
-            number: self.compliance.surrenders.next(),
-            account,
-            province,
-            year,
-            instrument,
-            quantity,
-            state: SurrenderState::Pending,
-            applied_at: self.now(),
-            decided_at: None,
-            reason: String::new(),
-        };
+        let surrender = self.new_surrender(account, province, year, instrument, quantity);
         let number = surrender.number;
         self.set_holding(account, instrument, after);
         self.put(record::Surrender(number), surrender.clone());
@@ -79,18 +54,24 @@ impl Ledger {
         let Surrender { account, year, instrument, quantity, .. } = open;
         let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
         // Emissions may have been corrected since it was asked.
-        check_within(&line, line.surrendered, instrument, quantity, "surrender_id")?;
+        let share = self.surrender_terms(year).ccer_share;
+        check_within(&line, line.surrendered, share, instrument, quantity, "surrender_id")?;
         let after = Holding { pending_out: minus(holding.pending_out, quantity)?, ..holding };
 
-        self.set_holding(account, instrument, after);
+        let holder = open.holder();
+        self.set_holding(holder, instrument, after);
         let surrender = self.decide(&open, SurrenderState::Approved, "");
         self.retire(instrument, quantity);
         let postings = vec![
-            less_of(account, instrument, Position::PendingOut, quantity),
+            less_of(holder, instrument, Position::PendingOut, quantity),
             into_pot(instrument, GoodsPot::Surrendered, quantity),
         ];
-        self.record(EventKind::SurrenderApproved { surrender: number }, postings);
-        Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
+        let what = match open.helper() {
+            None => EventKind::SurrenderApproved { surrender: number },
+            Some(_) => EventKind::HelpApproved { surrender: number, account },
+        };
+        self.record(what, postings);
+        Ok(self.surrender_receipt(surrender, account))
     }
 
     pub(super) fn decline_surrender(
@@ -108,18 +89,120 @@ impl Ledger {
             ..holding
         };
 
-        self.set_holding(account, instrument, after);
+        let holder = open.holder();
+        self.set_holding(holder, instrument, after);
         let surrender = self.decide(&open, SurrenderState::Declined, reason);
         let postings = vec![
-            less_of(account, instrument, Position::PendingOut, quantity),
-            more_of(account, instrument, Position::Registered, quantity),
+            less_of(holder, instrument, Position::PendingOut, quantity),
+            more_of(holder, instrument, Position::Registered, quantity),
         ];
-        let reason = reason.to_owned();
-        self.record(EventKind::SurrenderDeclined { surrender: number, reason }, postings);
-        Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
+        let what = match open.helper() {
+            None => EventKind::SurrenderDeclined { surrender: number, reason: reason.to_owned() },
+            Some(_) => help::declined(&surrender),
+        };
+        self.record(what, postings);
+        Ok(self.surrender_receipt(surrender, account))
     }
 
-    /// An application that waits for this province. Another's is unknown here.
+    /// That the firm's obligation takes so much of the instrument, beside all that waits.
+    pub(super) fn check_application(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        field: &str,
+    ) -> Result<(), Rejection> {
+        self.check_vintage(year, instrument)?;
+        let line = self.owed_line(account, year)?;
+        let mut asked = line.surrendered;
+        asked.allowances = plus(asked.allowances, line.pending.allowances)?;
+        asked.reductions = plus(asked.reductions, line.pending.reductions)?;
+        let share = self.surrender_terms(year).ccer_share;
+        check_within(&line, asked, share, instrument, quantity, field)
+    }
+
+    /// Reductions meet the obligation of any year, allowances that of the years that take them.
+    /// Arrears take a vintage also after its last usable day.
+    pub(super) fn check_vintage(
+        &self,
+        year: ComplianceYear,
+        instrument: InstrumentCode,
+    ) -> Result<(), Rejection> {
+        const FIELD: &str = "instrument";
+        let Some(vintage) = instrument.vintage() else {
+            return self.check_still_usable(instrument, FIELD);
+        };
+        let (terms, by_parameter) =
+            (self.surrender_terms(year), self.rules_version() >= MARKET_RULES);
+        let Vintages(first, last) = terms.vintages;
+        let message = match (terms.vintages.contains(vintage), by_parameter, terms.is_late) {
+            (true, true, true) => return Ok(()),
+            (true, ..) => return self.check_still_usable(instrument, FIELD),
+            (false, true, true) => format!(
+                "{instrument} cannot meet arrears of {year}, which take allowances of {first} to \
+                 {last}"
+            ),
+            (false, true, false) => format!(
+                "{instrument} cannot meet an obligation of {year}, which takes allowances of \
+                 {first} to {last} until {}",
+                terms.deadline
+            ),
+            (false, false, _) => format!(
+                "{instrument} cannot meet an obligation of {year}: allowances of 2019 to 2024 and \
+                 those from 2025 on do not stand in for each other; carry them over first"
+            ),
+        };
+        Err(Rejection::new(Reason::VintageNotAllowed, FIELD, message))
+    }
+
+    pub(super) fn owed_line(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> Result<YearLine, Rejection> {
+        self.compliance.years.get(&(year, account)).copied().ok_or_else(|| {
+            let message = format!(
+                "the emissions of account {} in {year} are not verified yet; have them recorded \
+                 first",
+                account.0
+            );
+            Rejection::new(Reason::NoObligation, "year", message)
+        })
+    }
+
+    /// The next application, of the firm's own tonnes.
+    pub(super) fn new_surrender(
+        &self,
+        account: AccountId,
+        province: ProvinceCode,
+        year: ComplianceYear,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Surrender {
+        Surrender {
+            number: self.compliance.surrenders.next(),
+            account,
+            province,
+            year,
+            instrument,
+            quantity,
+            state: SurrenderState::Pending,
+            applied_at: self.now(),
+            decided_at: None,
+            reason: String::new(),
+            giver: None,
+        }
+    }
+
+    /// With what one account holds now: firm and province are not told a helper's holding.
+    pub(super) fn surrender_receipt(&self, surrender: Surrender, of: AccountId) -> Receipt {
+        let holding = self.balances_at(of).map(|held| held.holding(surrender.instrument));
+        ComplianceReceipt::Surrender { surrender, holding: holding.unwrap_or_default() }.into()
+    }
+
+    /// An application that waits for this province, and the holding that it takes from.
+    /// Another's is unknown here.
     fn pending_surrender(
         &self,
         province: ProvinceCode,
@@ -131,15 +214,25 @@ impl Ledger {
             let message = format!("no firm of province {province} asked for surrender {number}");
             return Err(Rejection::new(Reason::UnknownSurrender, FIELD, message));
         };
+        if found.state == SurrenderState::Asked {
+            let message =
+                format!("surrender {number} waits for its helper; decide when it has given");
+            return Err(Rejection::new(Reason::HelpNotGiven, FIELD, message));
+        }
         if found.state != SurrenderState::Pending {
             let message = format!("surrender {number} was approved or declined already");
             return Err(Rejection::new(Reason::SurrenderClosed, FIELD, message));
         }
-        let holder = self.known_balances(found.account, "account_id")?;
+        let holder = self.known_balances(found.holder(), "account_id")?;
         Ok((found.clone(), holder.holding(found.instrument)))
     }
 
-    fn decide(&mut self, open: &Surrender, state: SurrenderState, reason: &str) -> Surrender {
+    pub(super) fn decide(
+        &mut self,
+        open: &Surrender,
+        state: SurrenderState,
+        reason: &str,
+    ) -> Surrender {
         let decided = Surrender {
             state,
             decided_at: Some(self.now()),
@@ -163,24 +256,28 @@ impl Compliance {
         let (instrument, quantity) = (surrender.instrument, surrender.quantity);
         let line = self.years.entry((surrender.year, surrender.account)).or_default();
         match surrender.state {
-            SurrenderState::Pending => {
-                more(&mut line.pending, instrument, quantity);
-                self.waiting.insert((surrender.account, surrender.number));
-            }
+            SurrenderState::Pending => more(&mut line.pending, instrument, quantity),
             SurrenderState::Approved => {
                 more(&mut line.surrendered, instrument, quantity);
                 self.note_retired(instrument, GoodsPot::Surrendered, quantity);
             }
-            SurrenderState::Declined => {}
+            SurrenderState::Declined | SurrenderState::Asked => {}
+        }
+        if surrender.decided_at.is_none() {
+            self.waiting.insert((surrender.account, surrender.number));
+            self.waiting.insert((surrender.holder(), surrender.number));
         }
     }
 
-    /// An application waits no more: it is decided.
-    pub(super) fn uncount_pending(&mut self, surrender: &Surrender) {
-        if let Some(line) = self.years.get_mut(&(surrender.year, surrender.account)) {
+    /// An application waits no more for whom it waited.
+    pub(super) fn uncount_waiting(&mut self, surrender: &Surrender) {
+        if surrender.state == SurrenderState::Pending
+            && let Some(line) = self.years.get_mut(&(surrender.year, surrender.account))
+        {
             less(&mut line.pending, surrender.instrument, surrender.quantity);
         }
         self.waiting.remove(&(surrender.account, surrender.number));
+        self.waiting.remove(&(surrender.holder(), surrender.number));
     }
 }
 
@@ -195,22 +292,23 @@ fn less(means: &mut Means, instrument: InstrumentCode, quantity: Quantity) {
     *part = part.checked_sub(quantity).unwrap_or_default();
 }
 
-/// Reductions meet the obligation of any year, allowances one of their era.
-fn check_vintage(year: ComplianceYear, instrument: InstrumentCode) -> Result<(), Rejection> {
-    if instrument.vintage().is_none_or(|vintage| year.accepts(vintage)) {
+/// Nobody but the firm itself gives certified reductions for it.
+pub(super) fn require_allowance(instrument: InstrumentCode) -> Result<(), Rejection> {
+    if instrument.vintage().is_some() {
         return Ok(());
     }
-    let message = format!(
-        "{instrument} cannot meet an obligation of {year}: allowances of 2019 to 2024 and those \
-         from 2025 on do not stand in for each other; carry them over first"
-    );
-    Err(Rejection::new(Reason::VintageNotAllowed, "instrument", message))
+    Err(Rejection::new(
+        Reason::VintageNotAllowed,
+        "instrument",
+        format!("{instrument} is no allowance"),
+    ))
 }
 
 /// Neither more than the obligation, nor too large a part of it in reductions.
 fn check_within(
     line: &YearLine,
     before: Means,
+    ccer_share: Percent,
     instrument: InstrumentCode,
     quantity: Quantity,
     field: &str,
@@ -218,10 +316,10 @@ fn check_within(
     let verified = i128::from(line.verified.0);
     let more = i128::from(quantity.0);
     let reductions = i128::from(before.part(instrument).0).saturating_add(more);
-    if instrument.vintage().is_none() && reductions.saturating_mul(CCER_PARTS) > verified {
+    if instrument.vintage().is_none() && reductions > ccer_share.of(verified) {
         let message = format!(
             "certified reductions would be {reductions} t of an obligation of {verified} t, at \
-             most 5 % may be; ask for less"
+             most {ccer_share} % may be; ask for less"
         );
         return Err(Rejection::new(Reason::CcerShare, field, message));
     }

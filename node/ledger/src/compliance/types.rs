@@ -1,6 +1,7 @@
 //! Names and entries of yearly compliance. Entries are kept for ever, in order.
 
-use crate::stored::stored_numbers;
+use crate::parameters::Vintages;
+use crate::stored::{stored_enum, stored_numbers};
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// Administrative division code of a province, two digits (GB/T 2260), e.g. 42 Hubei.
@@ -10,9 +11,6 @@ pub struct ProvinceCode(u8);
 /// A year whose emissions must be met with allowances, 2019 to 2099.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ComplianceYear(u16);
-
-/// First year of the allowances that the older ones may not stand in for.
-const SECOND_ERA: u16 = 2025;
 
 impl ProvinceCode {
     /// A code whose authority takes part in the national market; 66 is the
@@ -49,13 +47,9 @@ impl ComplianceYear {
         self.0
     }
 
-    /// Whether an allowance of that vintage may meet an obligation of this year:
-    /// 2019 to 2024 are one era, 2025 and later the next.
-    ///
-    /// Source: national allocation plans 2023-24, as `docs/market/compliance.md` tells.
-    #[must_use]
-    pub fn accepts(self, vintage: u16) -> bool {
-        (self.0 >= SECOND_ERA) == (vintage >= SECOND_ERA)
+    /// The vintages that meet this year's obligation before version 7 of the rules.
+    pub(crate) fn era(self) -> Vintages {
+        if self.0 < 2025 { Vintages(2019, 2024) } else { Vintages(2025, 2099) }
     }
 }
 
@@ -70,6 +64,10 @@ impl InstrumentCode {
     #[must_use]
     pub fn vintage(&self) -> Option<u16> {
         self.as_str().strip_prefix("CEA-")?.parse().ok()
+    }
+
+    pub(crate) fn vintage_year(&self) -> Option<ComplianceYear> {
+        self.vintage().map(ComplianceYear)
     }
 }
 
@@ -95,9 +93,29 @@ pub enum SurrenderState {
     Approved,
     /// The holder has the tonnes back.
     Declined,
+    /// The helper has not answered; nothing is set aside.
+    Asked,
 }
 
-stored_numbers!(SurrenderState, "state of a surrender": Pending = 1, Approved = 2, Declined = 3);
+stored_numbers!(SurrenderState, "state of a surrender":
+    Pending = 1, Approved = 2, Declined = 3, Asked = 4);
+
+stored_enum! {
+    /// Whose tonnes a surrender takes in place of the firm's own.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub enum Giver ("giver") {
+        /// Another holder's, who agreed.
+        Helper = 1 {
+            account: AccountId,
+        }
+        /// The province's, which withheld them of the firm's allocation.
+        Province = 2 {
+            account: AccountId,
+            /// Reference of its decision.
+            document: String,
+        }
+    }
+}
 
 /// Why tonnes change hands without a trade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -169,12 +187,30 @@ pub struct Surrender {
     /// How much, > 0.
     pub quantity: Quantity,
     pub state: SurrenderState,
-    /// Ledger time of the application.
+    /// Ledger time of the application; with a helper, of its yes once it has said so.
     pub applied_at: LedgerTime,
     /// Ledger time of the decision.
     pub decided_at: Option<LedgerTime>,
     /// Why it was declined; empty otherwise.
     pub reason: String,
+    /// None when the tonnes are the firm's own.
+    pub giver: Option<Giver>,
+}
+
+impl Surrender {
+    /// The account whose tonnes it takes.
+    #[must_use]
+    pub fn holder(&self) -> AccountId {
+        match self.giver {
+            None => self.account,
+            Some(Giver::Helper { account } | Giver::Province { account, .. }) => account,
+        }
+    }
+
+    #[must_use]
+    pub fn helper(&self) -> Option<AccountId> {
+        if let Some(Giver::Helper { account }) = self.giver { Some(account) } else { None }
+    }
 }
 
 /// Tonnes that a holder gave up for good, for everybody to see (自愿注销).
@@ -291,9 +327,14 @@ impl Obligation {
     /// Tonnes that are still missing; nothing when all is surrendered.
     #[must_use]
     pub fn shortfall(&self) -> Quantity {
-        let missing = i128::from(self.verified.0).saturating_sub(self.surrendered.total());
-        Quantity(i64::try_from(missing.max(0)).unwrap_or(i64::MAX))
+        left_of(self.verified, self.surrendered.total())
     }
+}
+
+/// What is owed beyond what was given; never less than nothing.
+pub(super) fn left_of(owed: Quantity, given: i128) -> Quantity {
+    let missing = i128::from(owed.0).saturating_sub(given);
+    Quantity(i64::try_from(missing.max(0)).unwrap_or(i64::MAX))
 }
 
 /// Whose entries to list.

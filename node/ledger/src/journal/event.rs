@@ -7,6 +7,7 @@ use crate::freeze::FreezeTarget;
 use crate::inclusive::{Grams, InclusiveAccountId, PlatformId, VoucherId};
 use crate::journal::posting::Posting;
 use crate::journal::salt::SALT_BYTES;
+use crate::parameters::ParameterName;
 use crate::pledge::{PledgeRef, PledgeTerms, Substitution};
 use crate::repo::{RepoId, RepoShortage, RepoTerms};
 use crate::stored::{Stored, stored_enum};
@@ -499,6 +500,67 @@ stored_enum! {
             /// Reference of the decision.
             document: String,
         }
+        /// A parameter got a value from a day on.
+        ParameterSet = 27 {
+            /// The row's number.
+            parameter: u64,
+            name: ParameterName,
+            /// Its scope; without either, all.
+            instrument: Option<InstrumentCode>,
+            year: Option<ComplianceYear>,
+            value: String,
+            valid_from: Date,
+            /// Reference of the authority's notice.
+            document: String,
+        }
+        /// A firm asked another holder for allowances to surrender.
+        HelpAsked = 101 {
+            /// The application's number.
+            surrender: u64,
+            /// Who owes.
+            account: AccountId,
+            helper: AccountId,
+            /// Who decides.
+            province: ProvinceCode,
+            year: ComplianceYear,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+        }
+        /// The helper's tonnes wait to be surrendered.
+        HelpGiven = 102 {
+            surrender: u64,
+            /// Who owes.
+            account: AccountId,
+        }
+        /// They are surrendered for good.
+        HelpApproved = 103 {
+            surrender: u64,
+            /// Who owed.
+            account: AccountId,
+        }
+        /// The firm, its helper or its province said no; what was given the helper has back.
+        HelpDeclined = 104 {
+            surrender: u64,
+            /// Who owes.
+            account: AccountId,
+            helper: AccountId,
+            reason: String,
+        }
+        /// A firm's withheld allocation was surrendered from its province's account.
+        SurrenderEntrusted = 105 {
+            surrender: u64,
+            /// Who owed.
+            account: AccountId,
+            province: ProvinceCode,
+            year: ComplianceYear,
+            instrument: InstrumentCode,
+            /// What was surrendered.
+            quantity: Quantity,
+            /// The true-up by which the firm got the rest; 0 without a rest.
+            allocation: u64,
+            /// Reference of the province's decision.
+            document: String,
+        }
         /// Tonnes wait to be surrendered.
         SurrenderApplied = 94 {
             /// The application's number.
@@ -898,7 +960,17 @@ impl EventKind {
             Self::BalanceReported { bank, .. } | Self::PaymentReferenced { bank, .. } => {
                 vec![Subject::Bank(bank)]
             }
+            Self::ParameterSet { instrument, .. } => {
+                instrument.map(Subject::Instrument).into_iter().collect()
+            }
+            Self::HelpAsked { account, helper, .. }
+            | Self::HelpDeclined { account, helper, .. } => {
+                vec![Subject::Account(account), Subject::Account(helper)]
+            }
             Self::ProvinceAssigned { account, .. }
+            | Self::HelpGiven { account, .. }
+            | Self::HelpApproved { account, .. }
+            | Self::SurrenderEntrusted { account, .. }
             | Self::EmissionsRecorded { account, .. }
             | Self::EmissionsCorrected { account, .. } => vec![Subject::Account(account)],
             Self::Allocated { .. }

@@ -130,6 +130,10 @@ fn write_receipt(writer: &mut Writer, receipt: &Receipt) {
             writer.raw(content_sha256);
             writer.i64(expires_at.0);
         }
+        Receipt::Parameter(row) => {
+            writer.u8(13);
+            row.write(writer);
+        }
         Receipt::Pledge { pledge, state, version, quantity } => {
             writer.u8(20);
             pledge.write(writer);
@@ -211,6 +215,7 @@ fn read_receipt(reader: &mut Reader<'_>, tag: u8) -> Result<Receipt, Problem> {
             expires_at: LedgerTime(reader.i64()?),
         },
         11 => Receipt::AccountsOpened { first: AccountId(reader.u32()?), count: reader.u32()? },
+        13 => Receipt::Parameter(Stored::read(reader)?),
         20 => Receipt::Pledge {
             pledge: Stored::read(reader)?,
             state: Stored::read(reader)?,

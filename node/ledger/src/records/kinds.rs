@@ -20,6 +20,7 @@ use crate::inclusive::{Inclusive, InclusiveAccountId, PlatformId, VoucherId};
 use crate::instrument::Instrument;
 use crate::journal::Tree;
 use crate::ledger::Ledger;
+use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
 use crate::proposals::Proposals;
 use crate::records::FORMAT;
@@ -59,6 +60,8 @@ records! {
     16 Proposal(id: ProposalId) in proposals: Proposals, by hand;
     /// Numbers given out so far.
     17 Counters() in counters: Counters, unless default;
+    /// A dated value of a parameter.
+    18 Parameter(number: u64) in parameters: Parameters;
     20 Pledge(id: PledgeId) in pledges: Pledges;
     21 Freeze(id: FreezeId) in freezes: Freezes;
     /// The last day on which an instrument can meet obligations; open is no record.

@@ -23,6 +23,7 @@ impl Ledger {
         terms: &RepoTerms,
         time_to_live_ms: i64,
     ) -> Result<Receipt, Rejection> {
+        self.require_repos_on()?;
         self.check_repo_terms(terms)?;
         span::check(time_to_live_ms, REPO_LIFE_LIMIT_MS, "time_to_live_ms")?;
         let open = self.repos.proposed_by(terms.seller);
@@ -128,6 +129,7 @@ impl Ledger {
         let repo = self.proposed_repo(repo)?;
         self.check_return_date(&repo.terms)?;
         self.check_return_ahead(&repo)?;
+        self.require_repos_on()?;
         let leg = repo.terms.opening_leg();
         let moved = self.repo_leg(&leg).map_err(|short| self.repo_shortage(&repo, true, short))?;
 

@@ -50,7 +50,7 @@ impl Ledger {
         if is_weekend(date) {
             return refuse(Reason::NotTradingDay, format!("{date} is a Saturday or a Sunday"));
         }
-        if self.holidays.contains(&date) {
+        if self.is_holiday(date) {
             return refuse(Reason::NotTradingDay, format!("{date} is a holiday"));
         }
         if day_number(date) > beijing_day_number(self.now()) {
@@ -83,10 +83,7 @@ impl Ledger {
         let first = self.days.last_key_value().map_or(from, |(last, _)| from.max(*last));
         let numbers = first.yyyymmdd()..=to.yyyymmdd();
         let mut dates = numbers.filter_map(Date::from_yyyymmdd);
-        dates.find(|date| {
-            let is_trading_day = !is_weekend(*date) && !self.holidays.contains(date);
-            is_trading_day && !self.days.contains_key(date)
-        })
+        dates.find(|date| self.is_trading_day(*date) && !self.days.contains_key(date))
     }
 
     /// What was bought on an earlier day may be sold from now on.

@@ -1,9 +1,7 @@
 //! The day's price line, from which the close and the next limits come.
 
+use crate::parameters::Percent;
 use crate::types::{Fen, Price, Quantity, Trade, TradeKind};
-
-/// Block trades begin here, in tonnes.
-pub(crate) const BLOCK_FROM: Quantity = Quantity(100_000);
 
 /// Open, high, low and sums of one instrument on one day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,17 +71,14 @@ impl PriceLine {
     }
 }
 
-/// Lowest and highest price of a kind of trade, rounded half up to the tick.
-pub(crate) fn limits(kind: TradeKind, previous_close: Price) -> Option<(Price, Price)> {
-    let percent: i128 = match kind {
-        TradeKind::Listed => 10,
-        TradeKind::Block => 30,
+/// Lowest and highest price within a band, rounded half up to the tick.
+pub(crate) fn limits(band: Percent, previous_close: Price) -> Option<(Price, Price)> {
+    let whole = Percent::WHOLE.0;
+    let at = |part: u32| {
+        let parts = i128::from(previous_close.0).checked_mul(part.into())?;
+        divide_half_up(parts, whole.into()).map(Price)
     };
-    let at = |percent_of_close: i128| {
-        let hundredfold = i128::from(previous_close.0).checked_mul(percent_of_close)?;
-        divide_half_up(hundredfold, 100).map(Price)
-    };
-    Some((at(100_i128.checked_sub(percent)?)?, at(100_i128.checked_add(percent)?)?))
+    Some((at(whole.checked_sub(band.0)?)?, at(whole.checked_add(band.0)?)?))
 }
 
 /// Rounds a quotient of non-negative numbers half up; `None` when it has no i64.
@@ -99,17 +94,17 @@ mod tests {
     #[test]
     fn limits_round_half_up_to_the_tick() {
         let rows = [
-            (TradeKind::Block, 4_316, 3_021, 5_611), // -30 % of 43.16 is 30.212, +30 % 56.108
-            (TradeKind::Listed, 4_316, 3_884, 4_748), // 38.844, 47.476
-            (TradeKind::Listed, 4_305, 3_875, 4_736), // 38.745 and 47.355: halves go up
-            (TradeKind::Listed, 4_306, 3_875, 4_737), // 38.754, 47.366
-            (TradeKind::Block, 4_306, 3_014, 5_598),
-            (TradeKind::Listed, 1, 1, 1),
+            (Percent(3_000), 4_316, 3_021, 5_611), // -30 % of 43.16 is 30.212, +30 % 56.108
+            (Percent(1_000), 4_316, 3_884, 4_748), // 38.844, 47.476
+            (Percent(1_000), 4_305, 3_875, 4_736), // 38.745 and 47.355: halves go up
+            (Percent(1_000), 4_306, 3_875, 4_737), // 38.754, 47.366
+            (Percent(3_000), 4_306, 3_014, 5_598),
+            (Percent(1_000), 1, 1, 1),
         ];
-        for (kind, close, low, high) in rows {
-            assert_eq!(limits(kind, Price(close)), Some((Price(low), Price(high))), "{close}");
+        for (band, close, low, high) in rows {
+            assert_eq!(limits(band, Price(close)), Some((Price(low), Price(high))), "{close}");
         }
-        assert_eq!(limits(TradeKind::Block, Price(i64::MAX)), None);
+        assert_eq!(limits(Percent(3_000), Price(i64::MAX)), None);
     }
 
     #[test]

@@ -2,11 +2,11 @@
 
 use crate::account::overflow;
 use crate::amount::format_price;
-use crate::calendar::{beijing_day_number, day_number};
+use crate::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
 use crate::ledger::Ledger;
+use crate::parameters::TradingTerms;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Day;
-use crate::settlement::price::{BLOCK_FROM, PriceLine, limits};
 use crate::types::{InstrumentCode, Price, Trade, TradeKind};
 
 /// Where in a request a trade stands, to name the field at fault.
@@ -66,16 +66,14 @@ pub(crate) struct TradeCheck<'a> {
     day: &'a Day,
     day_number: i64,
     /// Of the last trade's instrument: trades of one instrument come together.
-    terms: Option<Terms<'a>>,
+    terms: Option<Terms>,
 }
 
 /// What trades of one instrument must keep to.
-#[derive(Clone, Copy)]
-struct Terms<'a> {
+struct Terms {
     instrument: InstrumentCode,
-    line: &'a PriceLine,
-    listed: Option<(Price, Price)>,
-    block: Option<(Price, Price)>,
+    previous_close: Price,
+    of_day: TradingTerms,
 }
 
 impl<'a> TradeCheck<'a> {
@@ -83,23 +81,17 @@ impl<'a> TradeCheck<'a> {
         Self { ledger, day, day_number: day_number(day.date), terms: None }
     }
 
-    fn terms(&mut self, instrument: InstrumentCode) -> Option<Terms<'a>> {
-        if let Some(terms) = self.terms.filter(|terms| terms.instrument == instrument) {
-            return Some(terms);
+    fn terms(&mut self, instrument: InstrumentCode) -> Option<&Terms> {
+        if self.terms.as_ref().is_none_or(|terms| terms.instrument != instrument) {
+            let previous_close = self.day.prices.get(&instrument)?.previous_close;
+            let of_day = self.ledger.trading_terms(instrument, self.day.date, previous_close);
+            self.terms = Some(Terms { instrument, previous_close, of_day });
         }
-        let line = self.day.prices.get(&instrument)?;
-        let terms = Terms {
-            instrument,
-            line,
-            listed: limits(TradeKind::Listed, line.previous_close),
-            block: limits(TradeKind::Block, line.previous_close),
-        };
-        self.terms = Some(terms);
-        Some(terms)
+        self.terms.as_ref()
     }
 
     pub(crate) fn trade(&mut self, trade: &Trade, place: Place) -> Result<(), Rejection> {
-        let (ledger, day) = (self.ledger, self.day);
+        let (ledger, day, day_number) = (self.ledger, self.day, self.day_number);
         let refuse = |reason, name: &str, message: String| {
             Err(Rejection::new(reason, place.field(name), message))
         };
@@ -142,9 +134,10 @@ impl<'a> TradeCheck<'a> {
                 format!("price is {}, it must be at least 0.01", format_price(trade.price)),
             );
         }
-        let (kind, size_fits, limits) = match trade.kind {
-            TradeKind::Listed => ("listed", quantity < BLOCK_FROM, terms.listed),
-            TradeKind::Block => ("block", quantity >= BLOCK_FROM, terms.block),
+        let TradingTerms { limits, block_from, listed_hours, block_hours } = &terms.of_day;
+        let (kind, size_fits, limits, hours) = match trade.kind {
+            TradeKind::Listed => ("listed", quantity < *block_from, limits.listed, listed_hours),
+            TradeKind::Block => ("block", quantity >= *block_from, limits.block, block_hours),
         };
         if !size_fits {
             return refuse(
@@ -152,7 +145,7 @@ impl<'a> TradeCheck<'a> {
                 "quantity_tco2e",
                 format!(
                     "{} t in a {kind} trade; listed trades are below {} t, block trades are not",
-                    quantity.0, BLOCK_FROM.0
+                    quantity.0, block_from.0
                 ),
             );
         }
@@ -172,17 +165,27 @@ impl<'a> TradeCheck<'a> {
                         format_price(high),
                         trade.instrument,
                         day.date,
-                        format_price(terms.line.previous_close)
+                        format_price(terms.previous_close)
                     ),
                 );
             }
             None => return Err(overflow(&place.field("price_yuan"))),
         }
-        if beijing_day_number(trade.traded_at) != self.day_number {
+        if beijing_day_number(trade.traded_at) != day_number {
             return refuse(
                 Reason::TradeTime,
                 "traded_at_ms",
                 format!("traded_at_ms {} is not on {} in Beijing", trade.traded_at.0, day.date),
+            );
+        }
+        if !hours.contains(beijing_ms_of_day(trade.traded_at)) {
+            return refuse(
+                Reason::TradeTime,
+                "traded_at_ms",
+                format!(
+                    "traded_at_ms {} is outside {hours} in Beijing, the {kind} hours on {}",
+                    trade.traded_at.0, day.date
+                ),
             );
         }
         Ok(())

@@ -8,10 +8,11 @@ use crate::services::{encode_compliance, repo};
 /// Of each kind, in one overview.
 const MOST: usize = 100;
 
-/// Adds obligations, surrenders that wait for the province, and repos.
+/// Adds obligations, surrenders that wait, and repos.
 pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply) {
     let obligations = ledger.obligations_of(account);
-    to.obligations = obligations.iter().map(encode_compliance::obligation).collect();
+    to.obligations =
+        obligations.iter().map(|line| encode_compliance::obligation(ledger, line)).collect();
     let surrenders = ledger.surrenders_waiting(account, MOST);
     to.surrenders = surrenders.into_iter().map(encode_compliance::surrender).collect();
     to.repos = ledger.repos_waiting(account, MOST).iter().map(repo::repo).collect();

@@ -1,0 +1,96 @@
+//! A firm's allocation that its province withheld (差异化), say because a court froze the firm:
+//! the province entrusts the registry, which surrenders it from the province's account.
+//!
+//! What the firm does not owe goes to the firm; what is missing it still owes.
+
+use super::surrender::require_allowance;
+use super::{
+    Allocation, AllocationKind, ComplianceReceipt, ComplianceYear, Giver, ProvinceCode, QUANTITY,
+    Surrender, SurrenderState, into_pot, less_of, minus, more_of, plus,
+};
+use crate::journal::{EventKind, GoodsPot, Position};
+use crate::ledger::Ledger;
+use crate::receipt::{Holding, Receipt};
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::{AccountId, InstrumentCode, Quantity};
+
+impl Ledger {
+    pub(super) fn entrust_surrender(
+        &mut self,
+        province: ProvinceCode,
+        account: AccountId,
+        year: ComplianceYear,
+        instrument: InstrumentCode,
+        withheld: Quantity,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.require_market_rules()?;
+        self.check_own_firm(province, account)?;
+        let own = self.own_account(province)?;
+        self.require_unfrozen(own, "province")?;
+        let gives = self.registered(own, instrument, withheld)?;
+        require_allowance(instrument)?;
+        self.check_vintage(year, instrument)?;
+        let owed = self.owed_line(account, year)?.not_asked_yet();
+        if owed.0 <= 0 {
+            let message = format!(
+                "account {} has surrendered or applied for all that it owes for {year}; allocate \
+                 the tonnes instead",
+                account.0
+            );
+            return Err(Rejection::new(Reason::OverSurrender, QUANTITY, message));
+        }
+        text::check_line(document, "document")?;
+        let quantity = withheld.min(owed);
+        let surplus = minus(withheld, quantity)?;
+        let takes = self.known_balances(account, "account_id")?.holding(instrument);
+        let less = Holding { registered: minus(gives.registered, withheld)?, ..gives };
+        let more = Holding { registered: plus(takes.registered, surplus)?, ..takes };
+
+        let document = document.to_owned();
+        let surrender = Surrender {
+            state: SurrenderState::Approved,
+            decided_at: Some(self.now()),
+            giver: Some(Giver::Province { account: own, document: document.clone() }),
+            ..self.new_surrender(account, province, year, instrument, quantity)
+        };
+        self.set_holding(own, instrument, less);
+        self.put(record::Surrender(surrender.number), surrender.clone());
+        self.retire(instrument, quantity);
+        let mut postings = vec![
+            less_of(own, instrument, Position::Registered, withheld),
+            into_pot(instrument, GoodsPot::Surrendered, quantity),
+        ];
+        let mut allocation = 0;
+        if surplus.0 > 0 {
+            allocation = self.compliance.allocations.next();
+            self.set_holding(account, instrument, more);
+            self.note_allocation(Allocation {
+                number: allocation,
+                province,
+                account,
+                instrument,
+                kind: AllocationKind::TrueUp,
+                quantity: surplus,
+                document: document.clone(),
+                decided_at: self.now(),
+            });
+            postings.push(more_of(account, instrument, Position::Registered, surplus));
+        }
+        let what = EventKind::SurrenderEntrusted {
+            surrender: surrender.number,
+            account,
+            province,
+            year,
+            instrument,
+            quantity,
+            allocation,
+            document,
+        };
+        self.record(what, postings);
+        let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
+        Ok(ComplianceReceipt::Entrusted { surrender, surplus, shortfall: line.shortfall() }.into())
+    }
+}

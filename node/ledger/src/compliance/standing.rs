@@ -1,0 +1,72 @@
+//! Where a firm stands with a year's obligation: what its notice and its certificate say.
+
+use std::collections::BTreeMap;
+
+use super::{ComplianceYear, EntryFilter, Obligation, ProvinceCode, SurrenderState};
+use crate::calendar::beijing_day_end;
+use crate::ledger::Ledger;
+use crate::rejection::{Reason, Rejection};
+use crate::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
+
+/// An obligation with what met it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct YearStanding {
+    pub obligation: Obligation,
+    /// What provinces approved, in order of instrument.
+    pub surrendered: Vec<(InstrumentCode, Quantity)>,
+    /// How much of it was applied for by the deadline: a province's delay is not the firm's.
+    pub in_time: Quantity,
+    /// When the last of it was approved.
+    pub last_approved_at: Option<LedgerTime>,
+}
+
+impl Ledger {
+    /// # Errors
+    /// Those of [`Ledger::obligation`].
+    pub fn year_standing(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+        asked_by: Option<ProvinceCode>,
+    ) -> Result<YearStanding, Rejection> {
+        let obligation = self.obligation(account, year, asked_by)?;
+        let deadline = beijing_day_end(self.surrender_terms(year).deadline);
+        let filter = EntryFilter { account: Some(account), province: None };
+        let mut surrendered: BTreeMap<_, i64> = BTreeMap::new();
+        let (mut in_time, mut last_approved_at) = (0_i64, None);
+        for entry in self.surrenders_after(filter, 0, usize::MAX) {
+            if (entry.account, entry.year, entry.state) != (account, year, SurrenderState::Approved)
+            {
+                continue;
+            }
+            let sum = surrendered.entry(entry.instrument).or_default();
+            *sum = sum.saturating_add(entry.quantity.0);
+            if entry.applied_at < deadline {
+                in_time = in_time.saturating_add(entry.quantity.0);
+            }
+            last_approved_at = last_approved_at.max(entry.decided_at);
+        }
+        let surrendered =
+            surrendered.into_iter().map(|(code, sum)| (code, Quantity(sum))).collect();
+        Ok(YearStanding { obligation, surrendered, in_time: Quantity(in_time), last_approved_at })
+    }
+}
+
+impl YearStanding {
+    /// # Errors
+    /// `OBLIGATION_OPEN` while anything is missing.
+    pub fn require_met(&self) -> Result<(), Rejection> {
+        let Obligation { account, year, pending, .. } = self.obligation;
+        let missing = self.obligation.shortfall().0;
+        if missing == 0 {
+            return Ok(());
+        }
+        let message = format!(
+            "account {} still owes {missing} t for {year}, of which {} t wait for its province; \
+             the certificate follows when all is approved",
+            account.0,
+            pending.total()
+        );
+        Err(Rejection::new(Reason::ObligationOpen, "year", message))
+    }
+}

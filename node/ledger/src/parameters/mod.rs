@@ -1,0 +1,262 @@
+//! Dated parameters: what authorities change from time to time, as rows that two officers enter.
+//!
+//! A row is never edited, and none can begin on a day that was decided already: whoever applies
+//! the log again finds the row that was in force. `terms` has what the rules ask of them.
+
+mod table;
+mod terms;
+mod value;
+
+use std::collections::BTreeMap;
+
+use crate::calendar::{beijing_date, day_after};
+use crate::codec::{Problem, Reader, Writer, known};
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::{Table, record};
+use crate::rejection::{Reason, Rejection};
+use crate::stored::Stored;
+use crate::text;
+use crate::types::{Date, LedgerTime};
+use table::Dated;
+
+pub use table::{ParameterName, Scope, Scoped};
+pub(crate) use terms::TradingTerms;
+pub use terms::{PriceLimits, SurrenderTerms};
+pub use value::{Hours, Percent, Value, Vintages, YearDays};
+
+/// Rows of all parameters together, so that one answer can list them.
+pub const PARAMETER_ROWS_LIMIT: usize = 2_000;
+
+/// A parameter's value for a scope, as officers ask for it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    name: ParameterName,
+    scope: Scope,
+    value: Value,
+}
+
+/// A value, and the decision that it stands on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ParameterRow {
+    /// Its number, from 1.
+    pub number: u64,
+    pub setting: Setting,
+    /// It holds until a row of the same name and scope begins.
+    pub valid_from: Date,
+    /// Reference of the authority's notice.
+    pub document: String,
+    pub decided_at: LedgerTime,
+}
+
+/// All rows.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Parameters {
+    rows: BTreeMap<u64, ParameterRow>,
+    /// Index: of rows that begin on one day, the latest.
+    by_day: BTreeMap<(ParameterName, Scope, Date), u64>,
+}
+
+impl Setting {
+    /// # Errors
+    /// `MALFORMED` for a scope that the parameter does not have, or a text that is no value of it.
+    pub fn parse(name: ParameterName, scope: Scope, text: &str) -> Result<Self, Rejection> {
+        let refuse = |field: &str, message| Err(Rejection::new(Reason::Malformed, field, message));
+        match (name.scoped(), scope) {
+            (Scoped::AlwaysByYear, Scope::All) => {
+                return refuse("year", format!("{name} is set for one year; name it"));
+            }
+            (Scoped::Never | Scoped::ByInstrument, Scope::Year(_)) => {
+                return refuse("year", format!("{name} is not set by year; leave the year out"));
+            }
+            (Scoped::Never | Scoped::ByYear | Scoped::AlwaysByYear, Scope::Instrument(_)) => {
+                let message = format!("{name} is not set by instrument; leave the instrument out");
+                return refuse("instrument", message);
+            }
+            _ => {}
+        }
+        match name.form().parse(text) {
+            Some(value) => Ok(Self { name, scope, value }),
+            None => refuse("value", name.form().remedy(name)),
+        }
+    }
+
+    #[must_use]
+    pub fn name(&self) -> ParameterName {
+        self.name
+    }
+
+    #[must_use]
+    pub fn scope(&self) -> Scope {
+        self.scope
+    }
+
+    #[must_use]
+    pub fn value(&self) -> &Value {
+        &self.value
+    }
+}
+
+impl Ledger {
+    pub(crate) fn set_parameter(
+        &mut self,
+        setting: &Setting,
+        valid_from: Option<Date>,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.require_market_rules()?;
+        if let Scope::Instrument(instrument) = setting.scope {
+            self.known_instrument(instrument, "instrument")?;
+        }
+        text::check_line(document, "document")?;
+        let valid_from = self.beginning(setting.name, valid_from)?;
+        if self.parameters.rows.len() >= PARAMETER_ROWS_LIMIT {
+            let message =
+                format!("parameters have {PARAMETER_ROWS_LIMIT} rows, no more are allowed");
+            return Err(Rejection::new(Reason::TooLong, "name", message));
+        }
+
+        let last = self.parameters.rows.last_key_value().map_or(0, |(number, _)| *number);
+        let row = ParameterRow {
+            number: last.saturating_add(1),
+            setting: setting.clone(),
+            valid_from,
+            document: document.to_owned(),
+            decided_at: self.now(),
+        };
+        self.put(record::Parameter(row.number), row.clone());
+        let what = EventKind::ParameterSet {
+            parameter: row.number,
+            name: setting.name,
+            instrument: setting.scope.instrument(),
+            year: setting.scope.year(),
+            value: setting.value.to_string(),
+            valid_from,
+            document: document.to_owned(),
+        };
+        self.record(what, Vec::new());
+        Ok(Receipt::Parameter(Box::new(row)))
+    }
+
+    /// The day on which a new row begins: none that was decided by the rows before it.
+    fn beginning(&self, name: ParameterName, asked: Option<Date>) -> Result<Date, Rejection> {
+        let today = self.today();
+        let first_free = match name.dated() {
+            Dated::ByTradeDate => self.days.last_key_value().map(|(last, _)| day_after(*last)),
+            Dated::ByToday => Some(today),
+        };
+        match (asked, first_free) {
+            (Some(asked), Some(first)) if asked < first => {
+                let message = format!(
+                    "{name} was in use on the days before {first} and stays as it was; let the \
+                     new value begin then or later"
+                );
+                Err(Rejection::new(Reason::ParameterInUse, "valid_from_date", message))
+            }
+            (Some(asked), _) => Ok(asked),
+            (None, first) => Ok(first.map_or(today, |first| first.max(today))),
+        }
+    }
+
+    /// The date in Beijing, by ledger time.
+    #[must_use]
+    pub fn today(&self) -> Date {
+        beijing_date(self.now()).unwrap_or_else(|| Date::last_of_year(1990))
+    }
+
+    /// Every row, in order of number.
+    pub fn parameter_rows(&self) -> impl Iterator<Item = &ParameterRow> {
+        self.parameters.rows.values()
+    }
+
+    /// The row in force on a day: the scope's own, or else the one for all. Without one the
+    /// default stands.
+    #[must_use]
+    pub fn parameter_row(
+        &self,
+        name: ParameterName,
+        scope: Scope,
+        on: Date,
+    ) -> Option<&ParameterRow> {
+        let Parameters { rows, by_day } = &*self.parameters;
+        let of = |scope| {
+            let ((found, of, _), number) = by_day.range(..=(name, scope, on)).next_back()?;
+            rows.get(number).filter(|_| (*found, *of) == (name, scope))
+        };
+        of(scope).or_else(|| of(Scope::All))
+    }
+
+    /// The value in force on a day.
+    #[must_use]
+    pub fn parameter(&self, name: ParameterName, scope: Scope, on: Date) -> Value {
+        match self.parameter_row(name, scope, on) {
+            Some(row) => row.setting.value.clone(),
+            None => name.default_of(scope.year().map_or(0, |year| year.year())),
+        }
+    }
+}
+
+impl Scope {
+    #[must_use]
+    pub fn instrument(self) -> Option<crate::types::InstrumentCode> {
+        if let Self::Instrument(instrument) = self { Some(instrument) } else { None }
+    }
+
+    #[must_use]
+    pub fn year(self) -> Option<crate::compliance::ComplianceYear> {
+        if let Self::Year(year) = self { Some(year) } else { None }
+    }
+}
+
+impl Table<record::Parameter> for Parameters {
+    type Value = ParameterRow;
+
+    fn get(&self, record::Parameter(number): record::Parameter) -> Option<&ParameterRow> {
+        self.rows.get(&number)
+    }
+
+    fn put(&mut self, record::Parameter(number): record::Parameter, row: ParameterRow) {
+        self.by_day.insert((row.setting.name, row.setting.scope, row.valid_from), number);
+        self.rows.insert(number, row);
+    }
+
+    fn keys(&self) -> impl Iterator<Item = record::Parameter> {
+        self.rows.keys().copied().map(record::Parameter)
+    }
+}
+
+/// As its event has it, and then the time.
+impl Stored for ParameterRow {
+    fn write(&self, writer: &mut Writer) {
+        let Setting { name, scope, value } = &self.setting;
+        self.number.write(writer);
+        name.write(writer);
+        scope.instrument().write(writer);
+        scope.year().write(writer);
+        value.to_string().write(writer);
+        self.valid_from.write(writer);
+        self.document.write(writer);
+        self.decided_at.write(writer);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        let (number, name) = Stored::read(reader)?;
+        let scope = match Stored::read(reader)? {
+            (None, None) => Scope::All,
+            (Some(instrument), None) => Scope::Instrument(instrument),
+            (None, Some(year)) => Scope::Year(year),
+            (Some(_), Some(_)) => return known(None, "scope"),
+        };
+        let text = String::read(reader)?;
+        let setting = Setting::parse(name, scope, &text).ok();
+        let setting = known(setting.filter(|read| read.value.to_string() == text), "value")?;
+        Ok(Self {
+            number,
+            setting,
+            valid_from: Stored::read(reader)?,
+            document: Stored::read(reader)?,
+            decided_at: Stored::read(reader)?,
+        })
+    }
+}

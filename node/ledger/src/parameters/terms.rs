@@ -1,0 +1,136 @@
+//! What the rules ask of the parameters, each in its own type.
+
+use super::ParameterName as Name;
+use super::{Hours, Percent, Scope, Value, Vintages, YearDays};
+use crate::calendar::is_weekend;
+use crate::compliance::ComplianceYear;
+use crate::ledger::Ledger;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::MARKET_RULES;
+use crate::settlement::price::limits;
+use crate::types::{Date, InstrumentCode, Price, Quantity};
+
+/// Lowest and highest price of each method on a day; none where it is beyond what a price can be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PriceLimits {
+    pub listed: Option<(Price, Price)>,
+    pub block: Option<(Price, Price)>,
+}
+
+/// What trades of one instrument keep to on a day.
+pub(crate) struct TradingTerms {
+    pub(crate) limits: PriceLimits,
+    pub(crate) block_from: Quantity,
+    pub(crate) listed_hours: Hours,
+    pub(crate) block_hours: Hours,
+}
+
+/// How a year's obligation is met today.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SurrenderTerms {
+    /// The last day.
+    pub deadline: Date,
+    /// Whether that is over: what is still owed is arrears.
+    pub is_late: bool,
+    pub vintages: Vintages,
+    /// Most that certified reductions meet.
+    pub ccer_share: Percent,
+}
+
+/// A parameter has values of one form only: `Setting::parse` and its default see to that.
+macro_rules! typed {
+    ($($getter:ident: $form:ident -> $type:ty;)+) => {$(
+        fn $getter(&self, name: Name, scope: Scope, on: Date) -> $type {
+            match self.parameter(name, scope, on) {
+                Value::$form(value) => value,
+                _ => <$type>::default(),
+            }
+        }
+    )+};
+}
+
+impl Ledger {
+    typed! {
+        percent: Percent -> Percent;
+        tonnes: Tonnes -> Quantity;
+        vintages: Vintages -> Vintages;
+        hours: Hours -> Hours;
+        year_days: Days -> YearDays;
+        switch: Switch -> bool;
+    }
+
+    /// Of an instrument with this previous close.
+    #[must_use]
+    pub fn price_limits(
+        &self,
+        instrument: InstrumentCode,
+        date: Date,
+        close: Price,
+    ) -> PriceLimits {
+        let of = |band| limits(self.percent(band, Scope::Instrument(instrument), date), close);
+        PriceLimits { listed: of(Name::ListedBand), block: of(Name::BlockBand) }
+    }
+
+    pub(crate) fn trading_terms(
+        &self,
+        instrument: InstrumentCode,
+        date: Date,
+        previous_close: Price,
+    ) -> TradingTerms {
+        let scope = Scope::Instrument(instrument);
+        TradingTerms {
+            limits: self.price_limits(instrument, date, previous_close),
+            block_from: self.tonnes(Name::BlockThreshold, scope, date),
+            listed_hours: self.hours(Name::ListedHours, scope, date),
+            block_hours: self.hours(Name::BlockHours, scope, date),
+        }
+    }
+
+    /// Whether the list of holidays has the day, or its year's closed days.
+    pub(crate) fn is_holiday(&self, date: Date) -> bool {
+        let year = ComplianceYear::from_year(date.yyyymmdd() / 10_000);
+        let closed = year.map(|year| self.year_days(Name::ClosedDays, Scope::Year(year), date));
+        self.holidays.contains(&date) || closed.is_some_and(|closed| closed.contains(date))
+    }
+
+    pub(crate) fn is_trading_day(&self, date: Date) -> bool {
+        !is_weekend(date) && !self.is_holiday(date)
+    }
+
+    #[must_use]
+    pub fn surrender_terms(&self, year: ComplianceYear) -> SurrenderTerms {
+        let (scope, today) = (Scope::Year(year), self.today());
+        let deadline = match self.parameter(Name::SurrenderDeadline, scope, today) {
+            Value::Day(deadline) => deadline,
+            _ => today,
+        };
+        let is_late = today > deadline;
+        let vintages = match (self.rules_version() >= MARKET_RULES, is_late) {
+            (false, _) => year.era(),
+            (true, false) => self.vintages(Name::Vintages, scope, today),
+            (true, true) => self.vintages(Name::ArrearsVintages, scope, today),
+        };
+        let ccer_share = self.percent(Name::CcerShare, scope, today);
+        SurrenderTerms { deadline, is_late, vintages, ccer_share }
+    }
+
+    pub(crate) fn pre_allocation_share(&self, vintage: ComplianceYear) -> Percent {
+        self.percent(Name::PreAllocationShare, Scope::Year(vintage), self.today())
+    }
+
+    /// Most that an account carries over into a vintage, rounded down.
+    pub(crate) fn carry_over_limit(&self, into: ComplianceYear, net_sold: i128) -> i128 {
+        let (scope, today) = (Scope::Year(into), self.today());
+        let of_sales = self.percent(Name::CarryOverShare, scope, today).of(net_sold.max(0));
+        of_sales.saturating_add(self.tonnes(Name::CarryOverBase, scope, today).0.into())
+    }
+
+    /// Repos that are open are returned all the same.
+    pub(crate) fn require_repos_on(&self) -> Result<(), Rejection> {
+        if self.switch(Name::Repos, Scope::All, self.today()) {
+            return Ok(());
+        }
+        let message = "the registry has switched repos off; trade at the exchange, or pledge";
+        Err(Rejection::new(Reason::SwitchedOff, "", message))
+    }
+}

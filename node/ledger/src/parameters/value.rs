@@ -1,0 +1,253 @@
+//! What a parameter can be, and the one text that says it in requests, events and records.
+//!
+//! Every node reads a proposed value with this, whatever version of the rules is in force: the
+//! forms that are read, and the words of a refusal, never change.
+
+use std::fmt;
+
+use smallvec::SmallVec;
+
+use crate::compliance::ComplianceYear;
+use crate::types::{Date, Quantity};
+
+/// Stretches in one value: of a day's hours, of a year's days.
+const SPANS_LIMIT: usize = 40;
+const MINUTES_PER_DAY: u16 = 24 * 60;
+/// A year in which every day of a month exists.
+const LEAP_YEAR: u32 = 2020;
+
+type Spans = SmallVec<[(u16, u16); 2]>;
+
+/// Hundredths of a per cent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Percent(pub u32);
+
+/// The first and the last vintage of a run of them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Vintages(pub u16, pub u16);
+
+/// Stretches of a day in Beijing, in minutes since midnight.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Hours(Spans);
+
+/// Stretches of a year, each day as 100 × month + day.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct YearDays(Spans);
+
+/// The value of a parameter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Value {
+    Percent(Percent),
+    Tonnes(Quantity),
+    Day(Date),
+    Vintages(Vintages),
+    Hours(Hours),
+    Days(YearDays),
+    Switch(bool),
+}
+
+/// Which values a parameter takes.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Form {
+    /// From and to so many hundredths of a per cent.
+    Percent(u32, u32),
+    /// At least so many.
+    Tonnes(i64),
+    Day,
+    Vintages,
+    Hours,
+    Days,
+    Switch,
+}
+
+impl Percent {
+    pub(crate) const WHOLE: Self = Self(10_000);
+
+    /// So much of a number that is not negative, rounded down.
+    #[must_use]
+    pub fn of(self, whole: i128) -> i128 {
+        whole.saturating_mul(self.0.into()) / 10_000
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let (whole, part) = text.split_once('.').unwrap_or((text, "0"));
+        let part = match part.len() {
+            1 => digits::<u32>(part)?.checked_mul(10)?,
+            2 => digits(part)?,
+            _ => return None,
+        };
+        digits::<u32>(whole)?.checked_mul(100)?.checked_add(part).map(Self)
+    }
+}
+
+impl Vintages {
+    #[must_use]
+    pub fn contains(self, vintage: u16) -> bool {
+        (self.0..=self.1).contains(&vintage)
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let year = |text| ComplianceYear::from_year(digits(text)?).map(ComplianceYear::year);
+        let (first, last) = text.split_once('-').unwrap_or((text, text));
+        Some(Self(year(first)?, year(last)?)).filter(|run| run.0 <= run.1)
+    }
+}
+
+impl Hours {
+    pub(super) fn all_day() -> Self {
+        Self(Spans::from_slice(&[(0, MINUTES_PER_DAY)]))
+    }
+
+    /// The second in which a stretch ends belongs to it.
+    pub(crate) fn contains(&self, ms_of_day: i64) -> bool {
+        let second = ms_of_day / 1_000;
+        let at = |minute: u16| i64::from(minute).saturating_mul(60);
+        self.0.iter().any(|(from, to)| (at(*from)..=at(*to)).contains(&second))
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let minute = |text: &str| {
+            let (hour, minute) = two_and_two(text, ':')?;
+            let of_day = hour.checked_mul(60)?.checked_add(minute)?;
+            (minute < 60 && of_day <= MINUTES_PER_DAY).then_some(of_day)
+        };
+        let span = |text: &str| {
+            let (from, to) = text.split_once('-')?;
+            Some((minute(from)?, minute(to)?)).filter(|(from, to)| from < to)
+        };
+        spans(text, span).map(Self)
+    }
+}
+
+impl YearDays {
+    pub(crate) fn contains(&self, date: Date) -> bool {
+        let day = date.yyyymmdd() % 10_000;
+        self.0.iter().any(|(from, to)| (u32::from(*from)..=u32::from(*to)).contains(&day))
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let day = |text: &str| {
+            let (month, day) = two_and_two(text, '-')?;
+            Date::from_ymd(LEAP_YEAR, month.into(), day.into())?;
+            month.checked_mul(100)?.checked_add(day)
+        };
+        let span = |text: &str| {
+            let (from, to) = text.split_once("..").unwrap_or((text, text));
+            Some((day(from)?, day(to)?)).filter(|(from, to)| from <= to)
+        };
+        if text == "none" { Some(Self::default()) } else { spans(text, span).map(Self) }
+    }
+}
+
+impl Form {
+    pub(super) fn parse(self, text: &str) -> Option<Value> {
+        match self {
+            Self::Percent(least, most) => Percent::parse(text)
+                .filter(|share| (least..=most).contains(&share.0))
+                .map(Value::Percent),
+            Self::Tonnes(least) => {
+                digits(text).filter(|tonnes| *tonnes >= least).map(Quantity).map(Value::Tonnes)
+            }
+            Self::Day => Date::parse(text).map(Value::Day),
+            Self::Vintages => Vintages::parse(text).map(Value::Vintages),
+            Self::Hours => Hours::parse(text).map(Value::Hours),
+            Self::Days => YearDays::parse(text).map(Value::Days),
+            Self::Switch => ["on", "off"].contains(&text).then(|| Value::Switch(text == "on")),
+        }
+    }
+
+    /// What to do about a text that is none of these values.
+    pub(super) fn remedy(self, name: impl fmt::Display) -> String {
+        match self {
+            Self::Percent(least, most) => format!(
+                "{name} is a number of per cent from {} to {} with at most two decimals, such \
+                 as 7.5",
+                Percent(least),
+                Percent(most)
+            ),
+            Self::Tonnes(least) => {
+                format!("{name} is whole tonnes in digits alone, at least {least}")
+            }
+            Self::Day => format!("{name} is a date such as 2026-12-31"),
+            Self::Vintages => {
+                format!("{name} is a first and a last year of 2019 to 2099, such as 2019-2026")
+            }
+            Self::Hours => {
+                format!("{name} is hours in Beijing, in order, such as 09:30-11:30,13:00-15:00")
+            }
+            Self::Days => {
+                format!("{name} is days of the year, in order, such as 01-01..01-03,04-06, or none")
+            }
+            Self::Switch => format!("{name} is on or off"),
+        }
+    }
+}
+
+impl fmt::Display for Percent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.0 / 100, self.0 % 100) {
+            (whole, 0) => write!(f, "{whole}"),
+            (whole, part) if part % 10 == 0 => write!(f, "{whole}.{}", part / 10),
+            (whole, part) => write!(f, "{whole}.{part:02}"),
+        }
+    }
+}
+
+impl fmt::Display for Vintages {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.0, self.1)
+    }
+}
+
+impl fmt::Display for Hours {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let time = |minute: u16| format!("{:02}:{:02}", minute / 60, minute % 60);
+        let spans = self.0.iter().map(|(from, to)| format!("{}-{}", time(*from), time(*to)));
+        f.write_str(&spans.collect::<Vec<_>>().join(","))
+    }
+}
+
+impl fmt::Display for YearDays {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.0.is_empty() {
+            return f.write_str("none");
+        }
+        let day = |day: u16| format!("{:02}-{:02}", day / 100, day % 100);
+        let spans = self.0.iter().map(|(from, to)| match from == to {
+            true => day(*from),
+            false => format!("{}..{}", day(*from), day(*to)),
+        });
+        f.write_str(&spans.collect::<Vec<_>>().join(","))
+    }
+}
+
+impl fmt::Display for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Percent(share) => share.fmt(f),
+            Self::Tonnes(tonnes) => tonnes.0.fmt(f),
+            Self::Day(date) => date.fmt(f),
+            Self::Vintages(vintages) => vintages.fmt(f),
+            Self::Hours(hours) => hours.fmt(f),
+            Self::Days(days) => days.fmt(f),
+            Self::Switch(is_on) => f.write_str(if *is_on { "on" } else { "off" }),
+        }
+    }
+}
+
+/// A number without a sign.
+fn digits<N: std::str::FromStr>(text: &str) -> Option<N> {
+    text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+fn two_and_two(text: &str, between: char) -> Option<(u16, u16)> {
+    let (first, second) = text.split_once(between)?;
+    digits(first).zip(digits(second)).filter(|_| first.len() == 2 && second.len() == 2)
+}
+
+/// Stretches with commas between them, each behind the one before.
+fn spans(text: &str, span: impl Fn(&str) -> Option<(u16, u16)>) -> Option<Spans> {
+    let all: Spans = text.split(',').map(span).collect::<Option<_>>()?;
+    let ascend = all.iter().zip(all.iter().skip(1)).all(|(before, next)| before.1 < next.0);
+    (ascend && all.len() <= SPANS_LIMIT).then_some(all)
+}

@@ -1,0 +1,35 @@
+//! A parameter's new value.
+
+use registry_ledger::{Command, ParameterName, Reason, Rejection, Scope, Setting};
+use registry_proto::registry::ParameterChange;
+
+use super::fields;
+
+const VALUE_BYTES: usize = 1_000;
+
+pub(crate) fn change(message: &ParameterChange) -> Result<Command, Rejection> {
+    // The wire has the ledger's numbers.
+    let name = ParameterName::ALL.iter().find(|name| **name as i32 == message.name);
+    let name = match (name, message.name) {
+        (Some(name), _) => *name,
+        (None, 0) => return fields::missing("name"),
+        (None, other) => return fields::unknown_value("name", other),
+    };
+    let scope = match (message.instrument.as_str(), message.year) {
+        ("", 0) => Scope::All,
+        ("", year) => Scope::Year(fields::year(year, "year")?),
+        (code, 0) => Scope::Instrument(fields::instrument(code, "instrument")?),
+        _ => {
+            let message = "a row is for an instrument or for a year; leave one of them out";
+            return Err(Rejection::new(Reason::Malformed, "year", message));
+        }
+    };
+    let setting =
+        Setting::parse(name, scope, &fields::text(&message.value, "value", VALUE_BYTES)?)?;
+    let valid_from = match message.valid_from_date.as_str() {
+        "" => None,
+        date => Some(fields::date(date, "valid_from_date")?),
+    };
+    let document = fields::line(&message.document, "document")?;
+    Ok(Command::SetParameter { setting, valid_from, document })
+}
