@@ -7,6 +7,19 @@ use anyhow::{Context as _, ensure};
 use super::process::find_binary;
 use super::running::Cluster;
 
+/// The program without arguments, identity or context.
+///
+/// # Errors
+/// When it is not built.
+pub fn registryctl_command() -> anyhow::Result<tokio::process::Command> {
+    let mut command = tokio::process::Command::new(find_binary("registryctl", "REGISTRYCTL_BIN")?);
+    // Tests look for sentences, which would be wrapped.
+    command.env("COLUMNS", "10000");
+    // A context of whoever runs this may mean another cluster.
+    command.env("REGISTRYCTL_CONFIG", "/dev/null");
+    Ok(command)
+}
+
 impl Cluster {
     /// What a command prints, run by one of the certificates' users.
     ///
@@ -82,13 +95,8 @@ impl Cluster {
         user: &str,
         arguments: impl IntoIterator<Item = impl AsRef<OsStr>>,
     ) -> anyhow::Result<String> {
-        let mut command =
-            tokio::process::Command::new(find_binary("registryctl", "REGISTRYCTL_BIN")?);
+        let mut command = registryctl_command()?;
         command.args(arguments).arg("--identity").arg(self.plan().pki_dir().join(user));
-        // Tests look for sentences, which would be wrapped.
-        command.env("COLUMNS", "10000");
-        // A context of whoever runs this may mean another cluster.
-        command.env("REGISTRYCTL_CONFIG", "/dev/null");
         let done = command.output().await.context("running registryctl")?;
         let complaint = String::from_utf8_lossy(&done.stderr);
         ensure!(done.status.success(), "{:?}: {complaint}", command.as_std());

@@ -15,6 +15,7 @@ mod small_disk;
 mod spare;
 mod states;
 
+pub use command_line::registryctl_command;
 pub use config::{
     Dial, LimitsSection, LogSection, Member, NodeConfig, NodeSection, RaftSection, TlsSection,
 };

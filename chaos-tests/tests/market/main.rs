@@ -18,6 +18,7 @@ mod refusal;
 mod renamed;
 mod repo;
 mod sample_days;
+mod served;
 mod settle_stream;
 
 use registry_client::ClientError;

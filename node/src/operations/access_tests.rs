@@ -82,7 +82,7 @@ fn what_is_not_in_the_table_is_denied() {
 }
 
 #[test]
-fn a_display_reads_prices_and_nothing_else_of_the_registry() {
+fn a_display_reads_prices_and_parameters_and_nothing_else_of_the_registry() {
     let allowed = RULES.iter().filter(|rule| rule.scope_of(Role::Display).is_some());
     let calls: Vec<&str> =
         allowed.filter_map(|rule| rule.rpc.strip_prefix("registry.v1.")).collect();
@@ -90,6 +90,7 @@ fn a_display_reads_prices_and_nothing_else_of_the_registry() {
         "PriceService/GetDailyPrice",
         "PriceService/ListDailyPrices",
         "PriceService/GetPriceBoard",
+        "ParameterService/ListParameters",
         "QueryService/ListInstrumentTotals",
         "QueryService/ListCandles",
     ];
@@ -201,6 +202,9 @@ fn separation_of_duties() {
             "DeclineSubstitution",
             "ApplySurrender",
             "CancelUnits",
+            "AskHelp",
+            "GiveHelp",
+            "DeclineHelp",
             "ProposeRepo",
             "AcceptRepo",
             "DeclineRepo",
@@ -212,7 +216,7 @@ fn separation_of_duties() {
         writes(Role::Province),
         ["Propose", "Withdraw", "RecordEmissions", "ApproveSurrender", "DeclineSurrender"]
     );
-    assert!(!allowed("/Approve", Role::Province));
+    assert!(!allowed("/Approve", Role::Province) && !allowed("/GiveHelp", Role::Registry));
     for rpc in ["/ApproveSurrender", "/DeclineSurrender"] {
         assert!(!allowed(rpc, Role::Registry) && !allowed(rpc, Role::Firm), "{rpc}");
     }
@@ -228,6 +232,8 @@ fn separation_of_duties() {
             "Withdrawals",
             "RepayReserve",
             "Surrender",
+            "Help",
+            "ComplianceDocument",
             "CancelUnits",
             "Obligation",
             "Emissions",

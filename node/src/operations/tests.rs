@@ -4,6 +4,7 @@ mod maker_checker;
 mod rejected;
 mod rejected_days;
 mod rejected_inclusive;
+mod rejected_market;
 mod rejected_repo;
 
 use bytes::Bytes;

@@ -16,10 +16,10 @@ use crate::world::{
 };
 
 /// Hubei's own account.
-const OWN: AccountId = AccountId(4);
+pub(crate) const OWN: AccountId = AccountId(4);
 /// An institution's.
-const FUND: AccountId = AccountId(5);
-const NOBODY: AccountId = AccountId(9);
+pub(crate) const FUND: AccountId = AccountId(5);
+pub(crate) const NOBODY: AccountId = AccountId(9);
 /// What Hubei may allocate.
 const ISSUED: Quantity = Quantity(1_000_000);
 
@@ -35,11 +35,11 @@ fn shanghai() -> ProvinceCode {
     province(31)
 }
 
-fn year(year: u32) -> ComplianceYear {
+pub(crate) fn year(year: u32) -> ComplianceYear {
     ComplianceYear::from_year(year).unwrap()
 }
 
-fn code(text: &str) -> InstrumentCode {
+pub(crate) fn code(text: &str) -> InstrumentCode {
     InstrumentCode::parse(text).unwrap()
 }
 
@@ -72,7 +72,7 @@ pub(crate) fn recall(account: AccountId, instrument: InstrumentCode, tonnes: i64
     Command::Compliance(ComplianceCommand::Recall { account, instrument, quantity, document })
 }
 
-fn record(account: AccountId, of: u32, tonnes: i64) -> Command {
+pub(crate) fn record(account: AccountId, of: u32, tonnes: i64) -> Command {
     Command::Compliance(ComplianceCommand::RecordEmissions {
         by: None,
         account,
@@ -82,7 +82,7 @@ fn record(account: AccountId, of: u32, tonnes: i64) -> Command {
     })
 }
 
-fn correct(corrects: u64, tonnes: i64) -> Command {
+pub(crate) fn correct(corrects: u64, tonnes: i64) -> Command {
     Command::Compliance(ComplianceCommand::CorrectEmissions {
         corrects,
         verified: Quantity(tonnes),
@@ -105,7 +105,7 @@ pub(crate) fn approve(province: ProvinceCode, surrender: u64) -> Command {
     Command::Compliance(ComplianceCommand::ApproveSurrender { province, surrender })
 }
 
-fn decline(province: ProvinceCode, surrender: u64) -> Command {
+pub(crate) fn decline(province: ProvinceCode, surrender: u64) -> Command {
     let reason = "wrong year".to_owned();
     Command::Compliance(ComplianceCommand::DeclineSurrender { province, surrender, reason })
 }
@@ -190,7 +190,7 @@ fn without_text(command: Command) -> Command {
 
 /// Hubei with an account and two firms, Shanghai with one; 2020's allowances,
 /// 2025's and reductions are known, Hubei has its tonnes.
-fn world() -> World {
+pub(crate) fn world() -> World {
     let mut world = World::market();
     for (number, kind) in [(4, AccountKind::Province), (5, AccountKind::Institution)] {
         let (uscc, name) = (credit_code(number), "湖北省生态环境厅".to_owned());
@@ -209,7 +209,7 @@ fn world() -> World {
     world
 }
 
-fn issue(account: AccountId, instrument: InstrumentCode, tonnes: i64) -> Command {
+pub(crate) fn issue(account: AccountId, instrument: InstrumentCode, tonnes: i64) -> Command {
     let (quantity, document) = (Quantity(tonnes), document());
     Command::Issue { account, instrument, quantity, document }
 }
@@ -249,7 +249,7 @@ pub(crate) fn sold() -> World {
     world
 }
 
-fn holding(world: &World, account: AccountId, instrument: InstrumentCode) -> Holding {
+pub(crate) fn holding(world: &World, account: AccountId, instrument: InstrumentCode) -> Holding {
     let holdings = world.ledger.account(account).unwrap().holdings;
     holdings.iter().find(|(of, _)| *of == instrument).map(|(_, h)| *h).unwrap_or_default()
 }

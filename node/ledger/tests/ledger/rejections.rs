@@ -10,7 +10,9 @@ use crate::world::{
     date, deliver, fail, genesis, issue, object, open_account, open_day, resolve, retry, settle,
     submit, to_trading, today, trade,
 };
-use crate::{account, cash, compliance, control, inclusive, opening, pledge, repo};
+use crate::{
+    account, cash, compliance, control, inclusive, opening, parameters, pledge, repo, served,
+};
 
 pub(crate) type Row = (Reason, &'static str, fn() -> (World, Command));
 
@@ -343,6 +345,8 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
         .chain(inclusive::ROWS)
         .chain(repo::ROWS)
         .chain(compliance::ROWS)
+        .chain(parameters::ROWS)
+        .chain(served::ROWS)
 }
 
 #[test]
@@ -376,6 +380,7 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::PositionAhead,
         Reason::PositionBeforeRecords,
         Reason::CursorMismatch,
+        Reason::ObligationOpen, // served.rs
         // Of the cluster: cluster.rs.
         Reason::UnknownCity,
         Reason::UnknownNode,

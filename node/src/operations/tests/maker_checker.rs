@@ -36,7 +36,11 @@ impl Messages {
 
     /// A message that has all its fields; of a `oneof` the last counts.
     fn full(&self, message: &str) -> Vec<u8> {
-        self.named(message).field.iter().flat_map(|field| self.field(field)).collect()
+        // A parameter's scope is an instrument or a year.
+        let fits = |field: &&FieldDescriptorProto| {
+            !message.ends_with(".ParameterChange") || field.name() != "year"
+        };
+        self.named(message).field.iter().filter(fits).flat_map(|field| self.field(field)).collect()
     }
 
     fn field(&self, field: &FieldDescriptorProto) -> Vec<u8> {
@@ -62,6 +66,7 @@ const CONTENT: &str = "registry.v1.ControlledCommand";
 fn text(field: &str) -> &'static str {
     match field {
         "uscc" => CODE,
+        "value" => "10",
         _ if field.ends_with("instrument") => "CEA-2020",
         _ if field.ends_with("date") || field == "dates" => "2021-12-16",
         _ if field.ends_with("_yuan") => "43.16",

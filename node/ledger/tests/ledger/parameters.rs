@@ -1,0 +1,264 @@
+//! Dated parameters: their values as text, which row counts, and that each binds what it names.
+//! Numbered examples are those of the market's published rules and data.
+
+use registry_ledger::journal::Event;
+use registry_ledger::{
+    Command, DayState, Ledger, LedgerTime, MARKET_RULES, PARAMETER_ROWS_LIMIT,
+    ParameterName as Name, Price, Quantity, Reason, Receipt, Scope, Scoped, Setting, Trade,
+    TradeKind, calendar,
+};
+
+use crate::compliance::{code, year};
+use crate::rejections::Row;
+use crate::repo;
+use crate::rules::activate;
+use crate::world::{BUYER, HOUR_MS, World, cea, date, hex, open_day, settle, submit, today, trade};
+
+pub(crate) fn under_market_rules(mut world: World) -> World {
+    while world.ledger.rules_version() < MARKET_RULES {
+        activate(&mut world);
+    }
+    world
+}
+
+fn market() -> World {
+    under_market_rules(World::market())
+}
+
+pub(crate) fn set(name: Name, scope: Scope, value: &str, from: Option<&str>) -> Command {
+    let setting = Setting::parse(name, scope, value).unwrap();
+    Command::SetParameter { setting, valid_from: from.map(date), document: "notice 4".to_owned() }
+}
+
+/// With one row from today on, and the day open.
+fn open_with(name: Name, value: &str) -> World {
+    let mut world = market();
+    world.ok(set(name, Scope::All, value, None));
+    world.ok(open_day(today()));
+    world
+}
+
+fn band(from: &str) -> Command {
+    set(Name::ListedBand, Scope::All, "5", Some(from))
+}
+
+fn at(hour: i64, ms: i64) -> Trade {
+    let traded_at = LedgerTime(calendar::beijing_midnight(today()).0 + hour * HOUR_MS + ms);
+    Trade { traded_at, ..trade(1) }
+}
+
+fn repos_off(mut world: World) -> World {
+    world.ok(set(Name::Repos, Scope::All, "off", None));
+    world
+}
+
+pub(crate) const ROWS: &[Row] = &[
+    (Reason::RulesVersion, "rules_version", || (World::market(), band("2022-01-04"))),
+    (Reason::WrongInstrument, "instrument", || {
+        (market(), set(Name::BlockBand, Scope::Instrument(code("CEA-2030")), "5", None))
+    }),
+    (Reason::ParameterInUse, "valid_from_date", || {
+        (under_market_rules(World::open()), band("2021-12-16"))
+    }),
+    (Reason::ParameterInUse, "valid_from_date", || {
+        (market(), set(Name::CcerShare, Scope::All, "3", Some("2021-12-15")))
+    }),
+    (Reason::TooLong, "name", || {
+        let mut world = market();
+        for _ in 0..PARAMETER_ROWS_LIMIT {
+            world.ok(band("2022-01-04"));
+        }
+        (world, band("2022-01-04"))
+    }),
+    (Reason::NotTradingDay, "date", || {
+        let mut world = market();
+        world.ok(set(Name::ClosedDays, Scope::Year(year(2021)), "10-01,12-15..12-17", None));
+        (world, open_day(today()))
+    }),
+    (Reason::SwitchedOff, "", || (repos_off(market()), repo::propose_for(repo::terms(), HOUR_MS))),
+    (Reason::SwitchedOff, "", || {
+        let mut world = market();
+        world.ok(repo::propose_for(repo::terms(), HOUR_MS));
+        (repos_off(world), repo::accept(1, BUYER))
+    }),
+];
+
+#[test]
+fn a_value_is_kept_in_one_form_and_what_is_none_is_refused() {
+    let rows: &[(Name, &[(&str, &str)], &[&str])] = &[
+        (
+            Name::ListedBand,
+            &[("7.50", "7.5"), ("010", "10"), ("0.01", "0.01"), ("99.99", "99.99")],
+            &["0", "100", "7.", ".5", "7.125", "+7", "-7", "7 ", "7%", "1e1", "７", "99999999999"],
+        ),
+        (Name::CcerShare, &[("0", "0"), ("100.00", "100")], &["100.01", ""]),
+        (Name::BlockThreshold, &[("1", "1")], &["0", "100,000", "1.0", "9223372036854775808"]),
+        (Name::SurrenderDeadline, &[("2026-12-31", "2026-12-31")], &["2026-02-30", "20261231"]),
+        (
+            Name::Vintages,
+            &[("2025", "2025-2025"), ("2019-2099", "2019-2099")],
+            &["2026-2025", "2018-2020", "2025-", "2019-2020-2021"],
+        ),
+        (
+            Name::ListedHours,
+            &[("09:30-11:30,13:00-24:00", "09:30-11:30,13:00-24:00")],
+            &["9:30-11:30", "13:00-15:00,09:30-11:30", "09:00-09:00", "09:60-11:00", "23:00-24:01"],
+        ),
+        (
+            Name::ClosedDays,
+            &[("none", "none"), ("02-29..02-29,10-01..10-07", "02-29,10-01..10-07")],
+            &["02-30", "10-07..10-01", "01-01..01-03,01-03", "01-01,"],
+        ),
+        (Name::Repos, &[("on", "on"), ("off", "off")], &["ON", "yes"]),
+    ];
+    for (name, read, refused) in rows {
+        let by_year = name.scoped() == Scoped::AlwaysByYear;
+        let scope = if by_year { Scope::Year(year(2026)) } else { Scope::All };
+        for (text, kept) in *read {
+            assert_eq!(Setting::parse(*name, scope, text).unwrap().value().to_string(), *kept);
+        }
+        for text in *refused {
+            let refusal = Setting::parse(*name, scope, text).expect_err(text);
+            assert_eq!((refusal.reason, refusal.field.as_str()), (Reason::Malformed, "value"));
+        }
+    }
+}
+
+#[test]
+fn a_parameter_has_its_own_scopes_only() {
+    let rows = [
+        (Name::ListedBand, Scope::Year(year(2026)), "year"),
+        (Name::Vintages, Scope::All, "year"),
+        (Name::CcerShare, Scope::Instrument(cea()), "instrument"),
+        (Name::Repos, Scope::Year(year(2026)), "year"),
+    ];
+    for (name, scope, field) in rows {
+        assert_eq!(Setting::parse(name, scope, "5").unwrap_err().field, field, "{name}");
+    }
+}
+
+/// Old entries were decided by these: none may ever change.
+#[test]
+fn the_defaults_are_those_published_and_values_of_their_parameter() {
+    let rows = [
+        (2019, "2021-12-31 2019-2020 2019-2026 70"),
+        (2020, "2021-12-31 2019-2020 2019-2026 70"),
+        (2021, "2023-12-31 2019-2022 2019-2026 70"),
+        (2023, "2024-12-31 2019-2023 2019-2026 70"),
+        (2024, "2025-12-31 2019-2024 2019-2026 70"),
+        (2025, "2026-12-31 2025-2026 2025-2099 50"),
+        (2026, "2027-12-31 2025-2026 2025-2099 50"),
+        (2099, "2100-12-31 2025-2099 2025-2099 50"),
+    ];
+    for (of, by_year) in rows {
+        let defaults = Name::ALL.iter().map(|name| {
+            let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
+            let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
+            let value = Ledger::new().parameter(*name, scope, today());
+            assert_eq!(Setting::parse(*name, scope, &value.to_string()).unwrap().value(), &value);
+            value.to_string()
+        });
+        assert_eq!(
+            defaults.collect::<Vec<_>>().join(" "),
+            format!("10 30 100000 00:00-24:00 00:00-24:00 none 5 {by_year} 10000 150 on")
+        );
+    }
+}
+
+#[test]
+fn example_3_6_limits_are_of_the_instruments_own_close() {
+    let limits = |close| Ledger::new().price_limits(cea(), today(), Price(close));
+    assert_eq!(limits(8_210).listed, Some((Price(7_389), Price(9_031))));
+    assert_eq!(limits(8_210).block, Some((Price(5_747), Price(10_673))));
+    assert_eq!(limits(4_346).listed.unwrap().0, Price(3_911));
+}
+
+#[test]
+fn the_row_of_the_scope_that_began_last_counts_then_that_for_all_then_the_default() {
+    let mut world = market();
+    let own = Scope::Instrument(cea());
+    for (scope, value, from) in [
+        (own, "4", "2022-03-01"),
+        (Scope::All, "9", "2022-01-04"),
+        (Scope::All, "2", "2022-06-01"),
+        (Scope::All, "8", "2022-01-04"),
+    ] {
+        world.ok(set(Name::ListedBand, scope, value, Some(from)));
+    }
+    let loaded = Ledger::load(world.ledger.records()).unwrap();
+    for ledger in [&world.ledger, &loaded] {
+        let of = |name, scope, on| ledger.parameter(name, scope, date(on)).to_string();
+        let days = ["2022-01-03", "2022-01-04", "2022-03-01", "2022-06-01"];
+        assert_eq!(days.map(|on| of(Name::ListedBand, own, on)), ["10", "8", "4", "4"]);
+        assert_eq!(days.map(|on| of(Name::ListedBand, Scope::All, on)), ["10", "8", "8", "2"]);
+        assert_eq!(days.map(|on| of(Name::BlockBand, own, on)), ["30"; 4]);
+        assert_eq!(ledger.parameter_rows().count(), 4, "none is replaced");
+    }
+}
+
+#[test]
+fn a_new_band_leaves_the_day_that_is_open_as_it_was() {
+    let mut world = under_market_rules(World::open());
+    let Receipt::Parameter(row) = world.ok(set(Name::ListedBand, Scope::All, "1", None)) else {
+        panic!("no row");
+    };
+    assert_eq!(row.valid_from, date("2021-12-17"));
+    world.stream(&[Trade { price: Price(4_737), ..trade(1) }]);
+    world.advance(DayState::Final);
+
+    world.now.0 += 24 * HOUR_MS;
+    world.ok(open_day(row.valid_from));
+    let next = |price| {
+        let traded_at = LedgerTime(trade(1).traded_at.0 + 24 * HOUR_MS);
+        let trade = Trade { price: Price(price), traded_at, ..trade(1) };
+        Command::SettleTrade { date: row.valid_from, trade }
+    };
+    let refused = world.refused(next(4_785));
+    assert!(refused.message.contains("outside 46.90 to 47.84"), "{refused}");
+    world.ok(next(4_784));
+}
+
+#[test]
+fn every_parameter_of_trading_binds_single_trades_and_chunks_at_its_edge() {
+    let priced = |price| Trade { price: Price(price), ..trade(1) };
+    let sized = |tonnes| Trade { quantity: Quantity(tonnes), ..trade(1) };
+    let block = |trade| Trade { kind: TradeKind::Block, quantity: Quantity(100_000), ..trade };
+    let rows = [
+        (Name::ListedBand, "20", priced(5_167), priced(5_168), Reason::PriceLimit),
+        (Name::BlockBand, "2.5", block(priced(4_198)), block(priced(4_197)), Reason::PriceLimit),
+        (Name::BlockThreshold, "500", sized(499), sized(500), Reason::TradeSize),
+        (
+            Name::ListedHours,
+            "09:30-11:30,13:00-15:00",
+            at(15, 999),
+            at(15, 1_000),
+            Reason::TradeTime,
+        ),
+        (Name::ListedHours, "09:30-11:30,13:00-15:00", at(10, 0), at(12, 0), Reason::TradeTime),
+        (Name::BlockHours, "13:00-15:00", block(at(13, 0)), block(at(13, -1)), Reason::TradeTime),
+    ];
+    for (name, value, within, beyond, reason) in rows {
+        for send in [settle, |trade| submit(1, &[trade])] {
+            let mut world = open_with(name, value);
+            assert_eq!(world.refused(send(beyond)).reason, reason, "{name}");
+            world.ok(send(within));
+        }
+    }
+}
+
+#[test]
+fn a_row_its_event_and_its_answer_are_golden() {
+    let mut world = market();
+    world.ok(set(Name::CcerShare, Scope::Year(year(2025)), "7.50", Some("2022-01-04")));
+    // Number 1, name 7, no instrument, the year, "7.5", the date, "notice 4".
+    let fields = "01070001e90f03372e35013488c8086e6f746963652034";
+    let sealed = world.ledger.take_events().pop().unwrap();
+    assert!(hex(&sealed.bytes).contains(&format!("1b{fields}00")), "{}", hex(&sealed.bytes));
+    assert_eq!(Event::from_bytes(&sealed.bytes).unwrap().to_bytes(), sealed.bytes);
+    let records = world.ledger.records();
+    let last_of = |kind| records.iter().rev().find(|(key, _)| key[0] == kind).unwrap();
+    assert_eq!(hex(&last_of(18).0), "120000000000000001");
+    assert!(hex(&last_of(18).1).starts_with(&format!("01{fields}")));
+    assert!(hex(&last_of(14).1).contains(&format!("0d{fields}")));
+    assert_eq!(Ledger::load(records).unwrap().seal().state_digest, world.state_digest());
+}

@@ -1,0 +1,398 @@
+//! A year under version 7 of the rules: deadlines and arrears, and surrender for a firm that
+//! cannot do it itself. Numbered examples are those of the allocation plans.
+
+use registry_ledger::journal::{Event, EventKind, Subject};
+use registry_ledger::{
+    AccountId, AllocationKind, Command, ComplianceCommand, ComplianceReceipt, EntryFilter,
+    HELP_ASKED_LIMIT, Holding, Ledger, ParameterName as Name, Price, Quantity, Reason, Receipt,
+    Scope, SurrenderState, calendar,
+};
+
+use crate::compliance::{
+    FUND, NOBODY, OWN, apply, approve, carry, ccer, code, correct, decline, holding, hubei, issue,
+    province, recall, record, sold, world, year,
+};
+use crate::freeze::freeze_account;
+use crate::journal::Replay;
+use crate::parameters::{set, under_market_rules};
+use crate::rejections::Row;
+use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, date, hex};
+
+const FIRM: AccountId = SELLER;
+/// Of another province.
+const HELPER: AccountId = POOR;
+const VINTAGE: &str = "CEA-2025";
+
+fn on(world: &mut World, day: &str) {
+    world.now = calendar::beijing_midnight(date(day));
+}
+
+/// A week before the deadline of 2025. The firm owes 1,000,000 t for it and has nothing; its
+/// province has 2,000,000 t, the helper 500.
+fn owing() -> World {
+    let mut world = under_market_rules(world());
+    on(&mut world, "2026-12-24");
+    world.ok(record(FIRM, 2025, 1_000_000));
+    world.ok(issue(OWN, code(VINTAGE), 2_000_000));
+    world.ok(issue(HELPER, code(VINTAGE), 500));
+    world
+}
+
+fn after(mut world: World, commands: impl IntoIterator<Item = Command>) -> World {
+    for command in commands {
+        world.ok(command);
+    }
+    world
+}
+
+fn frozen(mut world: World, account: AccountId) -> World {
+    freeze_account(&mut world, account);
+    world
+}
+
+fn entrust_of(account: AccountId, of: u32, instrument: &str, tonnes: i64) -> Command {
+    Command::Compliance(ComplianceCommand::EntrustSurrender {
+        province: hubei(),
+        account,
+        year: year(of),
+        instrument: code(instrument),
+        quantity: Quantity(tonnes),
+        document: "d".to_owned(),
+    })
+}
+
+fn entrust(tonnes: i64) -> Command {
+    entrust_of(FIRM, 2025, VINTAGE, tonnes)
+}
+
+fn ask_of(helper: AccountId, instrument: &str, tonnes: i64) -> Command {
+    let (instrument, quantity) = (code(instrument), Quantity(tonnes));
+    let (account, year) = (FIRM, year(2025));
+    Command::Compliance(ComplianceCommand::AskHelp { account, helper, year, instrument, quantity })
+}
+
+fn ask(tonnes: i64) -> Command {
+    ask_of(HELPER, VINTAGE, tonnes)
+}
+
+fn give(helper: AccountId, surrender: u64) -> Command {
+    Command::Compliance(ComplianceCommand::GiveHelp { helper, surrender })
+}
+
+fn refuse(party: AccountId, surrender: u64) -> Command {
+    Command::Compliance(ComplianceCommand::DeclineHelp {
+        party,
+        surrender,
+        reason: "no".to_owned(),
+    })
+}
+
+fn asked() -> World {
+    after(owing(), [ask(300)])
+}
+
+fn pre_allocate(instrument: &str, tonnes: i64) -> Command {
+    Command::Compliance(ComplianceCommand::Allocate {
+        province: hubei(),
+        account: BUYER,
+        instrument: code(instrument),
+        kind: AllocationKind::PreAllocation,
+        quantity: Quantity(tonnes),
+        document: "d".to_owned(),
+    })
+}
+
+fn shortfall(world: &World) -> i64 {
+    world.ledger.obligation(FIRM, year(2025), None).unwrap().shortfall().0
+}
+
+/// Registered, and pending out.
+fn tonnes(world: &World, account: AccountId) -> (i64, i64) {
+    let held = holding(world, account, code(VINTAGE));
+    (held.registered.0, held.pending_out.0)
+}
+
+fn of_receipt(receipt: Receipt) -> ComplianceReceipt {
+    let Receipt::Compliance(receipt) = receipt else { panic!("{receipt:?}") };
+    *receipt
+}
+
+pub(crate) const ROWS: &[Row] = &[
+    (Reason::RulesVersion, "rules_version", || (world(), entrust(1))),
+    (Reason::OtherProvince, "province", || (owing(), entrust_of(HELPER, 2025, VINTAGE, 1))),
+    (Reason::AccountFrozen, "province", || (frozen(owing(), OWN), entrust(1))),
+    (Reason::InsufficientHolding, "quantity_tco2e", || (owing(), entrust(2_000_001))),
+    (Reason::VintageNotAllowed, "instrument", || (owing(), entrust_of(FIRM, 2025, "CEA-2020", 1))),
+    (Reason::VintageNotAllowed, "instrument", || {
+        (after(owing(), [issue(OWN, ccer(), 1)]), entrust_of(FIRM, 2025, "CCER", 1))
+    }),
+    (Reason::NoObligation, "year", || (owing(), entrust_of(FIRM, 2026, VINTAGE, 1))),
+    (Reason::OverSurrender, "quantity_tco2e", || {
+        (after(owing(), [entrust(1_000_000)]), entrust(1))
+    }),
+    (Reason::RulesVersion, "rules_version", || (world(), ask(1))),
+    (Reason::UnknownAccount, "helper_account_id", || (owing(), ask_of(NOBODY, VINTAGE, 1))),
+    (Reason::AccountKind, "helper_account_id", || (owing(), ask_of(OWN, VINTAGE, 1))),
+    (Reason::SelfTransfer, "helper_account_id", || (owing(), ask_of(FIRM, VINTAGE, 1))),
+    (Reason::NotPositive, "quantity_tco2e", || (owing(), ask(0))),
+    (Reason::VintageNotAllowed, "instrument", || (owing(), ask_of(HELPER, "CCER", 1))),
+    (Reason::OverSurrender, "quantity_tco2e", || (owing(), ask(1_000_001))),
+    (Reason::TooManyRequests, "account_id", || {
+        (after(owing(), vec![ask(1); HELP_ASKED_LIMIT]), ask(1))
+    }),
+    (Reason::UnknownSurrender, "surrender_id", || (asked(), give(FUND, 1))),
+    (Reason::UnknownSurrender, "surrender_id", || (asked(), refuse(FUND, 1))),
+    (Reason::NotCounterparty, "account_id", || (asked(), give(FIRM, 1))),
+    (Reason::AccountFrozen, "account_id", || (frozen(asked(), HELPER), give(HELPER, 1))),
+    (Reason::InsufficientHolding, "quantity_tco2e", || {
+        (after(owing(), [ask(501)]), give(HELPER, 1))
+    }),
+    (Reason::OverSurrender, "surrender_id", || {
+        (after(asked(), [entrust(999_701)]), give(HELPER, 1))
+    }),
+    (Reason::SurrenderClosed, "surrender_id", || {
+        (after(asked(), [give(HELPER, 1)]), give(HELPER, 1))
+    }),
+    (Reason::SurrenderClosed, "surrender_id", || {
+        (after(asked(), [give(HELPER, 1)]), refuse(HELPER, 1))
+    }),
+    (Reason::SurrenderClosed, "surrender_id", || {
+        (after(asked(), [refuse(FIRM, 1)]), give(HELPER, 1))
+    }),
+    (Reason::HelpNotGiven, "surrender_id", || (asked(), approve(hubei(), 1))),
+    (Reason::UnknownSurrender, "surrender_id", || {
+        (after(asked(), [give(HELPER, 1)]), approve(province(31), 1))
+    }),
+    (Reason::PreAllocationLimit, "quantity_tco2e", || {
+        (after(owing(), [record(BUYER, 2024, 10)]), pre_allocate(VINTAGE, 6))
+    }),
+];
+
+#[test]
+fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
+    for (withheld, surplus, gap) in [(1_200_000, 200_000, 0), (800_000, 0, 200_000)] {
+        let mut world = frozen(owing(), FIRM);
+        let done = of_receipt(world.ok(entrust(withheld)));
+        let ComplianceReceipt::Entrusted { surrender, surplus: got, shortfall: owes } = done else {
+            panic!("{done:?}");
+        };
+        assert_eq!((surrender.quantity.0, got.0, owes.0), (withheld - surplus, surplus, gap));
+        assert_eq!((surrender.state, surrender.holder()), (SurrenderState::Approved, OWN));
+        assert_eq!(shortfall(&world), gap);
+        assert_eq!(
+            (tonnes(&world, FIRM).0, tonnes(&world, OWN).0),
+            (surplus, 2_000_000 - withheld)
+        );
+        let allocations = world.ledger.allocations_after(EntryFilter::default(), 0, 9);
+        assert_eq!(allocations.iter().map(|entry| entry.quantity.0).sum::<i64>(), surplus);
+        world.ledger.check_invariants().unwrap();
+    }
+}
+
+#[test]
+fn an_entrusted_surrender_leaves_room_for_what_waits() {
+    let mut world = after(asked(), [give(HELPER, 1), entrust(1_000_000)]);
+    assert_eq!((tonnes(&world, FIRM).0, shortfall(&world)), (300, 300));
+    world.ok(approve(hubei(), 1));
+    assert_eq!(shortfall(&world), 0);
+}
+
+#[test]
+fn a_helpers_tonnes_meet_a_frozen_firms_obligation_and_never_enter_its_account() {
+    let mut world = frozen(owing(), FIRM);
+    let waiting =
+        |world: &World| [FIRM, HELPER].map(|of| world.ledger.surrenders_waiting(of, 9).len());
+    let steps = [
+        (ask(300), (500, 0), 1_000_000, [1, 1], Holding::default()),
+        (
+            give(HELPER, 1),
+            (200, 300),
+            1_000_000,
+            [1, 1],
+            Holding { registered: Quantity(200), pending_out: Quantity(300), ..Holding::default() },
+        ),
+        (approve(hubei(), 1), (200, 0), 999_700, [0, 0], Holding::default()),
+    ];
+    for (command, of_helper, owed, waits, told) in steps {
+        let ComplianceReceipt::Surrender { holding, .. } = of_receipt(world.ok(command)) else {
+            panic!("no surrender");
+        };
+        assert_eq!(holding, told, "nobody but the helper is told what it holds");
+        assert_eq!((tonnes(&world, HELPER), tonnes(&world, FIRM)), (of_helper, (0, 0)));
+        assert_eq!((shortfall(&world), waiting(&world)), (owed, waits));
+        world.ledger.check_invariants().unwrap();
+    }
+}
+
+#[test]
+fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
+    let ways = [
+        vec![refuse(HELPER, 1)],
+        vec![refuse(FIRM, 1)],
+        vec![give(HELPER, 1), decline(hubei(), 1)],
+    ];
+    for way in ways {
+        let mut world = after(asked(), way);
+        assert_eq!((tonnes(&world, HELPER), shortfall(&world)), ((500, 0), 1_000_000));
+        let last = Event::from_bytes(&world.ledger.take_events().pop().unwrap().bytes).unwrap();
+        assert!(matches!(last.what, EventKind::HelpDeclined { .. }));
+        assert!(last.subjects().starts_with(&[FIRM, HELPER].map(Subject::Account)));
+        world.ok(ask(1_000_000));
+        world.ledger.check_invariants().unwrap();
+    }
+}
+
+#[test]
+fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrears() {
+    let rows = [
+        (2023, "2024-12-31", "2019 2023"),
+        (2024, "2025-12-31", "2019 2023 2024"),
+        (2023, "2025-01-01", "2019 2023 2024 2025 2026"),
+        (2024, "2026-01-01", "2019 2023 2024 2025 2026"),
+        (2025, "2026-12-31", "2025 2026"),
+        (2026, "2027-12-31", "2025 2026"),
+        (2025, "2027-01-01", "2025 2026 2027"),
+    ];
+    let vintages = ["2019", "2023", "2024", "2025", "2026", "2027"];
+    let mut ready = under_market_rules(world());
+    for instrument in vintages.map(|vintage| code(&format!("CEA-{vintage}"))) {
+        if instrument != code(VINTAGE) {
+            ready.ok(Command::RegisterInstrument { instrument, reference_price: Price(1) });
+        }
+        ready.ok(issue(FIRM, instrument, 1));
+    }
+    for (of, day, expected) in rows {
+        let mut world = after(ready.clone(), [record(FIRM, of, 100)]);
+        on(&mut world, day);
+        // The last moment of a deadline, or the first after it.
+        world.now.0 += if day.ends_with("12-31") { 24 * HOUR_MS - 1 } else { 0 };
+        let taken = vintages.into_iter().filter(|vintage| {
+            let command = apply(FIRM, of, code(&format!("CEA-{vintage}")), 1);
+            let refused = world.apply_as("firm/1", command).outcome.err();
+            refused.inspect(|why| assert_eq!(why.reason, Reason::VintageNotAllowed)).is_none()
+        });
+        assert_eq!(taken.collect::<Vec<_>>().join(" "), expected, "{of} on {day}");
+    }
+}
+
+#[test]
+fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor_a_later_one() {
+    let mut old = after(world(), [record(FIRM, 2020, 100), issue(FIRM, cea(), 1)]);
+    old.ok(issue(FIRM, code(VINTAGE), 1));
+    old.ok(Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2025-12-31")) });
+    while old.ledger.rules_version() < 6 {
+        crate::rules::activate(&mut old);
+    }
+    on(&mut old, "2026-12-24");
+    let mut new = under_market_rules(old.clone());
+    for (instrument, before) in
+        [(cea(), Reason::VintageExpiring), (code(VINTAGE), Reason::VintageNotAllowed)]
+    {
+        assert_eq!(old.refused(apply(FIRM, 2020, instrument, 1)).reason, before);
+        new.ok(apply(FIRM, 2020, instrument, 1));
+    }
+}
+
+#[test]
+fn rows_move_a_years_deadline_and_vintages() {
+    let mut world = after(owing(), [issue(FIRM, cea(), 9)]);
+    let (old, of_2025) = (apply(FIRM, 2025, cea(), 1), Scope::Year(year(2025)));
+    assert_eq!(world.refused(old.clone()).reason, Reason::VintageNotAllowed);
+    world.ok(set(Name::Vintages, of_2025, "2020-2025", None));
+    world.ok(old.clone());
+    on(&mut world, "2027-01-05");
+    assert_eq!(world.refused(old.clone()).reason, Reason::VintageNotAllowed);
+    after(world.clone(), [set(Name::ArrearsVintages, of_2025, "2020", None), old.clone()]);
+    after(world, [set(Name::SurrenderDeadline, of_2025, "2027-01-15", None), old]);
+}
+
+#[test]
+fn example_8_4_reductions_are_a_share_of_the_obligation_rounded_down() {
+    let mut world = after(owing(), [correct(1, 1_234_567), issue(FIRM, ccer(), 200_000)]);
+    for (share, limit) in [("5", 61_728), ("7.5", 92_592)] {
+        let mut world = after(world.clone(), [set(Name::CcerShare, Scope::All, share, None)]);
+        assert_eq!(world.refused(apply(FIRM, 2025, ccer(), limit + 1)).reason, Reason::CcerShare);
+        world.ok(apply(FIRM, 2025, ccer(), limit));
+    }
+    world.ok(apply(FIRM, 2025, ccer(), 61_728));
+}
+
+#[test]
+fn example_5_2_a_pre_allocation_is_a_share_of_the_last_emissions_rounded_down() {
+    // 70 % of 2,557 t are 1,789.9 t. Emissions of the vintage's own year do not count.
+    let mut world = after(owing(), [record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
+    world.ok(pre_allocate("CEA-2020", 1_000));
+    assert_eq!(world.refused(pre_allocate("CEA-2020", 790)).reason, Reason::PreAllocationLimit);
+    world.ok(pre_allocate("CEA-2020", 789));
+    world.ok(recall(BUYER, cea(), 10));
+    world.ok(pre_allocate("CEA-2020", 10));
+
+    assert_eq!(world.refused(pre_allocate(VINTAGE, 4_501)).reason, Reason::PreAllocationLimit);
+    world.ok(set(Name::PreAllocationShare, Scope::Year(year(2025)), "60", None));
+    world.ok(pre_allocate(VINTAGE, 5_400));
+}
+
+#[test]
+fn rows_give_base_and_share_of_a_carry_over() {
+    let into = Scope::Year(year(2025));
+    let rows =
+        [set(Name::CarryOverBase, into, "7", None), set(Name::CarryOverShare, into, "50.5", None)];
+    let mut world = after(under_market_rules(sold()), rows);
+    assert_eq!(world.refused(carry(FIRM, "CEA-2020", VINTAGE, 58)).reason, Reason::CarryOverLimit);
+    world.ok(carry(FIRM, "CEA-2020", VINTAGE, 57));
+}
+
+#[test]
+fn a_year_is_met_when_all_is_approved_and_in_time_as_far_as_it_was_applied_for() {
+    let mut world = after(asked(), [give(HELPER, 1), ask(100), entrust(999_600)]);
+    let standing = |world: &World| world.ledger.year_standing(FIRM, year(2025), None).unwrap();
+    on(&mut world, "2027-01-01");
+    world.ok(approve(hubei(), 1));
+    world.ok(give(HELPER, 2));
+    assert_eq!(standing(&world).require_met().unwrap_err().reason, Reason::ObligationOpen);
+    world.ok(approve(hubei(), 2));
+    let met = standing(&world);
+    met.require_met().unwrap();
+    assert_eq!(met.surrendered, [(code(VINTAGE), Quantity(1_000_000))]);
+    assert_eq!((met.in_time, met.last_approved_at), (Quantity(999_900), Some(world.now)));
+
+    world.ok(record(HELPER, 2025, 7));
+    let of_helper = world.ledger.year_standing(HELPER, year(2025), None).unwrap();
+    assert_eq!(of_helper.surrendered, [], "what it gave another is not its own");
+}
+
+#[test]
+fn postings_give_the_balances_and_records_the_same_ledger_in_every_state() {
+    let (mut world, mut replay) = (owing(), Replay::default());
+    let steps = [
+        ask(300),
+        ask(100),
+        ask(50),
+        give(HELPER, 1),
+        give(HELPER, 2),
+        refuse(HELPER, 3),
+        approve(hubei(), 1),
+        decline(hubei(), 2),
+        entrust(1_200_000),
+    ];
+    for command in steps {
+        world.ok(command);
+        replay.follow(&mut world.ledger);
+        let mut loaded = Ledger::load(world.ledger.records()).unwrap();
+        assert_eq!(loaded.seal().state_digest, world.state_digest());
+        loaded.check_invariants().unwrap();
+        let of_helper = EntryFilter { account: Some(HELPER), province: None };
+        assert_eq!(
+            loaded.surrenders_after(of_helper, 0, 9),
+            world.ledger.surrenders_after(of_helper, 0, 9)
+        );
+    }
+    // Number, account 1, Hubei, 2025, the instrument, tonnes; then 0, the giver, and the state.
+    let records = world.ledger.records().into_iter().filter(|(key, _)| key[0] == 33);
+    let records: Vec<_> = records.map(|(_, value)| hex(&value)).collect();
+    assert!(records[0].starts_with("0101012ae90f4345412d32303235d80400010302"), "{records:?}");
+    assert!(
+        records[3].starts_with("0104012ae90f4345412d32303235a8847a000204016402"),
+        "{records:?}"
+    );
+}
