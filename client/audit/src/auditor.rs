@@ -6,9 +6,9 @@ use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
-use super::cluster::Cluster;
-use super::code::Date;
-use super::compliance::{self, Compliance};
+use super::cluster::{Cluster, DATED_PARAMETERS};
+use super::code::{Date, beijing_days};
+use super::compliance::{self, Compliance, InForce};
 use super::day::{Day, State};
 use super::day_trades::hashed;
 use super::dues::Dues;
@@ -17,6 +17,7 @@ use super::finding::{Checked, Finding, Wrong, same};
 use super::freezes::Freezes;
 use super::inclusive::Persons;
 use super::kept::kept;
+use super::parameters::Parameters;
 use super::payments::Payments;
 use super::pledges::Pledges;
 use super::postings;
@@ -24,6 +25,7 @@ use super::proposals::Proposals;
 use super::repos::Repos;
 use super::terms::PledgeParties;
 use super::trade::{TradeLine, TradeRange};
+use super::trade_limits;
 use super::tree::{Tree, leaf_hash};
 use registry_core::formats::TradeTotals;
 use registry_core::ids::hex;
@@ -31,9 +33,7 @@ use registry_core::ids::hex;
 /// More accounts or trades in one event than any request may have.
 pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
 
-/// Since this version of the rules a last usable day binds surrenders and carry-overs.
-const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
-/// Since this version a province's account that a court froze allocates nothing.
+/// Since this version of the rules a province's account that a court froze allocates nothing.
 const FREEZE_BINDS_PROVINCES: u32 = 4;
 /// Since this version the time for top-ups begins anew when a suspended day is resumed.
 const TOPUPS_WAIT_FOR_THE_DAY: u32 = 4;
@@ -116,11 +116,13 @@ pub struct Auditor {
     pub(crate) persons: Persons,
     pub(crate) repos: Repos,
     cluster: Cluster,
+    parameters: Parameters,
 }
 
 kept!(
     Auditor: books, tree, log_index, ledger_time_ms, holidays, day, last_date, loaded, counts,
-    proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster;
+    proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster,
+    parameters;
     without checkpoint, root_then, selling, following
 );
 
@@ -268,6 +270,7 @@ impl Auditor {
     fn check(&mut self, event: &Event, trades: &[TradeLine]) -> Checked {
         let named = event.trades_named().map_or(0, |range| range.count);
         same("trades that the event names", named, trades.len() as u64)?;
+        self.check_in_force(&event.what)?;
         postings::check(event)?;
         let awaited = self.following.take(event, trades)?;
         let mut follows = Vec::new();
@@ -291,11 +294,10 @@ impl Auditor {
                 self.books.open_account(*account, Some(holder))?;
             }
             EventKind::AccountChanged { account, uscc, name, former_uscc, former_name, .. } => {
-                let is_in_force = self.cluster.rules_version() >= HOLDERS_CHANGE;
-                same("whether version 6 of the rules is in force", true, is_in_force)?;
                 let former = (former_uscc.clone(), former_name.clone());
                 self.books.rename(*account, former, (uscc.clone(), name.clone()))?;
             }
+            EventKind::ParameterSet { .. } => self.parameters.take(event, self.last_date)?,
             EventKind::AccountsLoaded { first, count, accounts_sha256: sha256, .. } => {
                 for account in *first..first.saturating_add(*count) {
                     self.books.open_account(account, None)?;
@@ -316,6 +318,7 @@ impl Auditor {
             }
             EventKind::TradesAccepted { date, chunk, first, trades_sha256, .. } => {
                 self.day(*date)?.accept(*chunk, *first, trades_sha256, trades)?;
+                self.check_limits(trades)?;
             }
             EventKind::TradesSettled { date, first, trades_sha256, .. } => {
                 if let Some((parties, tonnes)) = self.selling.take()
@@ -325,6 +328,7 @@ impl Auditor {
                 }
                 let (day, books) = self.day_and_books(*date)?;
                 day.settle(*first, trades_sha256, trades, books)?;
+                self.check_limits(trades)?;
                 self.counts.delivered += trades.len() as u64;
             }
             EventKind::DayClosed { date, trades, tonnes, fen, trades_sha256, closes } => {
@@ -347,6 +351,7 @@ impl Auditor {
             }
             EventKind::TradeAmended { date, before, after, .. } => {
                 self.day(*date)?.amend(before, after.as_ref())?;
+                self.check_limits(after.as_slice())?;
             }
             EventKind::TradesDelivered { date, first, count, held } => {
                 let (day, books) = self.day_and_books(*date)?;
@@ -422,20 +427,33 @@ impl Auditor {
             | EventKind::SurrenderApplied { .. }
             | EventKind::SurrenderApproved { .. }
             | EventKind::SurrenderDeclined { .. }
+            | EventKind::HelpAsked { .. }
+            | EventKind::HelpGiven { .. }
+            | EventKind::HelpApproved { .. }
+            | EventKind::HelpDeclined { .. }
+            | EventKind::SurrenderEntrusted { .. }
             | EventKind::CarriedOver { .. }
             | EventKind::UnitsCancelled { .. }
             | EventKind::Transferred { .. } => {
-                if self.cluster.rules_version() >= LAST_DAY_BINDS_EVERY_USE {
-                    compliance::check_last_day(event, &self.pledges.usable_until)?;
-                }
                 if self.cluster.rules_version() >= FREEZE_BINDS_PROVINCES {
                     compliance::allocated_freely(event, &self.books)?;
                 }
                 if self.cluster.rules_version() >= SALES_CANNOT_CHANGE {
-                    compliance::check_sold_days(event, self.last_date, &self.holidays)?;
+                    compliance::check_sold_days(
+                        event,
+                        self.last_date,
+                        &self.holidays,
+                        &self.parameters,
+                    )?;
                 }
                 let open_day = self.day.as_ref().map(|day| day.date);
-                self.compliance.take(event, &self.books, open_day)?;
+                let in_force = InForce {
+                    rules_version: self.cluster.rules_version(),
+                    parameters: &self.parameters,
+                    usable_until: &self.pledges.usable_until,
+                    today: beijing_days(event.ledger_time_ms),
+                };
+                self.compliance.take(event, &self.books, open_day, in_force)?;
             }
             EventKind::Frozen { .. }
             | EventKind::FreezeLifted { .. }
@@ -482,6 +500,7 @@ impl Auditor {
             | EventKind::RepoReturnMissed { .. }
             | EventKind::RepoFailed { .. }
             | EventKind::RepoExpired { .. } => {
+                self.parameters.check_repo(event)?;
                 let books = &self.books;
                 let return_ahead = self.cluster.rules_version() >= REPO_OPENS_BEFORE_ITS_RETURN;
                 self.repos.take(event, return_ahead, |leg| books.short_of(leg))?;
@@ -495,6 +514,32 @@ impl Auditor {
         self.books.post_all(&event.postings)?;
         self.pledges.check_held(event, &self.books)?;
         self.freezes.check_held(event, &self.books)
+    }
+
+    /// That no event comes before the rules that bring it.
+    fn check_in_force(&self, what: &EventKind) -> Checked {
+        let since = match what {
+            EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
+            EventKind::ParameterSet { .. }
+            | EventKind::HelpAsked { .. }
+            | EventKind::HelpGiven { .. }
+            | EventKind::HelpApproved { .. }
+            | EventKind::HelpDeclined { .. }
+            | EventKind::SurrenderEntrusted { .. } => DATED_PARAMETERS,
+            _ => return Ok(()),
+        };
+        let is_in_force = self.cluster.rules_version() >= since;
+        same(format!("whether version {since} of the rules is in force"), true, is_in_force)
+    }
+
+    /// That trades which the day has just taken keep to its prices, sizes and hours.
+    fn check_limits(&self, trades: &[TradeLine]) -> Checked {
+        match &self.day {
+            Some(day) if self.cluster.rules_version() >= DATED_PARAMETERS => {
+                trade_limits::check(day, &self.parameters, trades)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// What only comes after another event has done so, as that one said.
@@ -536,6 +581,7 @@ impl Auditor {
             return Err(Wrong::new("settlement day", format!("one after {last}"), date));
         }
         same(format!("{date} among the holidays"), false, self.holidays.contains(&date))?;
+        same(format!("{date} among the closed days"), false, self.parameters.is_closed(date))?;
         let mut day = Day::new(date, topup_window_ms)?;
         day.last_closes_fen = self.books.last_closes_fen();
         self.day = Some(day);

@@ -19,7 +19,7 @@ pub(crate) enum Awaited {
     Proceeds { pledge: u64, fen: i64, disposed: bool },
     /// Why an offer has ended: a freeze or a release in the same log entry.
     Reason,
-    /// That a checker approved; what a province allocates it may have
+    /// That a checker approved; what a province allocates or entrusts it may have
     /// proposed itself.
     /// A decision about the cluster is one of operators.
     Approval { province: Option<u8>, by_operators: bool },
@@ -90,6 +90,9 @@ pub(crate) fn approval_of(what: &EventKind) -> Option<Awaited> {
             let province = by_province.then_some(*province);
             Some(Awaited::Approval { province, by_operators: false })
         }
+        EventKind::SurrenderEntrusted { province, .. } => {
+            Some(Awaited::Approval { province: Some(*province), by_operators: false })
+        }
         what if needs_checker(what) => {
             let by_operators = is_of_operators(what);
             Some(Awaited::Approval { province: None, by_operators })
@@ -108,6 +111,8 @@ fn needs_checker(what: &EventKind) -> bool {
     match what {
         EventKind::AccountsLoaded { .. }
         | EventKind::AccountChanged { .. }
+        | EventKind::ParameterSet { .. }
+        | EventKind::SurrenderEntrusted { .. }
         | EventKind::Issued { .. }
         | EventKind::DaySuspended { .. }
         | EventKind::DayResumed { .. }
@@ -184,6 +189,10 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::SurrenderApplied { .. }
         | EventKind::SurrenderApproved { .. }
         | EventKind::SurrenderDeclined { .. }
+        | EventKind::HelpAsked { .. }
+        | EventKind::HelpGiven { .. }
+        | EventKind::HelpApproved { .. }
+        | EventKind::HelpDeclined { .. }
         | EventKind::UnitsCancelled { .. } => false,
         EventKind::InclusiveAccountsOpened { .. }
         | EventKind::InclusiveCredited { .. }

@@ -27,6 +27,10 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
 /// Newest version of the ledger's rules that this audit knows.
 pub(crate) const RULES_KNOWN: u32 = 7;
 
+/// Since this version parameters are dated rows, a year takes the vintages that they name,
+/// a pre-allocation has a limit, and others surrender for a firm.
+pub(crate) const DATED_PARAMETERS: u32 = 7;
+
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
 

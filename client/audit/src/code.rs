@@ -209,6 +209,37 @@ codes! {
         /// Its time was over first.
         Expired = 3 "expired";
     }
+    /// What a dated parameter sets.
+    ParameterName {
+        /// How far a listed trade may be from the previous close.
+        ListedBand = 1 "listed-band";
+        /// How far a block trade may be.
+        BlockBand = 2 "block-band";
+        /// The smallest block trade.
+        BlockThreshold = 3 "block-threshold";
+        /// When listed trades are made.
+        ListedHours = 4 "listed-hours";
+        /// When block trades are made.
+        BlockHours = 5 "block-hours";
+        /// Days without trading, beside weekends and holidays.
+        ClosedDays = 6 "closed-days";
+        /// How much of an obligation reductions may meet.
+        CcerShare = 7 "ccer-share";
+        /// After it, what is owed is arrears.
+        SurrenderDeadline = 8 "surrender-deadline";
+        /// Allowances that a year takes until its deadline.
+        Vintages = 9 "vintages";
+        /// Those that it takes afterwards.
+        ArrearsVintages = 10 "arrears-vintages";
+        /// How much of its last emissions a firm may get in advance.
+        PreAllocationShare = 11 "pre-allocation-share";
+        /// What may be carried over without having sold.
+        CarryOverBase = 12 "carry-over-base";
+        /// How much of what was sold net may be, too.
+        CarryOverShare = 13 "carry-over-share";
+        /// Whether new repos are made.
+        Repos = 14 "repos";
+    }
     /// How a trade was made.
     TradeWay {
         /// 挂牌
@@ -284,6 +315,29 @@ impl Date {
     pub fn from_number(number: u32) -> Option<Self> {
         calendar_date(number)?;
         Some(Self(number))
+    }
+
+    /// `2021-12-16`, written in no other way.
+    pub(crate) fn from_text(text: &str) -> Option<Self> {
+        let date = Self::from_number(text.replace('-', "").parse().ok()?)?;
+        (date.to_string() == text).then_some(date)
+    }
+
+    /// So many days after 1970-01-01.
+    pub(crate) fn from_days(days: i64) -> Option<Self> {
+        let julian = i32::try_from(days.checked_add(EPOCH_JULIAN_DAY)?).ok()?;
+        let (year, month, day) = time::Date::from_julian_day(julian).ok()?.to_calendar_date();
+        let (year, month) = (u32::try_from(year).ok()?, u32::from(u8::from(month)));
+        Some(Self(year * 10_000 + month * 100 + u32::from(day)))
+    }
+
+    pub(crate) fn year(self) -> u64 {
+        (self.0 / 10_000).into()
+    }
+
+    /// MMDD.
+    pub(crate) fn month_and_day(self) -> i64 {
+        (self.0 % 10_000).into()
     }
 
     /// Days since 1970-01-01.

@@ -2,8 +2,8 @@
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
-    AllocationKind, ClusterChange, Date, FreePart, HolderKind, Instrument, Shortage, TradeStatus,
-    TransferCause,
+    AllocationKind, ClusterChange, Date, FreePart, HolderKind, Instrument, ParameterName, Shortage,
+    TradeStatus, TransferCause,
 };
 use super::posting::Posting;
 use super::repos::RepoTerms;
@@ -172,6 +172,11 @@ kinds! {
         account: u64, uscc: String, name: String, former_uscc: String, former_name: String,
         document: String,
     }
+    /// A parameter has a value from a day on.
+    27 ParameterSet {
+        parameter: u64, name: ParameterName, instrument: Option<Instrument>, year: Option<u64>,
+        value: String, valid_from: Date, document: String,
+    }
     /// A command waits for a checker.
     30 Proposed { proposal: u64, content_sha256: [u8; 32], expires_at_ms: i64, }
     /// It was carried out: by the events before this one.
@@ -281,6 +286,22 @@ kinds! {
     99 Transferred { cause: TransferCause, document: String, document_sha256: [u8; 32], }
     /// A court took tonnes that it had frozen.
     100 FreezeExecuted { freeze: u64, account: u64, document: String, document_sha256: [u8; 32], }
+    /// A firm asked another holder for tonnes to surrender.
+    101 HelpAsked {
+        surrender: u64, account: u64, helper: u64, province: u8, year: u64,
+        instrument: Instrument, tonnes: i64,
+    }
+    /// The helper's tonnes wait to be surrendered.
+    102 HelpGiven { surrender: u64, account: u64, }
+    /// They are surrendered for the firm.
+    103 HelpApproved { surrender: u64, account: u64, }
+    /// The firm, its helper or its province said no.
+    104 HelpDeclined { surrender: u64, account: u64, helper: u64, reason: String, }
+    /// A province's account surrendered what was withheld from a firm.
+    105 SurrenderEntrusted {
+        surrender: u64, account: u64, province: u8, year: u64, instrument: Instrument,
+        tonnes: i64, allocation: u64, document: String,
+    }
     /// A platform may credit more.
     120 InclusiveQuotaGranted { platform: u64, name: String, grams: i64, document: String, }
     /// Persons got accounts.

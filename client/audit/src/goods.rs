@@ -32,11 +32,20 @@ pub(crate) fn fits(what: &EventKind, postings: &[Posting]) -> bool {
             moves(&lines, REGISTERED, Place::Pot(GoodsPot::Recalled), true)
         }
         EventKind::Allocated { .. } => moves(&lines, REGISTERED, REGISTERED, false),
-        EventKind::SurrenderApplied { .. } => moves(&lines, REGISTERED, PENDING_OUT, true),
-        EventKind::SurrenderApproved { .. } => {
+        EventKind::SurrenderApplied { .. } | EventKind::HelpGiven { .. } => {
+            moves(&lines, REGISTERED, PENDING_OUT, true)
+        }
+        EventKind::SurrenderApproved { .. } | EventKind::HelpApproved { .. } => {
             moves(&lines, PENDING_OUT, Place::Pot(GoodsPot::Surrendered), true)
         }
         EventKind::SurrenderDeclined { .. } => moves(&lines, PENDING_OUT, REGISTERED, true),
+        EventKind::HelpDeclined { .. } => {
+            lines.is_empty() || moves(&lines, PENDING_OUT, REGISTERED, true)
+        }
+        EventKind::SurrenderEntrusted { account, instrument, tonnes, .. } => {
+            lines.iter().all(|line| line.instrument == *instrument)
+                && entrusts(&lines, *account, *tonnes)
+        }
         EventKind::UnitsCancelled { .. } => {
             moves(&lines, REGISTERED, Place::Pot(GoodsPot::Cancelled), true)
         }
@@ -91,6 +100,17 @@ fn moves(lines: &[Line], from: Place, to: Place, within_one: bool) -> bool {
         && takes.tonnes > 0
         && gives.instrument == takes.instrument
         && whose
+}
+
+/// Out of another account's registered: so much surrendered, and maybe a rest for the firm.
+fn entrusts(lines: &[Line], firm: u64, tonnes: i64) -> bool {
+    let count = |is: &dyn Fn(&Line) -> bool| lines.iter().filter(|line| is(line)).count();
+    let of_firm = |line: &Line| line.account == Some(firm);
+    let withheld = count(&|line| line.place == REGISTERED && !of_firm(line) && line.tonnes < 0);
+    let surrendered =
+        count(&|line| line.place == Place::Pot(GoodsPot::Surrendered) && line.tonnes == tonnes);
+    let rest = count(&|line| line.place == REGISTERED && of_firm(line) && line.tonnes > 0);
+    tonnes > 0 && withheld == 1 && surrendered == 1 && rest <= 1 && lines.len() == 2 + rest
 }
 
 /// Account, instrument and tonnes of the first line in an account.

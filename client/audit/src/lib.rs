@@ -40,6 +40,7 @@ mod kept;
 mod live;
 mod originals;
 mod pages;
+mod parameters;
 mod payments;
 mod pledges;
 mod posting;
@@ -50,6 +51,7 @@ mod repos;
 mod state;
 mod terms;
 mod trade;
+mod trade_limits;
 mod tree;
 
 #[cfg(test)]
@@ -60,8 +62,8 @@ pub use bytes::{DecodeError, Reader, Wire};
 pub use checkpoint::Checkpoint;
 pub use code::{
     AllocationKind, CashPart, CashPot, ClusterChange, Date, FreePart, GoodsPot, HolderKind,
-    Instrument, PositionPart, RepoState, Shortage, TradeStatus, TradeWay, TransferCause,
-    VoucherState,
+    Instrument, ParameterName, PositionPart, RepoState, Shortage, TradeStatus, TradeWay,
+    TransferCause, VoucherState,
 };
 pub use event::{Event, EventKind};
 // The names that programs know them by.

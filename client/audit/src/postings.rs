@@ -73,6 +73,7 @@ fn fits(event: &Event) -> bool {
         }
         EventKind::AccountOpened { .. }
         | EventKind::AccountChanged { .. }
+        | EventKind::ParameterSet { .. }
         | EventKind::BankOpened { .. }
         | EventKind::InstrumentRegistered { .. }
         | EventKind::HolidaysSet { .. }
@@ -166,6 +167,11 @@ fn fits(event: &Event) -> bool {
         | EventKind::SurrenderApplied { .. }
         | EventKind::SurrenderApproved { .. }
         | EventKind::SurrenderDeclined { .. }
+        | EventKind::HelpAsked { .. }
+        | EventKind::HelpGiven { .. }
+        | EventKind::HelpApproved { .. }
+        | EventKind::HelpDeclined { .. }
+        | EventKind::SurrenderEntrusted { .. }
         | EventKind::CarriedOver { .. }
         | EventKind::UnitsCancelled { .. }
         | EventKind::Transferred { .. } => goods::fits(&event.what, postings),

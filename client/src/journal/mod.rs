@@ -13,10 +13,10 @@ pub use registry_audit::{
     AllocationKind, AuditCounts, AuditError, AuditState, Auditor, CashPart, CashPot, Checkpoint,
     ClusterChange, Date, DecodeError, Event, EventKind as What, ExportReport, FileReport, Finding,
     FreePart, FreezeTarget, GoodsPot, HolderKind, Instrument, NodeReport, OtherTonnes,
-    PledgeParties, PledgeTerms, PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms,
-    Shortage, StateError, Statement, TradeLine, TradeRange, TradeStatus as TradeMark, TradeWay,
-    TransferCause, Tree, VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name,
-    leaf_hash,
+    ParameterName, PledgeParties, PledgeTerms, PositionPart, Posting, Reader,
+    RepoState as RepoMark, RepoTerms, Shortage, StateError, Statement, TradeLine, TradeRange,
+    TradeStatus as TradeMark, TradeWay, TransferCause, Tree, VoucherState as VoucherMark, Wire,
+    audit_file, audit_node_from, kind_name, leaf_hash,
 };
 
 /// Audits the registry that a client reads: see [`registry_audit::audit_node`].

@@ -7,15 +7,20 @@ use super::story::{BUYER, POOR, SELLER, audit, caught, cea, date, goods, issued}
 
 pub(super) const HUBEI: u8 = 42;
 
-fn code(text: &str) -> Instrument {
+pub(super) fn code(text: &str) -> Instrument {
     Instrument::from_text(text).expect("an instrument")
 }
 
-fn part(account: u64, instrument: Instrument, part: PositionPart, tonnes: i64) -> Posting {
+pub(super) fn part(
+    account: u64,
+    instrument: Instrument,
+    part: PositionPart,
+    tonnes: i64,
+) -> Posting {
     Posting::Goods { account, instrument, part, tonnes }
 }
 
-fn pot(instrument: Instrument, pot: GoodsPot, tonnes: i64) -> Posting {
+pub(super) fn pot(instrument: Instrument, pot: GoodsPot, tonnes: i64) -> Posting {
     Posting::GoodsPot { instrument, pot, tonnes }
 }
 
@@ -23,12 +28,12 @@ fn document() -> String {
     "鄂环发 7".to_owned()
 }
 
-fn registered(text: &str) -> Change {
+pub(super) fn registered(text: &str) -> Change {
     let (instrument, reference_price_fen) = (code(text), 4_306);
     (EventKind::InstrumentRegistered { instrument, reference_price_fen }, vec![])
 }
 
-fn assigned(account: u64, province: u8) -> Change {
+pub(super) fn assigned(account: u64, province: u8) -> Change {
     (EventKind::ProvinceAssigned { account, province, document: document() }, vec![])
 }
 
@@ -82,7 +87,7 @@ pub(super) fn emitted(emissions: u64, year: u64, tonnes: i64) -> Change {
     )
 }
 
-fn corrected(emissions: u64, corrects: u64, tonnes: i64) -> Change {
+pub(super) fn corrected(emissions: u64, corrects: u64, tonnes: i64) -> Change {
     let (account, report_sha256, document) = (SELLER, [6; 32], document());
     let what = EventKind::EmissionsCorrected {
         emissions,
@@ -103,7 +108,7 @@ pub(super) fn applied(surrender: u64, year: u64, of: Instrument, tonnes: i64) ->
     (EventKind::SurrenderApplied { surrender, province: HUBEI, year }, postings)
 }
 
-fn approved(surrender: u64, of: Instrument, tonnes: i64) -> Change {
+pub(super) fn approved(surrender: u64, of: Instrument, tonnes: i64) -> Change {
     let postings = vec![
         part(SELLER, of, PositionPart::PendingOut, -tonnes),
         pot(of, GoodsPot::Surrendered, tonnes),
@@ -111,7 +116,7 @@ fn approved(surrender: u64, of: Instrument, tonnes: i64) -> Change {
     (EventKind::SurrenderApproved { surrender }, postings)
 }
 
-fn declined(surrender: u64, tonnes: i64) -> Change {
+pub(super) fn declined(surrender: u64, tonnes: i64) -> Change {
     let postings = vec![
         goods(SELLER, PositionPart::PendingOut, -tonnes),
         goods(SELLER, PositionPart::Registered, tonnes),
@@ -295,15 +300,15 @@ fn a_node_that_lists_something_else_is_caught() {
     compare(std::slice::from_ref(&line)).expect("the same");
     let wrong: [(&str, Vec<Obligation>); 5] = [
         ("one missing", vec![]),
-        ("one too many", vec![line, Obligation { account_id: BUYER, ..line }]),
-        ("another account", vec![Obligation { account_id: BUYER, ..line }]),
-        ("less owed", vec![Obligation { obligation_tco2e: 999, ..line }]),
+        ("one too many", vec![line.clone(), Obligation { account_id: BUYER, ..line.clone() }]),
+        ("another account", vec![Obligation { account_id: BUYER, ..line.clone() }]),
+        ("less owed", vec![Obligation { obligation_tco2e: 999, ..line.clone() }]),
         (
             "pending as given",
             vec![Obligation {
                 surrendered_allowances_tco2e: 900,
                 pending_allowances_tco2e: 0,
-                ..line
+                ..line.clone()
             }],
         ),
     ];

@@ -1,0 +1,88 @@
+//! Allocations: from a province's own account to its firms, and in advance only a share.
+
+use super::{Compliance, InForce, next};
+use crate::books::Books;
+use crate::cluster::DATED_PARAMETERS;
+use crate::code::{AllocationKind, HolderKind, Instrument};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same};
+use crate::parameters::share_rounded_down;
+use crate::posting::Posting;
+
+impl Compliance {
+    pub(super) fn allocate(
+        &mut self,
+        event: &Event,
+        books: &Books,
+        in_force: InForce<'_>,
+    ) -> Checked {
+        let EventKind::Allocated { allocation, province, allocated, .. } = event.what else {
+            return Ok(());
+        };
+        next("allocation", &mut self.allocations, allocation)?;
+        for posting in &event.postings {
+            let Posting::Goods { account, instrument, tonnes, .. } = *posting else { continue };
+            self.check_province(account, province, allocated)?;
+            match allocated {
+                AllocationKind::Recall => {
+                    // What is recalled beyond them makes no room for later pre-allocations.
+                    let pre_allocated = self.pre_allocated.entry((account, instrument));
+                    pre_allocated.and_modify(|sum| *sum = (*sum + i128::from(tonnes)).max(0));
+                }
+                _ if tonnes < 0 => self.allocates(account, books)?,
+                AllocationKind::PreAllocation => {
+                    self.pre_allocate(account, instrument, tonnes, in_force)?;
+                }
+                AllocationKind::TrueUp => {}
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_province(
+        &self,
+        account: u64,
+        province: u8,
+        kind: AllocationKind,
+    ) -> Checked {
+        let of = self.province_of(account)?;
+        same(format!("province of account {account} in a {kind}"), province, of)
+    }
+
+    /// Only a province's own account does. The kind of a loaded one is compared with the
+    /// node's word later.
+    pub(super) fn allocates(&mut self, account: u64, books: &Books) -> Checked {
+        self.allocators.insert(account);
+        let kind = books.account(account)?.holder.as_ref().and_then(|holder| holder.kind);
+        same("who allocates", HolderKind::Province, kind.unwrap_or(HolderKind::Province))
+    }
+
+    /// Those under earlier rules had no limit, but count for later ones.
+    fn pre_allocate(
+        &mut self,
+        account: u64,
+        instrument: Instrument,
+        tonnes: i64,
+        in_force: InForce<'_>,
+    ) -> Checked {
+        let sum = self.pre_allocated.entry((account, instrument)).or_default();
+        *sum += i128::from(tonnes);
+        let sum = *sum;
+        let limited = instrument.vintage().filter(|_| in_force.rules_version >= DATED_PARAMETERS);
+        let Some(vintage) = limited else { return Ok(()) };
+        let Some(emitted) = self.last_emissions_before(vintage, account) else { return Ok(()) };
+        let share_bp = in_force.parameters.pre_allocation_share_bp(vintage, in_force.today);
+        let limit = share_rounded_down(emitted.into(), share_bp);
+        if sum <= limit {
+            return Ok(());
+        }
+        let what = format!("tonnes of {instrument} pre-allocated to account {account}");
+        Err(Wrong::new(what, format!("at most {limit}"), sum))
+    }
+
+    fn last_emissions_before(&self, year: u64, account: u64) -> Option<i64> {
+        let ((first_year, _), _) = self.owed.first_key_value()?;
+        let owed = (*first_year..year).rev().find_map(|year| self.owed.get(&(year, account)));
+        owed.map(|owed| owed.tonnes)
+    }
+}

@@ -1,0 +1,49 @@
+//! A surrender from the province's account: all that is open, and the rest for the firm.
+
+use super::surrender::{Application, Stage};
+use super::{Compliance, InForce, given, goods_of, next};
+use crate::books::Books;
+use crate::code::AllocationKind;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, same};
+
+impl Compliance {
+    pub(super) fn entrust(
+        &mut self,
+        event: &Event,
+        books: &Books,
+        in_force: InForce<'_>,
+    ) -> Checked {
+        let EventKind::SurrenderEntrusted {
+            surrender,
+            account,
+            province,
+            year,
+            instrument,
+            tonnes,
+            allocation,
+            ..
+        } = event.what
+        else {
+            return Ok(());
+        };
+        let (giver, _, less) = goods_of(&given(event))?;
+        self.check_province(giver, province, AllocationKind::TrueUp)?;
+        self.allocates(giver, books)?;
+        let (helper, stage) = (None, Stage::Decided);
+        let new = Application { account, helper, province, year, instrument, tonnes, stage };
+        self.add_surrender(surrender, new)?;
+        in_force.check_allowance_serves(instrument, year)?;
+
+        let owed = self.owed_for(&new)?;
+        let open = i128::from(owed.tonnes) - owed.asked().iter().sum::<i128>();
+        let withheld = -i128::from(less);
+        let what = format!("tonnes that are surrendered for account {account}");
+        same(what, withheld.min(open.max(0)), tonnes.into())?;
+        owed.surrendered[0] += i128::from(tonnes);
+        match withheld > tonnes.into() {
+            true => next("allocation", &mut self.allocations, allocation),
+            false => same("number of a true-up without tonnes", 0, allocation),
+        }
+    }
+}

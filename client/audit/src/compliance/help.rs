@@ -1,0 +1,111 @@
+//! A surrender with another holder's tonnes: who takes which step, and in which order.
+
+use super::surrender::{Application, Stage};
+use super::{Compliance, InForce};
+use crate::books::Books;
+use crate::code::HolderKind;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same};
+
+/// Requests of one firm that wait for helpers.
+const MAX_WAITING: u64 = 16;
+
+impl Compliance {
+    pub(super) fn help(&mut self, event: &Event, books: &Books, in_force: InForce<'_>) -> Checked {
+        match event.what {
+            EventKind::HelpAsked {
+                surrender,
+                account,
+                helper,
+                province,
+                year,
+                instrument,
+                tonnes,
+            } => {
+                by_officer_or(event, &[account])?;
+                self.check_helper(helper, account, books)?;
+                same("whether any tonnes are asked for", true, tonnes > 0)?;
+                let (helper, stage) = (Some(helper), Stage::Asked);
+                let new =
+                    Application { account, helper, province, year, instrument, tonnes, stage };
+                self.add_surrender(surrender, new)?;
+                in_force.check_allowance_serves(instrument, year)?;
+                self.check_open(&new, in_force)?;
+                self.begin_waiting(account)
+            }
+            EventKind::HelpGiven { surrender, account } => {
+                let asked = self.advance(surrender, Stage::Asked, Stage::Pending)?;
+                let helper = helper_of(&asked, surrender, account)?;
+                same("actor", &format!("firm/{helper}"), &event.actor)?;
+                asked.check_set_aside(event, surrender, 1)?;
+                in_force.check_serves(asked.instrument, asked.year)?;
+                self.end_waiting(account);
+                self.count_pending(&asked, in_force)
+            }
+            EventKind::HelpApproved { surrender, account } => {
+                let asked = self.advance(surrender, Stage::Pending, Stage::Decided)?;
+                helper_of(&asked, surrender, account)?;
+                by_its_province(event, &asked)?;
+                asked.check_set_aside(event, surrender, -1)?;
+                self.count_decided(&asked, true, in_force)
+            }
+            EventKind::HelpDeclined { surrender, account, helper, .. } => {
+                let was_given = !event.postings.is_empty();
+                let stage = if was_given { Stage::Pending } else { Stage::Asked };
+                let asked = self.advance(surrender, stage, Stage::Decided)?;
+                let what = format!("helper of surrender {surrender}");
+                same(what, helper_of(&asked, surrender, account)?, helper)?;
+                if !was_given {
+                    self.end_waiting(account);
+                    return by_officer_or(event, &[account, helper]);
+                }
+                by_its_province(event, &asked)?;
+                asked.check_set_aside(event, surrender, -1)?;
+                self.count_decided(&asked, false, in_force)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The kind of a loaded account is known only once it has allocated.
+    fn check_helper(&self, helper: u64, firm: u64, books: &Books) -> Checked {
+        let kind = books.account(helper)?.holder.as_ref().and_then(|holder| holder.kind);
+        let is_province = kind == Some(HolderKind::Province) || self.allocators.contains(&helper);
+        match helper == firm || is_province {
+            true => Err(Wrong::new("helper", "another holder, and no province", helper)),
+            false => Ok(()),
+        }
+    }
+
+    fn begin_waiting(&mut self, firm: u64) -> Checked {
+        let waiting = self.waiting_for_help.entry(firm).or_default();
+        *waiting += 1;
+        if *waiting <= MAX_WAITING {
+            return Ok(());
+        }
+        let what = format!("requests of account {firm} that wait for helpers");
+        Err(Wrong::new(what, format!("at most {MAX_WAITING}"), waiting))
+    }
+
+    fn end_waiting(&mut self, firm: u64) {
+        self.waiting_for_help.entry(firm).and_modify(|waiting| *waiting -= 1);
+    }
+}
+
+/// The helper of a surrender, which is one for this firm.
+fn helper_of(asked: &Application, number: u64, firm: u64) -> Checked<u64> {
+    same(format!("who owes surrender {number}"), asked.account, firm)?;
+    asked.helper.ok_or_else(|| Wrong::new("surrender", "one that has a helper", number))
+}
+
+fn by_its_province(event: &Event, asked: &Application) -> Checked {
+    same("actor", &format!("province/{}", asked.province), &event.actor)
+}
+
+fn by_officer_or(event: &Event, firms: &[u64]) -> Checked {
+    let firms: Vec<String> = firms.iter().map(|firm| format!("firm/{firm}")).collect();
+    if event.actor.starts_with("registry/") || firms.contains(&event.actor) {
+        return Ok(());
+    }
+    Err(Wrong::new("actor", format!("{} or an officer", firms.join(" or ")), &event.actor))
+}

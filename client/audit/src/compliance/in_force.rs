@@ -1,0 +1,59 @@
+//! What is in force when an event of yearly compliance is decided, and which units serve.
+
+use std::collections::BTreeMap;
+
+use crate::cluster::DATED_PARAMETERS;
+use crate::code::{Date, Instrument};
+use crate::finding::{Checked, Wrong, same};
+use crate::parameters::Parameters;
+
+/// Since this version of the rules a last usable day binds surrenders and carry-overs.
+const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
+
+/// Rules, parameters and last usable days, on a day.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct InForce<'a> {
+    pub(crate) rules_version: u32,
+    pub(crate) parameters: &'a Parameters,
+    pub(crate) usable_until: &'a BTreeMap<Instrument, Date>,
+    /// In Beijing, since 1970-01-01.
+    pub(crate) today: i64,
+}
+
+impl InForce<'_> {
+    /// That the instrument's last usable day is not over.
+    pub(super) fn check_usable(&self, instrument: Instrument) -> Checked {
+        let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;
+        match self.usable_until.get(&instrument) {
+            Some(until) if binds && until.days() < self.today => {
+                Err(Wrong::new(format!("last usable day of {instrument}"), "not over", until))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// That a year takes the instrument today.
+    pub(super) fn check_serves(&self, instrument: Instrument, year: u64) -> Checked {
+        let Some(vintage) = instrument.vintage() else { return self.check_usable(instrument) };
+        if self.rules_version < DATED_PARAMETERS {
+            self.check_usable(instrument)?;
+            let what = format!("whether {instrument} is of the era of {year}");
+            return same(what, true, (vintage >= 2025) == (year >= 2025));
+        }
+        let in_arrears = self.parameters.is_in_arrears(year, self.today);
+        let (first, last) = self.parameters.vintages(year, self.today);
+        if !(first..=last).contains(&vintage.cast_signed()) {
+            let what = format!("vintage for {}{year}", if in_arrears { "arrears of " } else { "" });
+            return Err(Wrong::new(what, format!("{first} to {last}"), instrument));
+        }
+        if in_arrears { Ok(()) } else { self.check_usable(instrument) }
+    }
+
+    /// That it is an allowance, too: nobody gives reductions for another.
+    pub(super) fn check_allowance_serves(&self, instrument: Instrument, year: u64) -> Checked {
+        match instrument.vintage() {
+            Some(_) => self.check_serves(instrument, year),
+            None => Err(Wrong::new("what is given for a firm", "an allowance", instrument)),
+        }
+    }
+}

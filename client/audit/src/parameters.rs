@@ -1,0 +1,216 @@
+//! Dated parameters: the rows that officers entered, and what stands on a day.
+//!
+//! Days are counted from 1970-01-01, shares and bands in basis points. Without rows, as
+//! before version 7 of the rules, everything has its default.
+
+mod value;
+
+use std::collections::BTreeMap;
+
+use self::value::Value;
+use super::code::{Date, Instrument, ParameterName as Name, TradeWay, beijing_days};
+use super::event::{Event, EventKind};
+use super::finding::{Checked, Wrong, same};
+use super::kept::kept;
+
+/// All of something, in basis points.
+pub(crate) const WHOLE_BP: i64 = 10_000;
+const MAX_ROWS: u64 = 2_000;
+
+/// An instrument, a year, or neither: all.
+type Scope = (Option<Instrument>, Option<u64>);
+const ALL: Scope = (None, None);
+
+/// Values by name, scope and first day. A later entry for the same day takes the place
+/// of the earlier one, which never counts again.
+type Rows<T> = BTreeMap<(Name, Scope, i64), T>;
+
+/// First and last, both included.
+pub(crate) type Stretch = (i64, i64);
+
+/// The rows so far.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Parameters {
+    entered: u64,
+    numbers: Rows<i64>,
+    stretches: Rows<Vec<Stretch>>,
+}
+
+kept!(Parameters: entered, numbers, stretches);
+
+impl Parameters {
+    /// Enters a row. `last_opened` is the last settlement day.
+    pub(crate) fn take(&mut self, event: &Event, last_opened: Option<Date>) -> Checked {
+        let EventKind::ParameterSet {
+            parameter, name, instrument, year, value, valid_from, ..
+        } = &event.what
+        else {
+            return Ok(());
+        };
+        same("number of a new parameter", self.entered + 1, *parameter)?;
+        if *parameter > MAX_ROWS {
+            return Err(Wrong::new("rows of parameters", format!("at most {MAX_ROWS}"), parameter));
+        }
+        let scope = (*instrument, *year);
+        check_scope(*name, scope)?;
+        check_first_day(*name, *valid_from, last_opened, beijing_days(event.ledger_time_ms))?;
+        let key = (*name, scope, valid_from.days());
+        match Value::read(*name, value) {
+            Some(Value::Number(number)) => {
+                self.numbers.insert(key, number);
+            }
+            Some(Value::Stretches(stretches)) => {
+                self.stretches.insert(key, stretches);
+            }
+            None => {
+                let expected = "one in its range, written as it is kept";
+                return Err(Wrong::new(format!("value of {name}"), expected, format!("{value:?}")));
+            }
+        }
+        self.entered = *parameter;
+        Ok(())
+    }
+
+    /// How far a price may be from the previous close.
+    pub(crate) fn band_bp(&self, way: TradeWay, of: Instrument, day: i64) -> i64 {
+        let (name, default) = match way {
+            TradeWay::Listed => (Name::ListedBand, 1_000),
+            TradeWay::Block => (Name::BlockBand, 3_000),
+        };
+        self.number(name, (Some(of), None), day).unwrap_or(default)
+    }
+
+    /// The smallest block trade.
+    pub(crate) fn block_threshold_tonnes(&self, of: Instrument, day: i64) -> i64 {
+        self.number(Name::BlockThreshold, (Some(of), None), day).unwrap_or(100_000)
+    }
+
+    /// Seconds of the day in Beijing in which trades are made.
+    pub(crate) fn hours(&self, way: TradeWay, of: Instrument, day: i64) -> &[Stretch] {
+        let name = match way {
+            TradeWay::Listed => Name::ListedHours,
+            TradeWay::Block => Name::BlockHours,
+        };
+        self.stretches(name, (Some(of), None), day).unwrap_or(&[(0, 86_400)])
+    }
+
+    /// Whether the date is among the closed days of its year.
+    pub(crate) fn is_closed(&self, date: Date) -> bool {
+        let closed = self.stretches(Name::ClosedDays, (None, Some(date.year())), date.days());
+        within(closed.unwrap_or_default(), date.month_and_day())
+    }
+
+    /// How much of a year's obligation reductions may meet.
+    pub(crate) fn ccer_share_bp(&self, year: u64, today: i64) -> i64 {
+        self.number(Name::CcerShare, (None, Some(year)), today).unwrap_or(500)
+    }
+
+    /// Whether the year's deadline is over.
+    pub(crate) fn is_in_arrears(&self, year: u64, today: i64) -> bool {
+        let default = || {
+            let due_in = match year {
+                ..=2020 => 2021,
+                2021..=2022 => 2023,
+                _ => year.saturating_add(1),
+            };
+            Date::from_text(&format!("{due_in}-12-31")).map(Date::days)
+        };
+        let deadline = self.number(Name::SurrenderDeadline, (None, Some(year)), today);
+        deadline.or_else(default).is_some_and(|deadline| deadline < today)
+    }
+
+    /// The allowances that a year takes today.
+    pub(crate) fn vintages(&self, year: u64, today: i64) -> Stretch {
+        let (name, default) = match (self.is_in_arrears(year, today), year) {
+            (true, ..=2024) => (Name::ArrearsVintages, (2019, 2026)),
+            (true, _) => (Name::ArrearsVintages, (2025, 2099)),
+            (false, 2019 | 2021) => (Name::Vintages, (2019, year.cast_signed() + 1)),
+            (false, ..=2024) => (Name::Vintages, (2019, year.cast_signed())),
+            (false, _) => (Name::Vintages, (2025, year.max(2026).cast_signed())),
+        };
+        let entered = self.stretches(name, (None, Some(year)), today);
+        entered.and_then(<[Stretch]>::first).copied().unwrap_or(default)
+    }
+
+    /// How much of a firm's last emissions it may get in advance.
+    pub(crate) fn pre_allocation_share_bp(&self, vintage: u64, today: i64) -> i64 {
+        let default = if vintage <= 2024 { 7_000 } else { 5_000 };
+        self.number(Name::PreAllocationShare, (None, Some(vintage)), today).unwrap_or(default)
+    }
+
+    /// The most that an account which sold so much net carries over into a vintage.
+    pub(crate) fn carry_over_limit_tonnes(&self, vintage: u64, sold: i128, today: i64) -> i128 {
+        let scope = (None, Some(vintage));
+        let base = self.number(Name::CarryOverBase, scope, today).unwrap_or(10_000);
+        let share_bp = self.number(Name::CarryOverShare, scope, today).unwrap_or(15_000);
+        i128::from(base) + share_rounded_down(sold.max(0), share_bp)
+    }
+
+    /// No repo is offered or opened while they are switched off.
+    pub(crate) fn check_repo(&self, event: &Event) -> Checked {
+        if !matches!(event.what, EventKind::RepoProposed { .. } | EventKind::RepoOpened { .. }) {
+            return Ok(());
+        }
+        let switch = self.number(Name::Repos, ALL, beijing_days(event.ledger_time_ms));
+        same("whether repos are switched off", false, switch == Some(0))
+    }
+
+    fn number(&self, name: Name, scope: Scope, day: i64) -> Option<i64> {
+        standing(&self.numbers, name, scope, day).copied()
+    }
+
+    fn stretches(&self, name: Name, scope: Scope, day: i64) -> Option<&[Stretch]> {
+        standing(&self.stretches, name, scope, day).map(Vec::as_slice)
+    }
+}
+
+/// A share of tonnes that are not negative.
+pub(crate) fn share_rounded_down(tonnes: i128, share_bp: i64) -> i128 {
+    tonnes.saturating_mul(share_bp.into()) / i128::from(WHOLE_BP)
+}
+
+/// Whether one of the stretches has it.
+pub(crate) fn within(stretches: &[Stretch], at: i64) -> bool {
+    stretches.iter().any(|(first, last)| (*first..=*last).contains(&at))
+}
+
+/// The scope's own row that began last, else such a row for all.
+fn standing<T>(rows: &Rows<T>, name: Name, scope: Scope, day: i64) -> Option<&T> {
+    let last = |scope| rows.range((name, scope, i64::MIN)..=(name, scope, day)).next_back();
+    last(scope).or_else(|| last(ALL)).map(|(_, value)| value)
+}
+
+fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
+    let (expected, fits) = match name {
+        Name::ListedBand
+        | Name::BlockBand
+        | Name::BlockThreshold
+        | Name::ListedHours
+        | Name::BlockHours => ("an instrument, or all", year.is_none()),
+        Name::ClosedDays | Name::SurrenderDeadline | Name::Vintages | Name::ArrearsVintages => {
+            ("a year", instrument.is_none() && year.is_some())
+        }
+        Name::CcerShare | Name::PreAllocationShare | Name::CarryOverBase | Name::CarryOverShare => {
+            ("a year, or all", instrument.is_none())
+        }
+        Name::Repos => ("none", (instrument, year) == ALL),
+    };
+    if fits {
+        return Ok(());
+    }
+    let named = instrument.map(|of| of.to_string()).into_iter();
+    let named: Vec<String> = named.chain(year.map(|year| year.to_string())).collect();
+    let found = if named.is_empty() { "all".to_owned() } else { named.join(" and ") };
+    Err(Wrong::new(format!("scope of {name}"), expected, found))
+}
+
+/// No row begins on a day that is decided.
+fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64) -> Checked {
+    let goes_by_trade_date = name <= Name::ClosedDays;
+    let expected = match last_opened {
+        Some(last) if goes_by_trade_date && from <= last => format!("one after {last}"),
+        _ if !goes_by_trade_date && from.days() < today => "today or later".to_owned(),
+        _ => return Ok(()),
+    };
+    Err(Wrong::new(format!("first day of {name}"), expected, from))
+}

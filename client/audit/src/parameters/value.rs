@@ -1,0 +1,98 @@
+//! The text of a parameter's value, of which each value has one.
+
+use super::{Stretch, WHOLE_BP};
+use crate::code::{Date, ParameterName as Name};
+
+const MAX_STRETCHES: usize = 40;
+/// Has every day that any year has.
+const LEAP_YEAR: u32 = 2000;
+
+/// What a row says.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Value {
+    /// Basis points, tonnes, a day since 1970, or 0 for off and 1 for on.
+    Number(i64),
+    /// Seconds of a day, days of a year as MMDD, or vintages.
+    Stretches(Vec<Stretch>),
+}
+
+impl Value {
+    /// None if it is out of range, or not written as it is kept.
+    pub(super) fn read(name: Name, text: &str) -> Option<Self> {
+        let share = |least, most| basis_points(text).filter(|bp| (least..=most).contains(bp));
+        Some(match name {
+            Name::ListedBand | Name::BlockBand => Self::Number(share(1, WHOLE_BP - 1)?),
+            Name::CcerShare | Name::PreAllocationShare => Self::Number(share(0, WHOLE_BP)?),
+            Name::CarryOverShare => Self::Number(share(0, 10 * WHOLE_BP)?),
+            Name::BlockThreshold => Self::Number(whole(text).filter(|tonnes| *tonnes >= 1)?),
+            Name::CarryOverBase => Self::Number(whole(text)?),
+            Name::SurrenderDeadline => Self::Number(Date::from_text(text)?.days()),
+            Name::Repos => Self::Number(match text {
+                "off" => 0,
+                "on" => 1,
+                _ => return None,
+            }),
+            Name::ListedHours | Name::BlockHours => Self::Stretches(in_order(text, hours)?),
+            Name::ClosedDays if text == "none" => Self::Stretches(Vec::new()),
+            Name::ClosedDays => Self::Stretches(in_order(text, days)?),
+            Name::Vintages | Name::ArrearsVintages => Self::Stretches(vec![vintages(text)?]),
+        })
+    }
+}
+
+/// Exactly so many digits.
+fn digits(text: &str, count: usize) -> Option<i64> {
+    let fits = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
+    text.parse().ok().filter(|_| fits)
+}
+
+/// Digits without zeros in front.
+fn whole(text: &str) -> Option<i64> {
+    digits(text, text.len()).filter(|_| text == "0" || !text.starts_with('0'))
+}
+
+/// Per cent with at most two decimals, of which the last is no zero.
+fn basis_points(text: &str) -> Option<i64> {
+    let (per_cent, hundredths) = match text.split_once('.') {
+        None => (text, 0),
+        Some((_, decimals)) if decimals.ends_with('0') => return None,
+        Some((per_cent, decimals)) => {
+            let tenths = digits(decimals, 1).map(|tenths| tenths * 10);
+            (per_cent, tenths.or_else(|| digits(decimals, 2))?)
+        }
+    };
+    whole(per_cent)?.checked_mul(100)?.checked_add(hundredths)
+}
+
+/// Stretches with commas between them, each behind the end of the one before.
+fn in_order(text: &str, stretch: fn(&str) -> Option<Stretch>) -> Option<Vec<Stretch>> {
+    let all: Vec<Stretch> = text.split(',').map(stretch).collect::<Option<_>>()?;
+    let apart = all.windows(2).all(|pair| pair[0].1 < pair[1].0);
+    (apart && all.len() <= MAX_STRETCHES).then_some(all)
+}
+
+/// `09:30-11:30`
+fn hours(text: &str) -> Option<Stretch> {
+    let second = |text: &str| {
+        let (hour, minute) = text.split_once(':')?;
+        let (hour, minute) = (digits(hour, 2)?, digits(minute, 2)?);
+        (minute < 60 && (hour, minute) <= (24, 0)).then_some((hour * 60 + minute) * 60)
+    };
+    let (first, last) = text.split_once('-')?;
+    second(first).zip(second(last)).filter(|(first, last)| first < last)
+}
+
+/// `01-01..01-03`, or one day: `04-06`.
+fn days(text: &str) -> Option<Stretch> {
+    let day = |text: &str| Date::from_text(&format!("{LEAP_YEAR}-{text}")).map(Date::month_and_day);
+    match text.split_once("..") {
+        Some((first, last)) => day(first).zip(day(last)).filter(|(first, last)| first < last),
+        None => day(text).map(|day| (day, day)),
+    }
+}
+
+/// `2025-2026`
+fn vintages(text: &str) -> Option<Stretch> {
+    let (first, last) = text.split_once('-')?;
+    digits(first, 4).zip(digits(last, 4)).filter(|(first, last)| first <= last)
+}

@@ -1,0 +1,83 @@
+//! What a day allows its trades: prices around the previous close, sizes, and hours.
+
+use std::ops::RangeInclusive;
+
+use super::code::{Instrument, TradeWay};
+use super::day::Day;
+use super::finding::{Checked, Wrong};
+use super::parameters::{Parameters, Stretch, WHOLE_BP, within};
+use super::trade::TradeLine;
+
+const DAY_SECONDS: i64 = 86_400;
+
+/// Of one instrument, traded in one way.
+struct Limits<'p> {
+    of: (Instrument, TradeWay),
+    price_fen: RangeInclusive<i64>,
+    tonnes: RangeInclusive<i64>,
+    hours: &'p [Stretch],
+}
+
+/// Holds trades against their day. Limits are looked up once for all trades that share
+/// them, so that a trade costs a few comparisons.
+pub(crate) fn check(day: &Day, parameters: &Parameters, trades: &[TradeLine]) -> Checked {
+    let midnight_ms = day.date.midnight_ms();
+    let mut known: Vec<Limits<'_>> = Vec::new();
+    for trade in trades {
+        let of = (trade.instrument, trade.way);
+        let place = known.iter().position(|limits| limits.of == of).unwrap_or_else(|| {
+            known.push(Limits::on(day, parameters, of));
+            known.len() - 1
+        });
+        known[place].check(trade, midnight_ms)?;
+    }
+    Ok(())
+}
+
+impl<'p> Limits<'p> {
+    fn on(day: &Day, parameters: &'p Parameters, of: (Instrument, TradeWay)) -> Self {
+        let ((instrument, way), date) = (of, day.date.days());
+        let band_bp = parameters.band_bp(way, instrument, date);
+        // An instrument that was registered after the stream ended has no close on this day.
+        let price_fen = day.last_closes_fen.get(&instrument).map_or(1..=i64::MAX, |close_fen| {
+            rounded_half_up(*close_fen, WHOLE_BP - band_bp)
+                ..=rounded_half_up(*close_fen, WHOLE_BP + band_bp)
+        });
+        let threshold = parameters.block_threshold_tonnes(instrument, date);
+        let tonnes = match way {
+            TradeWay::Listed => 1..=threshold - 1,
+            TradeWay::Block => threshold..=i64::MAX,
+        };
+        Self { of, price_fen, tonnes, hours: parameters.hours(way, instrument, date) }
+    }
+
+    fn check(&self, trade: &TradeLine, midnight_ms: i64) -> Checked {
+        let wrong = |what: &str, expected: String, found: i64| {
+            let what = format!("{what} of {} trade {}", trade.way, trade.number);
+            Err(Wrong::new(what, expected, found))
+        };
+        if !self.price_fen.contains(&trade.price_fen) {
+            let expected = format!("{} to {} fen", self.price_fen.start(), self.price_fen.end());
+            return wrong("price", expected, trade.price_fen);
+        }
+        if !self.tonnes.contains(&trade.tonnes) {
+            let expected = match trade.way {
+                TradeWay::Listed => format!("1 to {}", self.tonnes.end()),
+                TradeWay::Block => format!("{} or more", self.tonnes.start()),
+            };
+            return wrong("tonnes", expected, trade.tonnes);
+        }
+        let second = trade.traded_at_ms.saturating_sub(midnight_ms).div_euclid(1_000);
+        if second >= DAY_SECONDS || !within(self.hours, second) {
+            return wrong("time", "one in the hours of its day".to_owned(), trade.traded_at_ms);
+        }
+        Ok(())
+    }
+}
+
+/// A share of a price, to the fen.
+fn rounded_half_up(fen: i64, share_bp: i64) -> i64 {
+    let whole = i128::from(WHOLE_BP);
+    let rounded = (i128::from(fen) * i128::from(share_bp) + whole / 2) / whole;
+    i64::try_from(rounded).unwrap_or(i64::MAX)
+}
