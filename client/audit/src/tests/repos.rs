@@ -231,3 +231,24 @@ fn a_repo_does_not_open_after_its_return_fell_due_since_the_fourth_version() {
     audit(&opened_at(4, 0, due() - 1)).expect("in time");
     audit(&opened_at(4, due(), due() + 1)).expect("agreed on when it was due already");
 }
+
+#[test]
+fn no_repo_is_made_while_they_are_switched_off() {
+    use super::parameters::set;
+    let under_7 = || (2..=7).fold(life(), activated);
+    let switched = |mut steps: Vec<Step>, number, value, from| {
+        let (what, postings) = set(number, ParameterName::Repos, "", value, from);
+        story::go_on(&mut steps, OFFICER, what, postings, 0);
+        steps
+    };
+    let off = |steps| switched(steps, 1, "off", story::DAY);
+    caught("offered", &after(off(under_7()), &[proposed()]), "switched off");
+    let on_offer = after(under_7(), &[proposed()]);
+    caught("opened", &after(off(on_offer), &[opened()]), "switched off");
+    let open = after(under_7(), &[proposed(), opened()]);
+    audit(&after(off(open), &[returned(due())])).expect("an open one is returned");
+    let on_again = switched(off(under_7()), 2, "on", story::DAY);
+    audit(&after(on_again, &[proposed(), opened()])).expect("the later entry counts");
+    let from_tomorrow = switched(under_7(), 1, "off", story::DAY + 1);
+    audit(&after(from_tomorrow, &[proposed(), opened()])).expect("it has not begun");
+}

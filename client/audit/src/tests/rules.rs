@@ -13,9 +13,9 @@ use super::story::{
 const OPERATORS: [&str; 2] = ["operator/op-1", "operator/op-2"];
 
 /// From the life's last event into the next day in Beijing; proposals still stand then.
-const NEXT_DAY_MS: i64 = 10 * 3_600_000;
+pub(super) const NEXT_DAY_MS: i64 = 10 * 3_600_000;
 
-fn year() -> Vec<Step> {
+pub(super) fn year() -> Vec<Step> {
     let mut steps = life();
     for (what, postings) in prepared().into_iter().chain([emitted(1, 2020, 1_000)]) {
         go_on(&mut steps, OFFICER, what, postings, 0);

@@ -235,7 +235,9 @@ pub(super) fn life() -> Vec<Step> {
 }
 
 /// Kinds of events that need a checker.
-const CONTROLLED: [&str; 16] = [
+const CONTROLLED: [&str; 18] = [
+    "ParameterSet",
+    "SurrenderEntrusted",
     "AccountChanged",
     "AccountsLoaded",
     "Issued",

@@ -1,0 +1,63 @@
+//! What the stories under version 7 of the rules are made of. They happen on 2021-12-16,
+//! when Hubei's firm `SELLER` owes 1,000 t for 2020.
+
+use registry_proto::registry::Obligation;
+
+use super::super::*;
+use super::money::Change;
+use super::rules::{NEXT_DAY_MS, activated, year};
+use super::story::{DAY, OFFICER, SELLER, Step, date, go_on};
+
+/// Who does it, what, and how long after the deed before, ms.
+pub(super) type Deed = (&'static str, Change, i64);
+
+pub(super) fn officer(change: Change) -> Deed {
+    (OFFICER, change, 0)
+}
+
+pub(super) fn by(actor: &'static str, (_, change, later_ms): Deed) -> Deed {
+    (actor, change, later_ms)
+}
+
+pub(super) fn next_day((actor, change, _): Deed) -> Deed {
+    (actor, change, NEXT_DAY_MS)
+}
+
+pub(super) fn after(mut steps: Vec<Step>, deeds: &[Deed]) -> Vec<Step> {
+    for (actor, (what, postings), later_ms) in deeds.iter().cloned() {
+        go_on(&mut steps, actor, what, postings, later_ms);
+    }
+    steps
+}
+
+pub(super) fn under(version: u32, deeds: &[Deed]) -> Vec<Step> {
+    after((2..=version).fold(year(), activated), deeds)
+}
+
+/// A court freezes all that leaves an account.
+pub(super) fn frozen(account: u64) -> Deed {
+    let target = FreezeTarget::Account { account };
+    let (court, document) = ("court".to_owned(), "order".to_owned());
+    let order = EventKind::Frozen { freeze: 1, target, account, court, document, stayed: vec![] };
+    officer((order, vec![]))
+}
+
+/// Yesterday was its last usable day.
+pub(super) fn expired(instrument: Instrument) -> Deed {
+    officer((EventKind::UsableUntilSet { instrument, usable_until: Some(date(DAY - 1)) }, vec![]))
+}
+
+/// That all is right, and a node has to list these allowances for 2020.
+pub(super) fn assert_listed(steps: &[Step], surrendered: i64, pending: i64) {
+    let line = Obligation {
+        account_id: SELLER,
+        province: 42,
+        emissions_id: 1,
+        obligation_tco2e: 1_000,
+        surrendered_allowances_tco2e: surrendered,
+        pending_allowances_tco2e: pending,
+        ..Default::default()
+    };
+    let auditor = super::story::audit(steps).expect("all of it is right");
+    auditor.compliance.compare(2020, 0, &[line], true).expect("as the node lists it");
+}
