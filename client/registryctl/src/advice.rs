@@ -227,6 +227,26 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
         "NO_OBLIGATION" => "the emissions must be verified first: `compliance record-emissions`",
         "OVER_SURRENDER" | "CCER_SHARE" => "see what is still owed: `compliance obligation`",
         "UNKNOWN_SURRENDER" | "SURRENDER_CLOSED" => "see what waits: `compliance surrenders`",
+        "VINTAGE_NOT_ALLOWED" => {
+            "see which vintages a year takes: `compliance obligation`; a carry-over goes into a \
+             later one"
+        }
+        "HELP_NOT_GIVEN" => "wait until the helper has given the tonnes: `compliance surrenders`",
+        "TOO_MANY_REQUESTS" => {
+            "see what waits with `compliance surrenders`, and take some back: `compliance \
+             decline-help`"
+        }
+        "OBLIGATION_OPEN" => {
+            "see what is still owed: `compliance obligation`; until then there is `compliance \
+             notice`"
+        }
+        "PRE_ALLOCATION_LIMIT" => {
+            "see what was given with `compliance allocations`, and give the rest as a true-up"
+        }
+        "PARAMETER_IN_USE" => {
+            "propose it anew, with the day that the message names as --from, or without --from"
+        }
+        "SWITCHED_OFF" => "see since when and by which notice: `parameter list`",
         "CARRY_OVER_LIMIT" => "see what was carried over: `compliance carry-overs`",
         "PERIOD_REVERSED" => "exchange the two ends of the period",
         "POSITION_AHEAD" | "POSITION_BEFORE_RECORDS" => {

@@ -23,6 +23,7 @@ use crate::commands::instrument::InstrumentCommand;
 use crate::commands::journal::JournalCommand;
 use crate::commands::load::LoadPopulation;
 use crate::commands::man::Man;
+use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::{FreezeCommand, PledgeCommand};
 use crate::commands::price::PriceCommand;
@@ -166,6 +167,9 @@ pub(crate) enum Command {
     /// A year's allocations, emissions and surrenders (registry, province, firm).
     #[command(subcommand)]
     Compliance(ComplianceCommand),
+    /// Price bands, trading hours, deadlines and shares: see them, set them.
+    #[command(subcommand)]
+    Parameter(ParameterCommand),
     /// Prices and volumes, day by day.
     #[command(subcommand)]
     Price(PriceCommand),

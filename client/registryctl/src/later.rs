@@ -14,6 +14,13 @@ pub(crate) const ACCOUNTS: &[&str] = &["registry", "auditor", "bank", "firm", "p
 pub(crate) const DAYS: &[&str] = &["registry", "exchange", "auditor", "bank", "firm"];
 /// Who may read the price board.
 pub(crate) const PRICES: &[&str] = &["registry", "exchange", "auditor", "bank", "firm", "province"];
+/// Who may read the parameters.
+pub(crate) const PARAMETERS: &[&str] = &[
+    "registry", "exchange", "operator", "auditor", "bank", "firm", "province", "platform",
+    "display",
+];
+/// Who may see what a firm owes.
+pub(crate) const OBLIGATIONS: &[&str] = &["registry", "auditor", "firm", "province"];
 
 /// The error, with advice when it means that the node is of an earlier release: these roles
 /// may make the call.
@@ -28,6 +35,17 @@ pub(crate) fn explained(
     match may && is_unknown_call(&error) {
         true => Error::from(error).context(Advice(advice.to_owned())),
         false => error.into(),
+    }
+}
+
+/// The same of a call that nothing else stands in for. Who names another's account or province is
+/// refused in other words, and no upgrade helps it.
+pub(crate) fn upgraded(error: ClientError, global: &Global, roles: &[&str]) -> Error {
+    let advice =
+        "the node that answered is of an earlier release: ask an upgraded node (--endpoints)";
+    match &error {
+        ClientError::Denied { message, .. } if !message.contains("registry.v1.") => error.into(),
+        _ => explained(error, global, roles, advice),
     }
 }
 

@@ -5,12 +5,14 @@ use crate::commands::account::AccountCommand;
 use crate::commands::backup::BackupCommand;
 use crate::commands::bank::{BankCommand, CashCommand};
 use crate::commands::cluster::ClusterCommand;
+use crate::commands::compliance::ComplianceCommand;
 use crate::commands::control::ControlCommand;
 use crate::commands::day::DayCommand;
 use crate::commands::failover::FailoverCommand;
 use crate::commands::inclusive::InclusiveCommand;
 use crate::commands::instrument::InstrumentCommand;
 use crate::commands::journal::JournalCommand;
+use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::FreezeCommand;
 use crate::commands::repo::RepoCommand;
@@ -85,6 +87,8 @@ impl Task {
             Command::Account(AccountCommand::Load(_)) | Command::LoadPopulation(_) => Self::Load,
             Command::Compliance(command) if command.is_read() => Self::Read,
             Command::Compliance(_) => Self::Write,
+            Command::Parameter(ParameterCommand::List(_)) => Self::Read,
+            Command::Parameter(ParameterCommand::Set(_)) => Self::Write,
             Command::Control(ControlCommand::List(_) | ControlCommand::Show(_)) => Self::Read,
             Command::Account(_)
             | Command::Cluster(_)
@@ -169,6 +173,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Drill(_)
             | Command::Console(_)
             | Command::Cash(CashCommand::Instructions(_))
+            | Command::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
             | Command::Journal(JournalCommand::Export(_))
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)

@@ -5,19 +5,19 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand, ValueEnum};
-use registry_client::ProvinceClient;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    AllocationKind, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest,
-    AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder, DeclineSurrenderRequest,
-    EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest, SurrenderReply,
-    TransferCause,
+    AllocationKind, AllocationOrder, AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder,
+    EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest, TransferCause,
 };
 use sha2::{Digest as _, Sha256};
 
+use super::compliance_document::{Save, Verify};
+use super::compliance_help::{AskHelp, DeclineHelp, GiveHelp};
 use super::compliance_lists::{
     CancellationsList, CarryOversList, EntryList, Obligation, Province, Shortfall,
 };
+use super::compliance_surrender::{Apply, Decision, Decline, Entrust};
 use super::control;
 use super::{consent, effect};
 use crate::account_arg::AccountArg;
@@ -57,12 +57,31 @@ pub(crate) enum ComplianceCommand {
     Apply(Apply),
     /// Approve a surrender, for good (province).
     Approve(Decision),
-    /// Decline a surrender: the firm has its tonnes back (province).
+    /// Decline a surrender: who gave the tonnes has them back (province).
     Decline(Decline),
+    /// Propose to surrender a firm's withheld allocation (registry, province).
+    ///
+    /// The province's account gives all of --quantity. What the firm owes of it is surrendered,
+    /// and the rest is the firm's. The firm may be frozen.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Entrust(Entrust),
+    /// Ask another holder for allowances to surrender (registry, firm).
+    ///
+    /// The firm may be frozen. The helper answers with `compliance give-help` or `compliance
+    /// decline-help`; then the firm's province decides.
+    AskHelp(AskHelp),
+    /// Give your allowances for the obligation of a firm that asked (firm).
+    ///
+    /// The tonnes are set aside at once, and come back only if the firm's province declines.
+    GiveHelp(GiveHelp),
+    /// Say no to a request for help, or take your own back (registry, firm).
+    DeclineHelp(DeclineHelp),
     /// Propose to turn tonnes of an old vintage into a later one (registry).
     ///
-    /// An account may carry over 10,000 t and, if it sold more than it bought on the days named,
-    /// one and a half times the difference; never more than it has registered.
+    /// An account may carry over a base and, if it sold more than it bought on the days named, a
+    /// share of the difference; never more than it has registered. `parameter list` has both.
     ///
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
@@ -81,6 +100,20 @@ pub(crate) enum ComplianceCommand {
     Province(Province),
     /// Show what a firm owes for a year (registry, auditor, province, firm).
     Obligation(Obligation),
+    /// Save a signed notice of what a firm owes (registry, auditor, province, firm).
+    ///
+    /// The file (履约通知书) is text to read and print, in Chinese and English.
+    Notice(Save),
+    /// Save a signed certificate of compliance (registry, auditor, province, firm).
+    ///
+    /// The file (履约证书) is text to read and print, in Chinese and English. There is none while
+    /// anything is owed for the year.
+    Certificate(Save),
+    /// Check a saved notice or certificate; asks no node.
+    ///
+    /// Exit code 7 means that its signature, its signer or its text does not fit: do not rely on
+    /// it.
+    Verify(Verify),
     /// List firms that still owe something for a year (registry, auditor, province).
     Shortfall(Shortfall),
     /// List verified emissions (registry, auditor, province, firm).
@@ -100,10 +133,10 @@ pub(crate) enum ComplianceCommand {
 pub(crate) struct Tonnes {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long)]
-    instrument: String,
+    pub(super) instrument: String,
     /// Whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
-    quantity: i64,
+    pub(super) quantity: i64,
 }
 
 /// A document and its hash.
@@ -211,39 +244,6 @@ pub(crate) struct CorrectEmissions {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Apply {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
-    #[arg(long)]
-    account: AccountArg,
-    /// Year of the emissions that the tonnes are surrendered for, such as 2024.
-    #[arg(long)]
-    year: u32,
-    #[command(flatten)]
-    tonnes: Tonnes,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct Decision {
-    /// Code of your own province, as `whoami` shows it.
-    #[arg(long)]
-    province: u32,
-    /// Number of the application, as `compliance surrenders` shows it.
-    #[arg(long)]
-    surrender: u64,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct Decline {
-    #[command(flatten)]
-    decision: Decision,
-    /// Reason, which stays in the record.
-    ///
-    /// At most 200 letters or 66 Chinese characters.
-    #[arg(long)]
-    reason: String,
-}
-
-#[derive(Debug, Args)]
 pub(crate) struct CarryOver {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
@@ -344,11 +344,18 @@ impl ComplianceCommand {
             Self::Apply(apply) => apply.run(global).await,
             Self::Approve(decision) => decision.approve(global).await,
             Self::Decline(decline) => decline.run(global).await,
+            Self::Entrust(order) => control::propose(global, order.command(global).await?).await,
+            Self::AskHelp(ask) => ask.run(global).await,
+            Self::GiveHelp(give) => give.run(global).await,
+            Self::DeclineHelp(decline) => decline.run(global).await,
             Self::CarryOver(order) => control::propose(global, order.command(global).await?).await,
             Self::Cancel(cancel) => cancel.run(global).await,
             Self::Transfer(order) => control::propose(global, order.command(global).await?).await,
             Self::Province(province) => province.run(global).await,
             Self::Obligation(obligation) => obligation.run(global).await,
+            Self::Notice(save) => save.notice(global).await,
+            Self::Certificate(save) => save.certificate(global).await,
+            Self::Verify(verify) => verify.run(),
             Self::Shortfall(shortfall) => shortfall.run(global).await,
             Self::Emissions(list) => list.emissions(global).await,
             Self::Surrenders(list) => list.surrenders(global).await,
@@ -358,12 +365,15 @@ impl ComplianceCommand {
         }
     }
 
-    /// Whether it changes nothing.
+    /// Whether it changes nothing at the registry.
     pub(crate) fn is_read(&self) -> bool {
         matches!(
             self,
             Self::Province(_)
                 | Self::Obligation(_)
+                | Self::Notice(_)
+                | Self::Certificate(_)
+                | Self::Verify(_)
                 | Self::Shortfall(_)
                 | Self::Emissions(_)
                 | Self::Surrenders(_)
@@ -455,57 +465,6 @@ impl CorrectEmissions {
             document: self.document.clone(),
         }))
     }
-}
-
-impl Apply {
-    async fn run(&self, global: &Global) -> Result<Page> {
-        let request = ApplySurrenderRequest {
-            request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
-            year: self.year,
-            instrument: self.tonnes.instrument.clone(),
-            quantity_tco2e: self.tonnes.quantity,
-        };
-        let headline = "asked: nothing is surrendered before the province approves it, \
-                        `compliance approve`";
-        let reply = global.registry()?.apply_surrender(request).await?;
-        Ok(surrender_page(&reply).with_headline(headline.to_owned()))
-    }
-}
-
-impl Decision {
-    async fn approve(&self, global: &Global) -> Result<Page> {
-        if consent::is_asked(global) {
-            let effects = effect::surrendered(global, self.province, self.surrender).await?;
-            consent::ask(&effects, &self.surrender.to_string())?;
-        }
-        let request = ApproveSurrenderRequest {
-            request_id: global.write_id(),
-            province: self.province,
-            surrender_id: self.surrender,
-        };
-        let province = ProvinceClient::new(global.connector()?);
-        Ok(surrender_page(&province.approve_surrender(request).await?))
-    }
-}
-
-impl Decline {
-    async fn run(&self, global: &Global) -> Result<Page> {
-        let request = DeclineSurrenderRequest {
-            request_id: global.write_id(),
-            province: self.decision.province,
-            surrender_id: self.decision.surrender,
-            reason: self.reason.clone(),
-        };
-        let province = ProvinceClient::new(global.connector()?);
-        Ok(surrender_page(&province.decline_surrender(request).await?))
-    }
-}
-
-fn surrender_page(reply: &SurrenderReply) -> Page {
-    let surrender = compliance::surrender(&reply.surrender.clone().unwrap_or_default());
-    let holding = account::holding(&reply.holding.clone().unwrap_or_default());
-    Page::default().one(surrender).many("holding", vec![holding]).stamp(stamp(reply.stamp))
 }
 
 impl CarryOver {

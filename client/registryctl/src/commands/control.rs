@@ -18,7 +18,8 @@ use crate::args::Global;
 use crate::exit::Usage;
 use crate::output::{Page, Record};
 use crate::views::{
-    account, cluster, compliance, day, inclusive, pledge, proposal, proposal_words, stamp,
+    account, cluster, compliance, day, inclusive, parameter, pledge, proposal, proposal_words,
+    stamp,
 };
 
 /// Fewest hexadecimal digits of a hash that say which content was looked at.
@@ -280,6 +281,8 @@ fn approved(page: Page, reply: &ApproveReply) -> Page {
         Some(approve_reply::Result::Emissions(entry)) => page.one(compliance::emissions(entry)),
         Some(approve_reply::Result::CarryOver(entry)) => page.one(compliance::carry_over(entry)),
         Some(approve_reply::Result::Transfer(done)) => page.one(compliance::transfer(done)),
+        Some(approve_reply::Result::Entrusted(done)) => page.one(compliance::entrusted(done)),
+        Some(approve_reply::Result::Parameter(row)) => page.one(parameter::parameter(row)),
         Some(approve_reply::Result::Pledge(step)) => page.one(pledge::step(step)),
         Some(approve_reply::Result::Freeze(step)) => page.one(
             Record::default()

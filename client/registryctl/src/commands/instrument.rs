@@ -27,7 +27,7 @@ pub(crate) enum InstrumentCommand {
     Issue(Issue),
     /// Set until when an instrument can meet obligations (registry).
     ///
-    /// No pledge runs longer, and no surrender and no carry-over comes later.
+    /// No pledge runs longer, and no carry-over comes later, nor any surrender but of arrears.
     UsableUntil(UsableUntil),
     /// List instruments with tonnes issued and last close (registry, exchange, auditor).
     List,

@@ -11,7 +11,10 @@ pub(crate) mod cash_flow;
 pub(crate) mod cluster;
 pub(crate) mod completion;
 pub(crate) mod compliance;
+pub(crate) mod compliance_document;
+pub(crate) mod compliance_help;
 pub(crate) mod compliance_lists;
+pub(crate) mod compliance_surrender;
 mod consent;
 pub(crate) mod context;
 pub(crate) mod control;
@@ -34,6 +37,7 @@ pub(crate) mod load;
 pub(crate) mod man;
 pub(crate) mod node;
 mod notes;
+pub(crate) mod parameter;
 pub(crate) mod pki;
 pub(crate) mod pledge;
 pub(crate) mod price;
@@ -75,6 +79,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Instrument(command) => Box::pin(command.run(global)).await?,
         Command::Day(command) => Box::pin(command.run(global)).await?,
         Command::Compliance(command) => Box::pin(command.run(global)).await?,
+        Command::Parameter(command) => Box::pin(command.run(global)).await?,
         Command::Price(command) => Box::pin(command.run(global)).await?,
         Command::Query(command) => Box::pin(command.run(global)).await?,
         Command::Journal(command) => Box::pin(command.run(global)).await?,

@@ -25,7 +25,7 @@ pub(crate) use refusal::Refusal;
 const WIDTH: usize = 100;
 
 /// The groups as help lists them: what people own and trade, then what the registry rests on.
-const ORDER: [&str; 22] = [
+const ORDER: [&str; 23] = [
     "console",
     "account",
     "query",
@@ -37,6 +37,7 @@ const ORDER: [&str; 22] = [
     "freeze",
     "instrument",
     "compliance",
+    "parameter",
     "repo",
     "inclusive",
     "control",

@@ -42,6 +42,8 @@ const NOT_HEARD: &[&str] = &[
     "/help/usage",
     "/console/assets",
     "/console/guard",
+    // Both languages stand in it, and never change.
+    "/compliance_document/text",
     // The page of a report is English, like its file.
     "/drill/html",
     "/drill/svg",

@@ -23,6 +23,8 @@ pub(super) struct Cell {
     pub(super) wide: bool,
     /// How a price stands to the one that it is compared with.
     pub(super) trend: Option<Ordering>,
+    /// Spreadsheets get it behind the details.
+    is_last: bool,
 }
 
 impl Cell {
@@ -88,7 +90,7 @@ impl Record {
     }
 
     fn cell(mut self, key: Key, value: Value, text: Option<String>, wide: bool) -> Self {
-        self.shown.push(Cell { key, value, text, wide, trend: None });
+        self.shown.push(Cell { key, value, text, wide, trend: None, is_last: false });
         self
     }
 
@@ -143,10 +145,21 @@ impl Record {
         self
     }
 
+    /// With values that came after a release: its columns in spreadsheets, which end with the
+    /// details, keep their places.
+    pub(crate) fn followed_by(self, mut later: Self) -> Self {
+        for cell in &mut later.shown {
+            cell.is_last = true;
+        }
+        self.and(later)
+    }
+
     /// In the order of the record, which JSON does not keep.
     pub(super) fn into_pairs(self) -> impl Iterator<Item = (String, Value)> {
-        let shown = self.shown.into_iter().map(|cell| (cell.key, cell.value));
-        shown.chain(self.details).map(|(key, value)| (key.into_owned(), value))
+        let (last, first): (Vec<Cell>, _) = self.shown.into_iter().partition(|cell| cell.is_last);
+        let pairs = |cells: Vec<Cell>| cells.into_iter().map(|cell| (cell.key, cell.value));
+        let all = pairs(first).chain(self.details).chain(pairs(last));
+        all.map(|(key, value)| (key.into_owned(), value))
     }
 
     pub(crate) fn into_json(self) -> Map<String, Value> {

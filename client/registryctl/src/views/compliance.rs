@@ -2,9 +2,10 @@
 
 use registry_client::hex;
 use registry_client::proto::{
-    Allocation, Cancellation, CarryOver, Emissions, NonTradeTransfer, Obligation, Surrender,
-    TransferDone,
+    Allocation, Cancellation, CarryOver, Emissions, EntrustedDone, NonTradeTransfer, Obligation,
+    Surrender, TransferDone,
 };
+use serde_json::Value;
 
 use super::message::columns;
 use crate::output::Record;
@@ -52,7 +53,7 @@ pub(crate) fn emissions(entry: &Emissions) -> Record {
 }
 
 pub(crate) fn surrender(entry: &Surrender) -> Record {
-    columns(
+    let record = columns(
         entry,
         &[
             "surrender_id",
@@ -65,9 +66,15 @@ pub(crate) fn surrender(entry: &Surrender) -> Record {
             "applied_at_ms",
             "decided_at_ms",
             "reason",
+            "helper_account_id",
         ],
-    )
-    .narrowed_to(&[
+    );
+    // Few are entrusted: a column of "no" would only widen the list.
+    let record = match entry.entrusted {
+        true => record.with("entrusted", true),
+        false => record.with_nothing("entrusted", false),
+    };
+    record.with("document", entry.document.as_str()).narrowed_to(&[
         "surrender_id",
         "account_id",
         "year",
@@ -75,7 +82,15 @@ pub(crate) fn surrender(entry: &Surrender) -> Record {
         "quantity_tco2e",
         "state",
         "reason",
+        "helper_account_id",
+        "entrusted",
     ])
+}
+
+pub(crate) fn entrusted(done: &EntrustedDone) -> Record {
+    surrender(&done.surrender.clone().unwrap_or_default())
+        .with("surplus_tco2e", done.surplus_tco2e.to_string())
+        .with("shortfall_tco2e", done.shortfall_tco2e.to_string())
 }
 
 pub(crate) fn cancellation(entry: &Cancellation) -> Record {
@@ -137,6 +152,7 @@ pub(crate) fn obligation(line: &Obligation) -> Record {
             "shortfall_tco2e",
         ],
     )
+    .and(terms(line))
     .narrowed_to(&[
         "account_id",
         "year",
@@ -144,7 +160,23 @@ pub(crate) fn obligation(line: &Obligation) -> Record {
         "surrendered_allowances_tco2e",
         "surrendered_reductions_tco2e",
         "shortfall_tco2e",
+        "deadline_date",
     ])
+}
+
+/// By when and with what it is met. A node of an earlier release does not say.
+fn terms(line: &Obligation) -> Record {
+    let keys = [
+        "deadline_date",
+        "deadline_passed",
+        "first_vintage",
+        "last_vintage",
+        "reductions_limit_tco2e",
+    ];
+    match line.deadline_date.is_empty() {
+        true => keys.into_iter().fold(Record::default(), |all, key| all.with(key, Value::Null)),
+        false => columns(line, &keys),
+    }
 }
 
 pub(crate) fn transfer(done: &TransferDone) -> Record {
@@ -159,4 +191,20 @@ pub(crate) fn transfer_order(order: &NonTradeTransfer) -> Record {
         .with("quantity_tco2e", order.quantity_tco2e.to_string())
         .with("document", order.document.as_str())
         .with("document_sha256", hex(&order.document_sha256))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn terms_that_an_earlier_node_does_not_say_are_empty_and_not_0() {
+        let earlier = Obligation { account_id: 17, year: 2025, ..Default::default() };
+        for key in ["deadline_date", "deadline_passed", "first_vintage", "reductions_limit_tco2e"] {
+            assert_eq!(obligation(&earlier).words(key), "", "{key}");
+            assert_eq!(obligation(&earlier).into_json()[key], Value::Null, "{key}");
+        }
+        let now = Obligation { deadline_date: "2026-12-31".to_owned(), ..earlier };
+        assert_eq!(obligation(&now).words("reductions_limit_tco2e"), "0");
+    }
 }

@@ -25,6 +25,15 @@ pub(crate) fn price(price: &DailyPrice) -> Record {
     // The manifest agreed, so the close stands; of delivery it says nothing.
     .with("close_fixed", price.settled)
     .with_detail("settled", price.settled)
+    .followed_by(columns(
+        price,
+        &[
+            "listed_lower_limit_yuan",
+            "listed_upper_limit_yuan",
+            "block_lower_limit_yuan",
+            "block_upper_limit_yuan",
+        ],
+    ))
     .compared_with("previous_close_yuan", &["open_yuan", "high_yuan", "low_yuan", "close_yuan"])
     .narrowed_to(&[
         "date",
@@ -55,6 +64,15 @@ pub(crate) fn price_of_a_day(line: &DailyPrice) -> Record {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::output::Page;
+
+    #[test]
+    fn the_limits_stand_behind_the_columns_that_spreadsheets_had_before() {
+        let sheet = Page::default().list("prices", &[], price).into_sheet(None).expect("a sheet");
+        let end = "block_yuan,close_fixed,settled,listed_lower_limit_yuan,listed_upper_limit_yuan,\
+                   block_lower_limit_yuan,block_upper_limit_yuan\n";
+        assert!(sheet.ends_with(end), "{sheet}");
+    }
 
     #[test]
     fn a_fixed_close_is_not_called_a_settled_one() {

@@ -10,6 +10,7 @@ pub(crate) mod event;
 pub(crate) mod inclusive;
 pub(crate) mod market;
 pub(crate) mod message;
+pub(crate) mod parameter;
 pub(crate) mod pledge;
 pub(crate) mod pledge_story;
 pub(crate) mod proposal;

@@ -8,7 +8,7 @@ use registry_client::proto::{ControlledCommand, Proposal};
 use sha2::{Digest as _, Sha256};
 
 use super::message::{self, columns};
-use super::{compliance, pledge, proposal_words, word};
+use super::{compliance, parameter, pledge, proposal_words, word};
 use crate::output::Record;
 use crate::words::moment;
 
@@ -136,6 +136,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
                 .with("document", order.document)
         }
         Command::NonTradeTransfer(order) => compliance::transfer_order(&order),
+        Command::ParameterChange(change) => parameter::change(&change),
         Command::Allocation(order) => columns(
             &order,
             &["province", "account_id", "kind", "instrument", "quantity_tco2e", "document"],

@@ -3,9 +3,10 @@
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
-    AccountChange, BookLoading, FreezeOrder, NonTradeTransfer, OpeningHolding,
+    AccountChange, BookLoading, FreezeOrder, NonTradeTransfer, OpeningHolding, ParameterChange,
 };
 
+use super::parameter;
 use crate::output::plain;
 use crate::words::grouped;
 
@@ -52,6 +53,16 @@ pub(crate) fn does(command: &Command) -> String {
             format!("turn {tonnes} t of {from} in account {account} into {to} ({document})")
         }
         Command::NonTradeTransfer(order) => transfer(order),
+        Command::EntrustedSurrender(of) => {
+            let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
+            let (province, account, year) = (of.province, of.account_id, of.year);
+            let document = &of.document;
+            format!(
+                "surrender {tonnes} t of {instrument} that province {province} withheld, for what \
+                 account {account} owes for {year} ({document})"
+            )
+        }
+        Command::ParameterChange(change) => setting(change),
         Command::PledgeActivation(of) => {
             format!("put pledge {} in force (filed as {})", of.pledge_id, of.filing_reference)
         }
@@ -118,6 +129,21 @@ fn renaming(change: &AccountChange) -> String {
     }
 }
 
+fn setting(change: &ParameterChange) -> String {
+    let (what, document) = (parameter::meaning(change.name()), &change.document);
+    let value = parameter::measured(change.name(), &change.value);
+    let day = match change.valid_from_date.as_str() {
+        "" => parameter::FIRST_FREE_DAY,
+        day => day,
+    };
+    match parameter::scope(&change.instrument, change.year) {
+        Some(scope) => {
+            format!("set {what} to {value} for {scope}, beginning on {day} ({document})")
+        }
+        None => format!("set {what} to {value}, beginning on {day} ({document})"),
+    }
+}
+
 fn transfer(order: &NonTradeTransfer) -> String {
     let (from, to) = (order.from_account_id, order.to_account_id);
     let document = &order.document;
@@ -156,9 +182,42 @@ fn freeze(order: &FreezeOrder) -> String {
 
 #[cfg(test)]
 mod tests {
-    use registry_client::proto::{Issuance, OpeningBooks};
+    use registry_client::proto::{Issuance, OpeningBooks, ParameterName};
 
     use super::*;
+    use crate::language::Language;
+
+    #[test]
+    fn a_new_value_is_told_with_its_unit_scope_and_day_in_both_languages() {
+        let for_all = ParameterChange {
+            name: ParameterName::ListedBand.into(),
+            value: "7.5".to_owned(),
+            document: "N 1".to_owned(),
+            ..Default::default()
+        };
+        let for_one = ParameterChange {
+            instrument: "CCER".to_owned(),
+            valid_from_date: "2027-01-04".to_owned(),
+            ..for_all.clone()
+        };
+        let rows = [
+            (
+                for_all,
+                "set the price band of listed trades to 7.5%, beginning on the first day that is \
+                 not decided (N 1)",
+                "自首个尚未确定的日期起，将挂牌协议交易涨跌幅设为 7.5%（N 1）",
+            ),
+            (
+                for_one,
+                "set the price band of listed trades to 7.5% for CCER, beginning on 2027-01-04 (N 1)",
+                "自2027-01-04起，将 CCER 的挂牌协议交易涨跌幅设为 7.5%（N 1）",
+            ),
+        ];
+        for (change, en, zh) in rows {
+            assert_eq!(does(&Command::ParameterChange(change)), en);
+            assert_eq!(Language::Zh.say(en), zh);
+        }
+    }
 
     #[test]
     fn a_sentence_has_what_would_change_on_one_line() {

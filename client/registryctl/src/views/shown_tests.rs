@@ -7,8 +7,8 @@ use prost_reflect::{
 use registry_client::proto::{ControlledCommand, Event, Proposal};
 
 use super::{
-    account, cash, cluster, compliance, day, event, inclusive, market, pledge, proposal, query,
-    repo,
+    account, cash, cluster, compliance, day, event, inclusive, market, parameter, pledge, proposal,
+    query, repo,
 };
 
 /// A line for each view and message: a name, and the JSON of a message in which every field
@@ -102,6 +102,7 @@ fn programs_read_what_they_always_read() {
         compliance::carry_over,
         compliance::obligation,
         compliance::transfer,
+        compliance::entrusted,
         day::day,
         day::bank,
         day::trade,
@@ -113,6 +114,7 @@ fn programs_read_what_they_always_read() {
         inclusive::account,
         inclusive::voucher,
         market::price,
+        parameter::parameter,
         pledge::step,
         pledge::terms,
         pledge::substitution,

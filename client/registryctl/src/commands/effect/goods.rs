@@ -4,7 +4,7 @@ use registry_client::ClientError;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
     Account, AccountChange, Freeze, FreezeExecution, FreezeOrder, GetOverviewRequest, Holding,
-    Issuance, ListComplianceRequest, ListFreezesRequest, ListInstrumentsRequest, NonTradeTransfer,
+    Issuance, ListFreezesRequest, ListInstrumentsRequest, NonTradeTransfer, Obligation,
     RecallOrder,
 };
 
@@ -119,7 +119,7 @@ fn frozen(freeze: &Freeze) -> i64 {
     freeze.from_registered_tco2e.saturating_add(freeze.from_trading_tco2e)
 }
 
-fn holding(account: &Account, instrument: &str) -> Holding {
+pub(super) fn holding(account: &Account, instrument: &str) -> Holding {
     let found = account.holdings.iter().find(|held| held.instrument == instrument);
     found.cloned().unwrap_or_default()
 }
@@ -173,34 +173,16 @@ pub(in crate::commands) async fn cancelled(
         "{who} gives up {quantity} t of {instrument} for good, out of {registered} t that are \
          registered; everybody can read it in the public register"
     )];
-    let short = overview.obligations.iter().filter(|owed| owed.shortfall_tco2e > 0);
-    effects.extend(short.map(|owed| {
-        let (year, tonnes) = (owed.year, owed.shortfall_tco2e);
-        format!("for {year} it has still to surrender {tonnes} t")
-    }));
+    effects.extend(still_owed(&overview.obligations));
     Ok(effects)
 }
 
-/// What a province's approval takes from a firm.
-pub(in crate::commands) async fn surrendered(
-    global: &Global,
-    province: u32,
-    surrender_id: u64,
-) -> anyhow::Result<Vec<String>> {
-    let request = ListComplianceRequest {
-        province,
-        after_id: surrender_id.saturating_sub(1),
-        page_size: 1,
-        ..Default::default()
-    };
-    let next = global.reads()?.list_surrenders(request).await?.surrenders.into_iter().next();
-    // What is not there is the registry's to refuse.
-    let found = next.filter(|of| of.surrender_id == surrender_id).map(|of| {
-        let (account, year) = (of.account_id, of.year);
-        let (quantity, instrument) = (of.quantity_tco2e, of.instrument);
-        format!("account {account} surrenders {quantity} t of {instrument} for {year}, for good")
-    });
-    Ok(found.into_iter().collect())
+/// For whoever is about to give tonnes away that it may need itself.
+pub(super) fn still_owed(obligations: &[Obligation]) -> impl Iterator<Item = String> {
+    obligations.iter().filter(|owed| owed.shortfall_tco2e > 0).map(|owed| {
+        let (year, tonnes) = (owed.year, owed.shortfall_tco2e);
+        format!("for {year} it has still to surrender {tonnes} t")
+    })
 }
 
 #[cfg(test)]

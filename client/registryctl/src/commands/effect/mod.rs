@@ -6,7 +6,9 @@
 mod cluster;
 mod day;
 mod goods;
+mod parameter;
 mod pledge;
+mod surrender;
 
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{Account, GetAccountRequest};
@@ -16,8 +18,9 @@ use crate::args::Global;
 use crate::output::{Page, Record};
 
 pub(super) use day::voided;
-pub(super) use goods::{cancelled, surrendered};
+pub(super) use goods::cancelled;
 pub(super) use pledge::defaulted;
+pub(super) use surrender::{helped, surrendered};
 
 /// Sentences, or why there are none.
 type Effects = Result<Vec<String>, ClientError>;
@@ -58,6 +61,8 @@ impl Look<'_> {
             Command::AccountChange(order) => self.account_change(order).await,
             Command::Recall(order) => self.recall(order).await,
             Command::NonTradeTransfer(order) => self.transfer(order).await,
+            Command::EntrustedSurrender(order) => self.entrusted(order).await,
+            Command::ParameterChange(change) => self.parameter_change(change).await,
             Command::FreezeOrder(order) => self.freeze(order).await,
             Command::FreezeLifting(order) => self.lifting(order.freeze_id).await,
             Command::FreezeExecution(order) => self.execution(order).await,

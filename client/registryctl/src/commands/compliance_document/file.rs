@@ -1,0 +1,93 @@
+//! The file: its readable text, and behind that what is signed. See docs/formats.md.
+//!
+//! Only the block is signed. People read the text, so it must be the very one that follows from
+//! the block, and nothing else may stand in the file.
+
+use prost::Message as _;
+use registry_client::proto::{ComplianceDocumentKind as Kind, ComplianceStatement, SignedDocument};
+use registry_client::signed::{PeerAuthority, StatementError};
+use registry_client::verify_compliance;
+
+use super::{base64, text};
+
+/// A document has about 3 KiB.
+pub(super) const MOST_BYTES: u64 = 256 << 10;
+/// Of a line of the block.
+const DIGITS: usize = 64;
+
+/// Why a file is not to be relied on.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Broken {
+    #[error("it is larger than any notice or certificate")]
+    TooLarge,
+    #[error("it is not the text that was saved, in UTF-8")]
+    Encoding,
+    #[error("it has no whole signed block, so it is no notice or certificate")]
+    NoBlock,
+    #[error("its signed block is damaged")]
+    Damaged,
+    #[error("it is a kind of document that this version does not know")]
+    UnknownKind,
+    #[error(transparent)]
+    Signed(#[from] StatementError),
+    #[error("line {0} of its text is not what was signed")]
+    Text(usize),
+}
+
+pub(super) fn written(said: &ComplianceStatement, document: &SignedDocument) -> String {
+    let mut lines = vec![text::of(said, document.signed_at_ms), text::BEGIN.to_owned()];
+    let digits = base64::encode(&document.encode_to_vec());
+    lines.extend(digits.as_bytes().chunks(DIGITS).map(|line| String::from_utf8_lossy(line).into()));
+    lines.push(text::END.to_owned());
+    lines.join("\n") + "\n"
+}
+
+/// What a node of the authority signed, and when.
+pub(super) fn checked(
+    bytes: &[u8],
+    authority: &PeerAuthority,
+) -> Result<(ComplianceStatement, i64), Broken> {
+    if bytes.len() as u64 > MOST_BYTES {
+        return Err(Broken::TooLarge);
+    }
+    let content = decoded(bytes).ok_or(Broken::Encoding)?;
+    let all = lines(&content);
+    let at = |mark: &str| all.iter().position(|(_, line)| *line == mark).ok_or(Broken::NoBlock);
+    let (begin, end) = (at(text::BEGIN)?, at(text::END)?);
+    let block = all.get(begin + 1..end).ok_or(Broken::NoBlock)?;
+    let digits: String = block.iter().map(|(_, line)| *line).collect();
+    let encoded = base64::decode(&digits).ok_or(Broken::Damaged)?;
+    let document = SignedDocument::decode(&encoded[..]).map_err(|_| Broken::Damaged)?;
+
+    let said = verify_compliance(&document, authority)?;
+    if said.kind() == Kind::Unspecified {
+        return Err(Broken::UnknownKind);
+    }
+    let signed = text::of(&said, document.signed_at_ms);
+    // With the mark, so that neither text can go on where the other ends.
+    let signed = lines(&signed).into_iter().map(|(_, line)| line).chain([text::BEGIN]);
+    let differs = all.iter().zip(signed).find(|((_, found), signed)| found != signed);
+    match differs.map(|(found, _)| found).or(all.get(end + 1)) {
+        Some((number, _)) => Err(Broken::Text(*number)),
+        None => Ok((said, document.signed_at_ms)),
+    }
+}
+
+/// Editors of Windows put a byte order mark in front, and some of them save UTF-16.
+fn decoded(bytes: &[u8]) -> Option<String> {
+    let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+        let units = rest.chunks(2).map(|two| two.try_into().ok().map(unit));
+        String::from_utf16(&units.collect::<Option<Vec<u16>>>()?).ok()
+    };
+    match bytes {
+        [0xff, 0xfe, rest @ ..] => wide(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => wide(rest, u16::from_be_bytes),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok(),
+    }
+}
+
+/// The lines that say something, with their numbers: mail changes their ends, and the empty ones.
+fn lines(content: &str) -> Vec<(usize, &str)> {
+    let trimmed = content.lines().map(str::trim_end);
+    (1..).zip(trimmed).filter(|(_, line)| !line.is_empty()).collect()
+}

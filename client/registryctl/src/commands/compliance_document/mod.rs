@@ -1,0 +1,148 @@
+//! A firm's notice (履约通知书) and certificate (履约证书) of a year as files: saved from a node,
+//! and checked without one.
+
+mod base64;
+mod file;
+#[cfg(test)]
+mod tests;
+mod text;
+
+use std::fs::File;
+use std::io::{ErrorKind, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail};
+use clap::Args;
+use prost::Message as _;
+use registry_client::ClientError;
+use registry_client::proto::{
+    ComplianceDocumentKind as Kind, ComplianceStatement, GetComplianceDocumentRequest,
+};
+use registry_client::signed::PeerAuthority;
+
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::exit::{Coded, Usage};
+use crate::later;
+use crate::output::{Page, Record};
+use crate::views::message::columns;
+use crate::views::{compliance, stamp};
+use text::Fulfilment;
+
+#[derive(Debug, Args)]
+pub(crate) struct Save {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    /// Year of the emissions, such as 2024.
+    #[arg(long)]
+    year: u32,
+    /// Code of your own province, such as 42; all others leave it out.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    province: u32,
+    /// Text file to make; one that is there is never overwritten.
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Verify {
+    /// File that `compliance notice` or `compliance certificate` made.
+    file: PathBuf,
+    /// PEM file of the nodes' peer authority. Get it from the registry, never from whoever gave
+    /// you the document.
+    #[arg(long, value_name = "FILE")]
+    peer_ca: PathBuf,
+}
+
+impl Save {
+    pub(super) async fn notice(&self, global: &Global) -> Result<Page> {
+        self.run(global, Kind::Notice).await
+    }
+
+    pub(super) async fn certificate(&self, global: &Global) -> Result<Page> {
+        self.run(global, Kind::Certificate).await
+    }
+
+    async fn run(&self, global: &Global, kind: Kind) -> Result<Page> {
+        let request = GetComplianceDocumentRequest {
+            account_id: self.account.number(global).await?,
+            year: self.year,
+            province: self.province,
+            kind: kind.into(),
+        };
+        let reply = global.reads()?.get_compliance_document(request).await;
+        let reply = reply.map_err(|error| later::upgraded(error, global, later::OBLIGATIONS))?;
+        let document = reply.document.unwrap_or_default();
+        // The text is of what is signed, not of what stands beside that in the answer.
+        let said = ComplianceStatement::decode(document.content.clone()).unwrap_or_default();
+        if said.kind() != kind {
+            bail!(ClientError::Protocol("the answer lacks the signed document".to_owned()));
+        }
+        write_new(&self.out, &file::written(&said, &document))?;
+        let headline = "saved: whoever has the file checks it with `compliance verify`";
+        let page = Page::default().with_headline(headline.to_owned());
+        Ok(signed(page, &self.out, &said, document.signed_at_ms).stamp(stamp(reply.stamp)))
+    }
+}
+
+fn write_new(path: &Path, text: &str) -> Result<()> {
+    let cannot = || format!("cannot write {}", path.display());
+    let mut file = match File::create_new(path) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => bail!(Coded {
+            reason: "FILE",
+            text: format!("{} is there already", path.display()),
+            hint: "choose another --out: nothing is ever overwritten",
+        }),
+        made => made.with_context(cannot)?,
+    };
+    let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
+    // Half a document would stand in the way of the next attempt.
+    written.inspect_err(|_| drop(std::fs::remove_file(path))).with_context(cannot)
+}
+
+impl Verify {
+    pub(super) fn run(&self) -> Result<Page> {
+        let authority = PeerAuthority::from_file(&self.peer_ca);
+        let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
+        let (mut bytes, path) = (Vec::new(), self.file.display());
+        File::open(&self.file)
+            .and_then(|opened| opened.take(file::MOST_BYTES + 1).read_to_end(&mut bytes))
+            .with_context(|| format!("cannot read {path}"))?;
+        let (said, signed_at_ms) = file::checked(&bytes, &authority).map_err(|why| Coded {
+            reason: "REPORT_BROKEN",
+            text: format!("do not rely on {path}: {why}"),
+            hint: "see that --peer-ca is the authority of the nodes' peer port; if it is, ask for \
+                   the file as it was saved, or for a new one",
+        })?;
+        let headline = match said.kind() {
+            Kind::Certificate => "genuine: a node of this authority signed this certificate",
+            _ => "genuine: a node of this authority signed this notice, which is no certificate",
+        };
+        let page = signed(Page::default(), &self.file, &said, signed_at_ms);
+        let note = "it held when it was signed; a later correction of the emissions is not in it";
+        Ok(page.with_headline(headline.to_owned()).note(note.to_owned()))
+    }
+}
+
+/// The page with all that is signed.
+fn signed(page: Page, path: &Path, said: &ComplianceStatement, signed_at_ms: i64) -> Page {
+    let (fulfilment, words) = match Fulfilment::of(said) {
+        Fulfilment::InTime => ("MET_IN_TIME", "met in time"),
+        Fulfilment::Late => ("MET_LATE", "met, but after the deadline"),
+        Fulfilment::Open => ("OPEN", "not met yet"),
+        Fulfilment::Arrears => ("ARREARS", "in arrears"),
+    };
+    let record = Record::default()
+        .with("file", path.display().to_string())
+        .and(columns(said, &["kind", "holder", "uscc"]))
+        .with_words("fulfilment", fulfilment, words.to_owned())
+        .and(compliance::obligation(&said.obligation.clone().unwrap_or_default()))
+        .and(columns(
+            said,
+            &["in_time_tco2e", "last_approved_at_ms", "cluster_id", "log_index", "node_id"],
+        ))
+        .with("signed_at_ms", signed_at_ms);
+    page.one(record)
+        .list("surrendered", &said.surrendered, |of| columns(of, &["instrument", "quantity_tco2e"]))
+}

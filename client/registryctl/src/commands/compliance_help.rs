@@ -1,0 +1,119 @@
+//! A surrender with another holder's allowances: the firm asks, the helper gives or declines.
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::ClientError;
+use registry_client::proto::{AskHelpRequest, DeclineHelpRequest, GiveHelpRequest, Surrender};
+
+use super::compliance::Tonnes;
+use super::compliance_surrender::surrender_page;
+use super::{consent, effect};
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::later;
+use crate::output::Page;
+
+#[derive(Debug, Args)]
+pub(crate) struct AskHelp {
+    /// Account of the firm that owes.
+    #[arg(long)]
+    account: AccountArg,
+    /// Number of the account that is asked for the tonnes; its holder finds it with `whoami`.
+    #[arg(long)]
+    helper: AccountArg,
+    /// Year of the emissions that the tonnes are surrendered for, such as 2024.
+    #[arg(long)]
+    year: u32,
+    #[command(flatten)]
+    tonnes: Tonnes,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct GiveHelp {
+    /// Your own account, which gives the tonnes.
+    #[arg(long)]
+    account: AccountArg,
+    /// Number of the request, as `compliance surrenders` shows it.
+    #[arg(long)]
+    surrender: u64,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DeclineHelp {
+    /// Account that says no: the helper's, or that of the firm that asked.
+    #[arg(long)]
+    account: AccountArg,
+    /// Number of the request, as `compliance surrenders` shows it.
+    #[arg(long)]
+    surrender: u64,
+    /// Reason, which stays in the record.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    reason: String,
+}
+
+impl AskHelp {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = AskHelpRequest {
+            request_id: global.write_id(),
+            account_id: self.account.number(global).await?,
+            helper_account_id: self.helper.number(global).await?,
+            year: self.year,
+            instrument: self.tonnes.instrument.clone(),
+            quantity_tco2e: self.tonnes.quantity,
+        };
+        let reply = global.firm()?.ask_help(request).await.map_err(explained(global, ASKERS))?;
+        let Surrender { surrender_id: id, helper_account_id: helper, .. } =
+            reply.surrender.clone().unwrap_or_default();
+        Ok(surrender_page(&reply).with_headline(format!(
+            "asked: nothing counts before the holder of account {helper} gives the tonnes, \
+             `compliance give-help --account {helper} --surrender {id}`"
+        )))
+    }
+}
+
+impl GiveHelp {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let (account_id, id) = (self.account.number(global).await?, self.surrender);
+        if consent::is_asked(global)
+            && let Some((effects, quantity)) = effect::helped(global, account_id, id).await?
+        {
+            consent::ask(&effects, &quantity.to_string())?;
+        }
+        let request =
+            GiveHelpRequest { request_id: global.write_id(), account_id, surrender_id: id };
+        let reply =
+            global.firm()?.give_help(request).await.map_err(explained(global, &["firm"]))?;
+        let province = reply.surrender.as_ref().map_or(0, |given| given.province);
+        Ok(surrender_page(&reply).with_headline(format!(
+            "given: the tonnes are set aside until province {province} decides, `compliance \
+             approve --province {province} --surrender {id}`"
+        )))
+    }
+}
+
+impl DeclineHelp {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = DeclineHelpRequest {
+            request_id: global.write_id(),
+            account_id: self.account.number(global).await?,
+            surrender_id: self.surrender,
+            reason: self.reason.clone(),
+        };
+        let reply =
+            global.firm()?.decline_help(request).await.map_err(explained(global, ASKERS))?;
+        let account = reply.surrender.as_ref().map_or(0, |declined| declined.account_id);
+        Ok(surrender_page(&reply).with_headline(format!(
+            "declined: no tonnes have moved; what account {account} still owes it has to \
+             surrender itself, or ask for anew"
+        )))
+    }
+}
+
+/// Who may ask for help, and take that back.
+const ASKERS: &[&str] = &["registry", "firm"];
+
+fn explained(global: &Global, roles: &[&str]) -> impl FnOnce(ClientError) -> anyhow::Error {
+    move |error| later::upgraded(error, global, roles)
+}

@@ -1,0 +1,135 @@
+//! A surrender that a firm applies for and its province decides, or that the province entrusts to
+//! the registry.
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::ProvinceClient;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{
+    ApplySurrenderRequest, ApproveSurrenderRequest, DeclineSurrenderRequest, EntrustedSurrender,
+    SurrenderReply,
+};
+
+use super::compliance::Tonnes;
+use super::{consent, effect};
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::output::Page;
+use crate::views::{account, compliance, stamp};
+
+#[derive(Debug, Args)]
+pub(crate) struct Apply {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    /// Year of the emissions that the tonnes are surrendered for, such as 2024.
+    #[arg(long)]
+    year: u32,
+    #[command(flatten)]
+    tonnes: Tonnes,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Decision {
+    /// Code of your own province, as `whoami` shows it.
+    #[arg(long)]
+    province: u32,
+    /// Number of the application, as `compliance surrenders` shows it.
+    #[arg(long)]
+    surrender: u64,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Decline {
+    #[command(flatten)]
+    decision: Decision,
+    /// Reason, which stays in the record.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    reason: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Entrust {
+    /// Province whose account gives the tonnes, such as 42 for Hubei.
+    #[arg(long)]
+    province: u32,
+    /// Account of the firm that owes.
+    #[arg(long)]
+    account: AccountArg,
+    /// Year of the emissions that the tonnes are surrendered for, such as 2024.
+    #[arg(long)]
+    year: u32,
+    #[command(flatten)]
+    withheld: Tonnes,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+impl Apply {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ApplySurrenderRequest {
+            request_id: global.write_id(),
+            account_id: self.account.number(global).await?,
+            year: self.year,
+            instrument: self.tonnes.instrument.clone(),
+            quantity_tco2e: self.tonnes.quantity,
+        };
+        let headline = "asked: nothing is surrendered before the province approves it, \
+                        `compliance approve`";
+        let reply = global.registry()?.apply_surrender(request).await?;
+        Ok(surrender_page(&reply).with_headline(headline.to_owned()))
+    }
+}
+
+impl Decision {
+    pub(super) async fn approve(&self, global: &Global) -> Result<Page> {
+        if consent::is_asked(global) {
+            let effects = effect::surrendered(global, self.province, self.surrender).await?;
+            consent::ask(&effects, &self.surrender.to_string())?;
+        }
+        let request = ApproveSurrenderRequest {
+            request_id: global.write_id(),
+            province: self.province,
+            surrender_id: self.surrender,
+        };
+        let province = ProvinceClient::new(global.connector()?);
+        Ok(surrender_page(&province.approve_surrender(request).await?))
+    }
+}
+
+impl Decline {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = DeclineSurrenderRequest {
+            request_id: global.write_id(),
+            province: self.decision.province,
+            surrender_id: self.decision.surrender,
+            reason: self.reason.clone(),
+        };
+        let province = ProvinceClient::new(global.connector()?);
+        Ok(surrender_page(&province.decline_surrender(request).await?))
+    }
+}
+
+pub(super) fn surrender_page(reply: &SurrenderReply) -> Page {
+    let surrender = compliance::surrender(&reply.surrender.clone().unwrap_or_default());
+    let holding = account::holding(&reply.holding.clone().unwrap_or_default());
+    Page::default().one(surrender).many("holding", vec![holding]).stamp(stamp(reply.stamp))
+}
+
+impl Entrust {
+    pub(super) async fn command(&self, global: &Global) -> Result<Command> {
+        Ok(Command::EntrustedSurrender(EntrustedSurrender {
+            province: self.province,
+            account_id: self.account.number(global).await?,
+            year: self.year,
+            instrument: self.withheld.instrument.clone(),
+            quantity_tco2e: self.withheld.quantity,
+            document: self.document.clone(),
+        }))
+    }
+}

@@ -1,0 +1,84 @@
+//! What a parameter's new value replaces, and whom it does not reach.
+
+use std::collections::BTreeSet;
+
+use registry_client::proto::{
+    ListParametersReply, ListParametersRequest, Parameter, ParameterChange, ParameterName,
+};
+
+use super::{Effects, Look};
+use crate::views::parameter::{meaning, measured, scope};
+
+impl Look<'_> {
+    pub(super) async fn parameter_change(&self, change: &ParameterChange) -> Effects {
+        let date = match change.name() {
+            // A node answers with the closed days of the date's year.
+            ParameterName::ClosedDays => format!("{}-12-31", change.year),
+            _ => change.valid_from_date.clone(),
+        };
+        let request = ListParametersRequest {
+            date,
+            instrument: change.instrument.clone(),
+            year: change.year,
+            consistency: self.global.consistency(),
+        };
+        Ok(replaced(change, &self.reads.list_parameters(request).await?))
+    }
+}
+
+fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> {
+    let scope_of = |row: &Parameter| scope(&row.instrument, row.year);
+    let (what, own_scope) = (meaning(change.name()), scope(&change.instrument, change.year));
+    let mut effects = Vec::new();
+    if let Some(stands) = now.in_force.iter().find(|row| row.name == change.name) {
+        let (before, after) = (&stands.value, &change.value);
+        let [before, after] = [before, after].map(|value| measured(change.name(), value));
+        effects.push(format!("{after} takes the place of {before} as {what}"));
+    }
+    let rows = || now.rows.iter().filter(|row| row.name == change.name);
+    let begins =
+        if change.valid_from_date.is_empty() { &now.date } else { &change.valid_from_date };
+    let later = rows().filter(|row| scope_of(row) == own_scope && row.valid_from_date > *begins);
+    if let Some(day) = later.map(|row| &row.valid_from_date).min() {
+        effects
+            .push(format!("a row that was entered before begins on {day}, and counts from then"));
+    }
+    let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
+    if own_scope.is_none() && !apart.is_empty() {
+        let apart = Vec::from_iter(apart).join(", ");
+        effects.push(format!("rows of their own go before it for {apart}"));
+    }
+    effects
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_for_all_says_what_it_replaces_and_what_goes_before_it() {
+        let name = ParameterName::ListedBand.into();
+        let row = |instrument: &str, value: &str, from: &str| Parameter {
+            name,
+            instrument: instrument.to_owned(),
+            value: value.to_owned(),
+            valid_from_date: from.to_owned(),
+            ..Default::default()
+        };
+        let now = ListParametersReply {
+            date: "2026-12-01".to_owned(),
+            in_force: vec![row("", "10", "")],
+            rows: vec![row("CCER", "20", "2026-01-05"), row("", "5", "2027-01-04")],
+            ..Default::default()
+        };
+        let change = ParameterChange { name, value: "7.5".to_owned(), ..Default::default() };
+        let expected = [
+            "7.5% takes the place of 10% as the price band of listed trades",
+            "a row that was entered before begins on 2027-01-04, and counts from then",
+            "rows of their own go before it for CCER",
+        ];
+        assert_eq!(replaced(&change, &now), expected);
+        let of_one = ParameterChange { instrument: "CCER".to_owned(), ..change };
+        assert_eq!(replaced(&of_one, &now).len(), 1);
+    }
+}

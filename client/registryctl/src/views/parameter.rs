@@ -1,0 +1,125 @@
+//! Dated parameters: what each is called and measured in, its rows, and a proposed change.
+
+use registry_client::proto::{Parameter, ParameterChange, ParameterName as Name};
+
+use super::word;
+use crate::language::say;
+use crate::output::Record;
+use crate::words::grouped;
+
+/// How a parameter's value is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    Percent,
+    Tonnes,
+    Day,
+    Vintages,
+    Hours,
+    Days,
+    Switch,
+    /// Of a later version.
+    Unknown,
+}
+
+/// Its form, and what sentences call it.
+fn described(name: Name) -> (Form, &'static str) {
+    match name {
+        Name::ListedBand => (Form::Percent, "the price band of listed trades"),
+        Name::BlockBand => (Form::Percent, "the price band of block trades"),
+        Name::BlockThreshold => (Form::Tonnes, "the least size of a block trade"),
+        Name::ListedHours => (Form::Hours, "the hours of listed trades"),
+        Name::BlockHours => (Form::Hours, "the hours of block trades"),
+        Name::ClosedDays => (Form::Days, "the days without trading"),
+        Name::CcerShare => (Form::Percent, "the share that CCER may meet"),
+        Name::SurrenderDeadline => (Form::Day, "the deadline of surrender"),
+        Name::Vintages => (Form::Vintages, "the vintages until the deadline"),
+        Name::ArrearsVintages => (Form::Vintages, "the vintages of arrears"),
+        Name::PreAllocationShare => (Form::Percent, "the share of pre-allocation"),
+        Name::CarryOverBase => (Form::Tonnes, "the base of carry-over"),
+        Name::CarryOverShare => (Form::Percent, "the share of net sales in carry-over"),
+        Name::Repos => (Form::Switch, "the making of repos"),
+        Name::Unspecified => (Form::Unknown, "a parameter that this version does not know"),
+    }
+}
+
+pub(crate) fn form(name: Name) -> Form {
+    described(name).0
+}
+
+pub(crate) fn meaning(name: Name) -> &'static str {
+    described(name).1
+}
+
+/// As people type it: `listed-band`.
+pub(crate) fn code(name: Name) -> String {
+    word(name.as_str_name(), "PARAMETER_NAME_").to_ascii_lowercase().replace('_', "-")
+}
+
+/// A value with its unit, for a sentence.
+pub(crate) fn measured(name: Name, value: &str) -> String {
+    match form(name) {
+        Form::Percent => format!("{value}%"),
+        Form::Tonnes => format!("{} t", grouped(value)),
+        _ => value.to_owned(),
+    }
+}
+
+/// The instrument or the year of a row; none if it is for all.
+pub(crate) fn scope(instrument: &str, year: u32) -> Option<String> {
+    match (instrument, year) {
+        ("", 0) => None,
+        ("", year) => Some(year.to_string()),
+        (instrument, _) => Some(instrument.to_owned()),
+    }
+}
+
+/// A row, or a default.
+pub(crate) fn parameter(row: &Parameter) -> Record {
+    setting(row.name(), &row.value, &row.instrument, row.year)
+        .with("default", row.parameter_id == 0)
+        .with("valid_from_date", row.valid_from_date.as_str())
+        .with("document", row.document.as_str())
+        .with("parameter_id", row.parameter_id)
+        .with("decided_at_ms", row.decided_at_ms)
+        .narrowed_to(&["name", "value", "unit", "instrument", "year", "default", "valid_from_date"])
+}
+
+pub(crate) fn change(change: &ParameterChange) -> Record {
+    let record = setting(change.name(), &change.value, &change.instrument, change.year);
+    let record = match change.valid_from_date.as_str() {
+        "" => record.with_words("valid_from_date", "", FIRST_FREE_DAY.to_owned()),
+        day => record.with("valid_from_date", day),
+    };
+    record.with("document", change.document.as_str())
+}
+
+/// On which a row begins that names no day.
+pub(super) const FIRST_FREE_DAY: &str = "the first day that is not decided";
+
+fn setting(name: Name, value: &str, instrument: &str, year: u32) -> Record {
+    let record = Record::default()
+        .with("name", code(name))
+        .with_words("meaning", meaning(name), meaning(name).to_owned())
+        .with("value", value);
+    let record = match form(name) {
+        Form::Percent => record.with("unit", "%"),
+        Form::Tonnes => record.with_words("unit", "t", say("t").into_owned()),
+        _ => record.with("unit", ""),
+    };
+    record.with("instrument", instrument).with("year", (year != 0).then_some(year))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_default_says_that_it_is_one_and_has_no_number_or_year() {
+        let name = Name::ListedBand.into();
+        let default = Parameter { name, value: "10".to_owned(), ..Default::default() };
+        let told = ["name", "value", "unit", "default", "year", "parameter_id"]
+            .map(|key| parameter(&default).words(key));
+        assert_eq!(told, ["listed-band", "10", "%", "yes", "", ""]);
+        assert_eq!(parameter(&Parameter { parameter_id: 1, ..default }).words("default"), "no");
+    }
+}
