@@ -59,7 +59,9 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     compare_proposals(model, ledger)?;
     compare_days(model, ledger)?;
     compare_prices(model, ledger)?;
+    super::parameters::compare_parameters(model, ledger)?;
     super::compliance::compare_compliance(model, ledger)?;
+    super::surrender::compare_surrenders(model, ledger)?;
     super::cash::compare_cash(model, ledger)?;
     super::payments::compare_payments(model, ledger)?;
     super::encumbered::compare_encumbered(model, ledger)?;

@@ -4,16 +4,19 @@
 use registry_ledger::{
     AccountId, AccountKind, Allocation, AllocationKind, Cancellation, CarryOver,
     ComplianceCommand as Asked, ComplianceReceipt, ComplianceYear, Date, DayState, Emissions,
-    EntryFilter, InstrumentCode, Ledger, Means, Obligation, ProvinceCode, ProvinceView, Quantity,
-    Reason, Receipt, Retired, Surrender, SurrenderState, TradeStatus, TransferCause,
+    EntryFilter, InstrumentCode, Ledger, Obligation, ParameterName as Name, ProvinceCode,
+    ProvinceView, Quantity, Reason, Receipt, Retired, Surrender, SurrenderState, TradeStatus,
+    TransferCause,
 };
 
-use super::calendar::{beijing_day, date_of, day_number, is_weekend};
+use super::calendar::{beijing_day, date_of, day_number};
 use super::compare::{Difference, same};
+use super::help::helper_of;
+use super::parameters::of_year;
 use super::planted::Planted;
 use super::positions::{Position, fits};
 use super::registration::check_positive;
-use super::{Model, Outcome, Refused, check_text, refuse};
+use super::{Model, Outcome, Refused, check_text, refuse, written};
 
 /// Everything ever decided.
 #[derive(Clone, Debug, Default)]
@@ -21,19 +24,19 @@ pub(super) struct ComplianceBook {
     assigned: Vec<(AccountId, ProvinceCode)>,
     allocations: Vec<Allocation>,
     emissions: Vec<Emissions>,
-    surrenders: Vec<Surrender>,
+    pub(super) surrenders: Vec<Surrender>,
     cancellations: Vec<Cancellation>,
     carry_overs: Vec<CarryOver>,
 }
 
-const QUANTITY: &str = "quantity_tco2e";
+pub(super) const QUANTITY: &str = "quantity_tco2e";
 
 /// The year of an allowance.
 pub(super) fn vintage(instrument: InstrumentCode) -> Option<u32> {
     instrument.to_string().strip_prefix("CEA-").and_then(|year| year.parse().ok())
 }
 
-fn sum<'a>(quantities: impl Iterator<Item = &'a Quantity>) -> i128 {
+pub(super) fn sum<'a>(quantities: impl Iterator<Item = &'a Quantity>) -> i128 {
     quantities.map(|quantity| i128::from(quantity.0)).sum()
 }
 
@@ -67,13 +70,19 @@ impl Model {
                 self.apply_surrender(*account, *year, *instrument, *quantity)
             }
             Asked::ApproveSurrender { province, surrender } => {
-                self.approve_it(*province, *surrender)
+                self.approve_surrender(*province, *surrender)
             }
             Asked::DeclineSurrender { province, surrender, reason } => {
-                let place = self.waits_for(*province, *surrender)?;
-                check_text(reason, 200, "reason")?;
-                self.decided(place, SurrenderState::Declined, reason)
+                self.decline_surrender(*province, *surrender, reason)
             }
+            Asked::AskHelp { account, helper, year, instrument, quantity } => {
+                self.ask_help(*account, *helper, *year, *instrument, *quantity)
+            }
+            Asked::GiveHelp { helper, surrender } => self.give_help(*helper, *surrender),
+            Asked::DeclineHelp { party, surrender, reason } => {
+                self.decline_help(*party, *surrender, reason)
+            }
+            Asked::EntrustSurrender { .. } => self.entrust(command),
             Asked::CarryOver { .. } => self.carry_over(command),
             Asked::Cancel { account, instrument, quantity, beneficiary, reason } => {
                 self.cancel(*account, *instrument, *quantity, beneficiary, reason)
@@ -127,7 +136,7 @@ impl Model {
     }
 
     /// The province of an account that is an emitter's.
-    fn firm_province(&self, account: AccountId) -> Result<ProvinceCode, Refused> {
+    pub(super) fn firm_province(&self, account: AccountId) -> Result<ProvinceCode, Refused> {
         match self.kind_of(account) {
             None => refuse(Reason::UnknownAccount, "account_id"),
             Some(AccountKind::Emitter) => {
@@ -139,7 +148,7 @@ impl Model {
     }
 
     /// Account, instrument, amount, and that so much is registered.
-    fn check_registered(
+    pub(super) fn check_registered(
         &self,
         account: AccountId,
         instrument: InstrumentCode,
@@ -159,8 +168,49 @@ impl Model {
         Ok(tonnes)
     }
 
-    fn post(&mut self, account: AccountId, of: InstrumentCode, at: Position, tonnes: i128) {
+    pub(super) fn post(
+        &mut self,
+        account: AccountId,
+        of: InstrumentCode,
+        at: Position,
+        tonnes: i128,
+    ) {
         self.positions.post_goods(account, of, at, tonnes);
+    }
+
+    /// The account from which a province gives for one of its firms.
+    pub(super) fn account_that_allocates(
+        &self,
+        province: ProvinceCode,
+        firm: AccountId,
+    ) -> Result<AccountId, Refused> {
+        if self.firm_province(firm)? != province {
+            return refuse(Reason::OtherProvince, "province");
+        }
+        let Some(own) = self.own_account(province) else {
+            return refuse(Reason::ProvinceMissing, "province");
+        };
+        if self.later_rules >= 3 && !self.plants(Planted::FrozenProvinceAllocates) {
+            self.refuse_frozen(own, "province")?;
+        }
+        Ok(own)
+    }
+
+    /// What a firm may still be pre-allocated of a vintage; none where there is no limit.
+    pub(super) fn may_pre_allocate(&self, firm: AccountId, of: InstrumentCode) -> Option<i128> {
+        let year = vintage(of).filter(|_| self.has_seventh_rules())?;
+        let mut earlier = (2019..year).rev().filter_map(ComplianceYear::from_year);
+        let verified = earlier.find_map(|year| self.counting(firm, year))?.verified;
+        let mut has = 0;
+        let all = self.compliance.allocations.iter();
+        for entry in all.filter(|entry| (entry.account, entry.instrument) == (firm, of)) {
+            match entry.kind {
+                AllocationKind::PreAllocation => has += i128::from(entry.quantity.0),
+                AllocationKind::Recall => has -= has.min(entry.quantity.0.into()),
+                AllocationKind::TrueUp => {}
+            }
+        }
+        Some(self.share_today(Name::PreAllocationShare, of_year(year), verified.0.into()) - has)
     }
 
     fn allocate(&mut self, command: &Asked) -> Outcome {
@@ -171,17 +221,14 @@ impl Model {
         if *kind == AllocationKind::Recall {
             return refuse(Reason::Malformed, "kind");
         }
-        if self.firm_province(*account)? != *province {
-            return refuse(Reason::OtherProvince, "province");
-        }
-        let Some(own) = self.own_account(*province) else {
-            return refuse(Reason::ProvinceMissing, "province");
-        };
-        if self.later_rules >= 3 && !self.plants(Planted::FrozenProvinceAllocates) {
-            self.refuse_frozen(own, "province")?;
-        }
+        let own = self.account_that_allocates(*province, *account)?;
         let tonnes = self.check_registered(own, *instrument, *quantity)?;
         check_text(document, 200, "document")?;
+        if *kind == AllocationKind::PreAllocation
+            && self.may_pre_allocate(*account, *instrument).is_some_and(|may| tonnes > may)
+        {
+            return refuse(Reason::PreAllocationLimit, QUANTITY);
+        }
         self.post(own, *instrument, Position::Registered, -tonnes);
         self.post(*account, *instrument, Position::Registered, tonnes);
         Ok(self.add_allocation(*province, *account, *instrument, *kind, *quantity, document))
@@ -207,7 +254,7 @@ impl Model {
         Ok(self.add_allocation(province, account, instrument, kind, quantity, document))
     }
 
-    fn add_allocation(
+    pub(super) fn add_allocation(
         &mut self,
         province: ProvinceCode,
         account: AccountId,
@@ -232,7 +279,7 @@ impl Model {
     }
 
     /// The entry that counts.
-    fn counting(&self, account: AccountId, year: ComplianceYear) -> Option<&Emissions> {
+    pub(super) fn counting(&self, account: AccountId, year: ComplianceYear) -> Option<&Emissions> {
         let mut of = self.compliance.emissions.iter();
         of.rfind(|entry| (entry.account, entry.year) == (account, year))
     }
@@ -291,132 +338,12 @@ impl Model {
         self.add_emissions(account, province, year, verified, report_sha256, corrects, document)
     }
 
-    /// Tonnes of a firm's applications for a year that stand so.
-    fn means(&self, account: AccountId, year: ComplianceYear, state: SurrenderState) -> Means {
-        let of = self
-            .compliance
-            .surrenders
-            .iter()
-            .filter(|entry| (entry.account, entry.year, entry.state) == (account, year, state));
-        let (allowances, reductions): (Vec<_>, Vec<_>) =
-            of.partition(|entry| vintage(entry.instrument).is_some());
-        let tonnes =
-            |of: Vec<&Surrender>| Quantity(fits(sum(of.iter().map(|entry| &entry.quantity))));
-        Means { allowances: tonnes(allowances), reductions: tonnes(reductions) }
-    }
-
-    /// Whether so much more may be given for a year.
-    fn check_given(
-        &self,
-        account: AccountId,
-        year: ComplianceYear,
-        instrument: InstrumentCode,
-        states: &[SurrenderState],
-        more: Quantity,
-        field: &str,
-    ) -> Result<(), Refused> {
-        let owed = self.counting(account, year).map_or(0, |entry| i128::from(entry.verified.0));
-        let before: Vec<Means> =
-            states.iter().map(|state| self.means(account, year, *state)).collect();
-        let more = i128::from(more.0);
-        if vintage(instrument).is_none() && !self.plants(Planted::ReductionsWithoutLimit) {
-            let reductions = sum(before.iter().map(|means| &means.reductions)) + more;
-            if reductions * 100 > owed * 5 {
-                return refuse(Reason::CcerShare, field);
-            }
-        }
-        let all = before.iter().map(Means::total).sum::<i128>() + more;
-        if all > owed { refuse(Reason::OverSurrender, field) } else { Ok(()) }
-    }
-
     /// A frozen account gives nothing away by its holder's will.
-    fn check_own_will(&self, account: AccountId, field: &str) -> Result<(), Refused> {
+    pub(super) fn check_own_will(&self, account: AccountId, field: &str) -> Result<(), Refused> {
         if self.plants(Planted::FrozenAccountGives) {
             return Ok(());
         }
         self.refuse_frozen(account, field)
-    }
-
-    fn apply_surrender(
-        &mut self,
-        account: AccountId,
-        year: ComplianceYear,
-        instrument: InstrumentCode,
-        quantity: Quantity,
-    ) -> Outcome {
-        let province = self.firm_province(account)?;
-        self.check_own_will(account, "account_id")?;
-        let tonnes = self.check_registered(account, instrument, quantity)?;
-        let new = |year: u32| year > 2024;
-        let fits_year = vintage(instrument).is_none_or(|of| new(of) == new(year.year().into()));
-        if !fits_year && !self.plants(Planted::OldVintageSurrendered) {
-            return refuse(Reason::VintageNotAllowed, "instrument");
-        }
-        self.check_not_over(instrument, "instrument")?;
-        if self.counting(account, year).is_none() {
-            return refuse(Reason::NoObligation, "year");
-        }
-        let states = [SurrenderState::Approved, SurrenderState::Pending];
-        self.check_given(account, year, instrument, &states, quantity, QUANTITY)?;
-        self.post(account, instrument, Position::Registered, -tonnes);
-        self.post(account, instrument, Position::PendingOut, tonnes);
-        let surrender = Surrender {
-            number: self.compliance.surrenders.len() as u64 + 1,
-            account,
-            province,
-            year,
-            instrument,
-            quantity,
-            state: SurrenderState::Pending,
-            applied_at: self.now,
-            decided_at: None,
-            reason: String::new(),
-        };
-        self.compliance.surrenders.push(surrender.clone());
-        let holding = self.positions.holding(account, instrument);
-        Ok(ComplianceReceipt::Surrender { surrender, holding }.into())
-    }
-
-    fn waits_for(&self, province: ProvinceCode, number: u64) -> Result<usize, Refused> {
-        const FIELD: &str = "surrender_id";
-        let entries = &self.compliance.surrenders;
-        let Some(place) = entries.iter().position(|entry| entry.number == number) else {
-            return refuse(Reason::UnknownSurrender, FIELD);
-        };
-        let entry = &entries[place];
-        if entry.province != province && !self.plants(Planted::ForeignSurrenderApproved) {
-            return refuse(Reason::UnknownSurrender, FIELD);
-        }
-        match entry.state {
-            SurrenderState::Pending => Ok(place),
-            _ => refuse(Reason::SurrenderClosed, FIELD),
-        }
-    }
-
-    fn approve_it(&mut self, province: ProvinceCode, number: u64) -> Outcome {
-        let place = self.waits_for(province, number)?;
-        let Surrender { account, year, instrument, quantity, .. } =
-            self.compliance.surrenders[place].clone();
-        let states = [SurrenderState::Approved];
-        self.check_given(account, year, instrument, &states, quantity, "surrender_id")?;
-        self.decided(place, SurrenderState::Approved, "")
-    }
-
-    fn decided(&mut self, place: usize, state: SurrenderState, reason: &str) -> Outcome {
-        let now = self.now;
-        let entry = &mut self.compliance.surrenders[place];
-        entry.state = state;
-        entry.decided_at = Some(now);
-        entry.reason = reason.to_owned();
-        let surrender = entry.clone();
-        let (account, instrument) = (surrender.account, surrender.instrument);
-        let tonnes = i128::from(surrender.quantity.0);
-        self.post(account, instrument, Position::PendingOut, -tonnes);
-        if state == SurrenderState::Declined {
-            self.post(account, instrument, Position::Registered, tonnes);
-        }
-        let holding = self.positions.holding(account, instrument);
-        Ok(ComplianceReceipt::Surrender { surrender, holding }.into())
     }
 
     /// Sold less bought over some days, of vintages before one.
@@ -440,15 +367,24 @@ impl Model {
     pub(super) fn may_carry(&self, account: AccountId, to: InstrumentCode, sold: i128) -> i128 {
         let carried = self.compliance.carry_overs.iter();
         let carried = carried.filter(|entry| (entry.account, entry.to) == (account, to));
-        let mut twice = 20_000 + 3 * sold.max(0);
-        if self.plants(Planted::CarryOverRoundedUp) {
-            twice += 1;
-        }
-        twice / 2 - sum(carried.map(|entry| &entry.quantity))
+        let into = of_year(vintage(to).unwrap_or_default());
+        let base = i128::from(written::tonnes(&self.parameter_today(Name::CarryOverBase, into)));
+        let share = match self.plants(Planted::CarryOverRoundedUp) {
+            true => {
+                let share = written::hundredths(&self.parameter_today(Name::CarryOverShare, into));
+                (share * sold.max(0) + 9_999) / 10_000
+            }
+            false => self.share_today(Name::CarryOverShare, into, sold.max(0)),
+        };
+        base + share - sum(carried.map(|entry| &entry.quantity))
     }
 
     /// Since the second version of the rules: the day after the last one is too late.
-    fn check_not_over(&self, instrument: InstrumentCode, field: &str) -> Result<(), Refused> {
+    pub(super) fn check_not_over(
+        &self,
+        instrument: InstrumentCode,
+        field: &str,
+    ) -> Result<(), Refused> {
         let last = self.pledges.usable_until.get(&instrument).map(|date| day_number(*date));
         let over = last.is_some_and(|last| beijing_day(self.now) > last);
         if over && self.later_rules >= 1 && !self.plants(Planted::LastDayForgotten) {
@@ -461,8 +397,7 @@ impl Model {
     fn trades_may_come(&self, from: Date, to: Date) -> bool {
         let opened = self.days.keys().next_back().map_or(0, |last| day_number(*last));
         let mut left = day_number(from).max(opened + 1)..=day_number(to);
-        let trades = |date: Date| !is_weekend(date) && !self.holidays.contains(&date);
-        left.any(|day| date_of(day).is_some_and(trades))
+        left.any(|day| date_of(day).is_some_and(|date| self.is_trading_day(date)))
     }
 
     fn carry_over(&mut self, command: &Asked) -> Outcome {
@@ -659,12 +594,14 @@ pub(super) fn compare_compliance(model: &Model, ledger: &Ledger) -> Result<(), D
     let book = &model.compliance;
     let all = EntryFilter::default();
     macro_rules! entries {
-        ($($entries:ident: $found:ident;)+) => {$(
+        ($($entries:ident: $found:ident, $also_of:expr;)+) => {$(
             let found: Vec<_> = ledger.$found(all, 0, usize::MAX).into_iter().cloned().collect();
             same(|| stringify!($entries).to_owned(), &book.$entries, &found)?;
             if let Some(middle) = book.$entries.get(book.$entries.len() / 2) {
                 let account = Some(middle.account);
-                let own = book.$entries.iter().filter(|entry| entry.account == middle.account);
+                let own = book.$entries.iter().filter(|entry| {
+                    entry.account == middle.account || $also_of(*entry) == account
+                });
                 let expected: Vec<_> = own.take(2).cloned().collect();
                 let filter = EntryFilter { account, ..all };
                 let found: Vec<_> = ledger.$found(filter, 0, 2).into_iter().cloned().collect();
@@ -673,11 +610,11 @@ pub(super) fn compare_compliance(model: &Model, ledger: &Ledger) -> Result<(), D
         )+};
     }
     entries! {
-        allocations: allocations_after;
-        emissions: emissions_after;
-        surrenders: surrenders_after;
-        cancellations: cancellations_after;
-        carry_overs: carry_overs_after;
+        allocations: allocations_after, |_| None;
+        emissions: emissions_after, |_| None;
+        surrenders: surrenders_after, helper_of;
+        cancellations: cancellations_after, |_| None;
+        carry_overs: carry_overs_after, |_| None;
     }
     compare_obligations(model, ledger)?;
     for account in (1..=model.last_account().0).map(AccountId) {

@@ -85,6 +85,7 @@ impl Model {
             **command,
             Command::LoadAccounts { .. }
                 | Command::ChangeAccount { .. }
+                | Command::SetParameter { .. }
                 | Command::Issue { .. }
                 | Command::UseReserve { .. }
                 | Command::SuspendDay(_)
@@ -93,6 +94,7 @@ impl Model {
                     ComplianceCommand::Allocate { .. }
                         | ComplianceCommand::Recall { .. }
                         | ComplianceCommand::CorrectEmissions { .. }
+                        | ComplianceCommand::EntrustSurrender { .. }
                         | ComplianceCommand::CarryOver { .. }
                         | ComplianceCommand::Transfer { .. }
                 )

@@ -9,7 +9,7 @@ use registry_ledger::{
 };
 use sha2::{Digest as _, Sha256};
 
-use super::calendar::{DAY_MS, beijing_day, day_number, is_weekend};
+use super::calendar::{DAY_MS, beijing_day, day_number};
 use super::positions::fits;
 use super::stream::Before;
 use super::{Model, Outcome, Planted, refuse};
@@ -210,7 +210,7 @@ impl Model {
         if topup_window_ms > 7 * DAY_MS {
             return refuse(Reason::OutOfRange, "topup_window_ms");
         }
-        if is_weekend(date) || self.holidays.contains(&date) {
+        if !self.is_trading_day(date) {
             return refuse(Reason::NotTradingDay, "date");
         }
         if day_number(date) > beijing_day(self.now) {

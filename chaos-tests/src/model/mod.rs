@@ -19,10 +19,13 @@ mod day;
 mod delivery;
 mod disposal;
 mod encumbered;
+mod entrusted;
 mod freezes;
+mod help;
 mod history;
 mod inclusive;
 mod officers;
+mod parameters;
 mod payments;
 mod planted;
 mod pledge_steps;
@@ -33,14 +36,16 @@ mod repo;
 mod rng;
 mod run;
 mod stream;
+mod surrender;
 mod views;
 mod workload;
+mod written;
 
 use std::collections::BTreeMap;
 
 use registry_ledger::{
     AccountKind, Answer, BankId, ClusterCommand, Command, Date, DayState, Entry, Fen,
-    InstrumentCode, LedgerTime, Price, Reason, Receipt, Rejection, Repo,
+    InstrumentCode, LedgerTime, ParameterRow, Price, Reason, Receipt, Rejection, Repo,
 };
 
 use cash::CashBook;
@@ -88,6 +93,7 @@ pub struct Model {
     /// Reference price of each instrument.
     instruments: BTreeMap<InstrumentCode, Price>,
     holidays: Vec<Date>,
+    parameters: Vec<ParameterRow>,
     /// Every issuance: instrument and tonnes.
     issues: Vec<(InstrumentCode, i128)>,
     positions: Positions,
@@ -215,6 +221,9 @@ impl Model {
             }
             Command::Issue { account, instrument, quantity, document } => {
                 self.issue(*account, *instrument, *quantity, document)
+            }
+            Command::SetParameter { setting, valid_from, document } => {
+                self.set_parameter(setting, *valid_from, document)
             }
             Command::SetHolidays(dates) => self.set_holidays(dates),
             Command::OpenDay { date, topup_window_ms } => self.open_day(*date, *topup_window_ms),

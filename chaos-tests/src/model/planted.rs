@@ -39,9 +39,9 @@ pub enum Planted {
     CoveredTradeNotPaid,
     /// A province approves what another's firm asked.
     ForeignSurrenderApproved,
-    /// Reductions meet more than a twentieth of an obligation.
+    /// Reductions meet more than their share of an obligation.
     ReductionsWithoutLimit,
-    /// Allowances of the first era meet obligations of the second.
+    /// A year takes allowances of any vintage.
     OldVintageSurrendered,
     /// The limit of a carry-over is rounded up.
     CarryOverRoundedUp,
@@ -101,6 +101,12 @@ pub enum Planted {
     ReturnAtOpeningPrice,
     /// Who gets a new name keeps the old credit code, also when it changes with it.
     CodeKeptWithNewName,
+    /// A row for all takes the place of an earlier one of the instrument or year itself.
+    RowForAllBeatsOwn,
+    /// Help that a province declines ends in the account of the firm that asked.
+    DeclinedHelpGoesToFirm,
+    /// An entrusted surrender also meets what the firm has applied for.
+    EntrustedBesideApplications,
 }
 
 impl Planted {
@@ -155,5 +161,8 @@ impl Planted {
         Self::ExpiredVoucherRedeemed,
         Self::ReturnAtOpeningPrice,
         Self::CodeKeptWithNewName,
+        Self::RowForAllBeatsOwn,
+        Self::DeclinedHelpGoesToFirm,
+        Self::EntrustedBesideApplications,
     ];
 }

@@ -1,8 +1,8 @@
 //! Repos, as one list of what became of each.
 
 use registry_ledger::{
-    AccountId, BankId, Ledger, LedgerTime, Reason, Receipt, Repo, RepoCommand, RepoId,
-    RepoShortage, RepoState, RepoTerms,
+    AccountId, BankId, Ledger, LedgerTime, ParameterName, Reason, Receipt, Repo, RepoCommand,
+    RepoId, RepoShortage, RepoState, RepoTerms, Scope,
 };
 
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, day_number};
@@ -31,6 +31,7 @@ impl Model {
     }
 
     fn propose_repo(&mut self, terms: &RepoTerms, time_to_live_ms: i64) -> Outcome {
+        self.check_repos_on()?;
         let sides = [(terms.seller, "seller_account"), (terms.buyer, "buyer_account")];
         for (account, field) in sides {
             if !self.has_account(account) {
@@ -89,6 +90,13 @@ impl Model {
         Ok(Receipt::Repo(Box::new(repo)))
     }
 
+    fn check_repos_on(&self) -> Result<(), Refused> {
+        match self.parameter_today(ParameterName::Repos, Scope::All).as_str() {
+            "off" => refuse(Reason::SwitchedOff, ""),
+            _ => Ok(()),
+        }
+    }
+
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Refused> {
         let past = day_number(terms.return_date) < beijing_day(self.now);
         if past || deadline_ms(terms) <= self.now.0 {
@@ -145,6 +153,7 @@ impl Model {
         if fell_due && self.later_rules >= 3 && !self.plants(Planted::RepoOpenedWhenDue) {
             return refuse(Reason::ReturnDatePassed, "return_date");
         }
+        self.check_repos_on()?;
         let terms = &repo.terms;
         let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
         let (seller, buyer) = sides(terms);

@@ -92,7 +92,8 @@ impl Run {
             self.step()?;
         }
         self.check().map_err(|difference| self.failure(None, difference))?;
-        for name in self.model.encumbrances() {
+        for name in self.model.encumbrances().into_iter().chain(self.model.surrenders_for_others())
+        {
             *self.seen.entry(name).or_default() += 1;
         }
         Ok(&self.seen)

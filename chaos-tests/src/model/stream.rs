@@ -7,7 +7,6 @@ use registry_ledger::{
 };
 use sha2::{Digest as _, Sha256};
 
-use super::calendar::{beijing_day, day_number};
 use super::day::{Day, Deal, amount};
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
@@ -147,9 +146,10 @@ impl Model {
         if trade.price.0 <= 0 {
             return bad(Reason::NotPositive, "price_yuan");
         }
+        let threshold = self.block_threshold(trade.instrument, day.date);
         let size_fits = match trade.kind {
-            TradeKind::Listed => trade.quantity.0 < 100_000,
-            TradeKind::Block => trade.quantity.0 >= 100_000,
+            TradeKind::Listed => trade.quantity.0 < threshold,
+            TradeKind::Block => trade.quantity.0 >= threshold,
         };
         if !size_fits {
             return bad(Reason::TradeSize, "quantity_tco2e");
@@ -158,7 +158,8 @@ impl Model {
         if trade.price.0 < low || trade.price.0 > high {
             return bad(Reason::PriceLimit, "price_yuan");
         }
-        if beijing_day(trade.traded_at) != day_number(day.date) {
+        let hours = self.hours_ms(trade.kind, trade.instrument, day.date);
+        if !hours.iter().any(|[first, last]| (*first..=*last).contains(&trade.traded_at.0)) {
             return bad(Reason::TradeTime, "traded_at_ms");
         }
         let most = i128::from(i64::MAX);
@@ -169,16 +170,8 @@ impl Model {
         Ok(())
     }
 
-    /// Lowest and highest price in fen, rounded half up to the tick.
     pub(super) fn price_limits(&self, day: &Day, trade: &Trade) -> (i64, i64) {
-        let close = self.close_before(trade.instrument, day.date).0;
-        let percent = match trade.kind {
-            TradeKind::Listed => 10,
-            TradeKind::Block => 30,
-        };
-        let half = if self.plants(Planted::LimitsRoundedDown) { 0 } else { 50 };
-        let of_close = |percent: i64| (close * percent + half) / 100;
-        (of_close(100 - percent), of_close(100 + percent))
+        self.band(trade.kind, trade.instrument, day.date)
     }
 
     /// What a faultless manifest of the day says now.
