@@ -22,6 +22,7 @@ fn needs_checker(command: &Command) -> bool {
     match command {
         Command::LoadAccounts { .. }
         | Command::ChangeAccount { .. }
+        | Command::SetParameter { .. }
         | Command::Issue { .. }
         | Command::UseReserve { .. }
         | Command::SuspendDay(_)
@@ -176,6 +177,12 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "FreezeExecuted",
         "UsableUntilSet",
         "ClusterChanged",
+        "ParameterSet",
+        "HelpAsked",
+        "HelpGiven",
+        "HelpApproved",
+        "HelpDeclined",
+        "SurrenderEntrusted",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

@@ -77,6 +77,7 @@ fn assert_everything_was_seen(seen: &Seen) {
         Reason::PositionAhead,
         Reason::PositionBeforeRecords,
         Reason::CursorMismatch,
+        Reason::ObligationOpen,
         // Takes a hundred offers of one seller: the ledger's own tests.
         Reason::TooManyRepos,
         // Of the cluster, which is no market: the ledger's own tests.
@@ -127,6 +128,12 @@ fn assert_everything_was_seen(seen: &Seen) {
         "freeze of a pledge",
         "Inclusive",
         "Repo",
+        "Parameter",
+        "help Asked",
+        "help Pending",
+        "help Approved",
+        "help Declined",
+        "entrusted",
         "day put away",
     ];
     let wanted = reasons.map(|reason| reason.code()).chain(receipts);

@@ -2,8 +2,8 @@
 
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand as Asking, ComplianceYear,
-    Date, DayState, InstrumentCode, Obligation, ProvinceCode, Quantity, Surrender, SurrenderState,
-    TransferCause,
+    Date, DayState, InstrumentCode, Obligation, ParameterName, ProvinceCode, Quantity, Scope,
+    Surrender, SurrenderState, TransferCause,
 };
 
 use super::{Asked, Workload};
@@ -29,8 +29,10 @@ pub(super) fn still_owed(line: &Obligation) -> i64 {
 }
 
 /// Reductions that may still be asked.
-pub(super) fn reductions_left(line: &Obligation) -> i64 {
-    line.verified.0 / 20 - line.surrendered.reductions.0 - line.pending.reductions.0
+pub(super) fn reductions_left(model: &Model, line: &Obligation) -> i64 {
+    let (year, owed) = (Scope::Year(line.year), line.verified.0.into());
+    let share = i64::try_from(model.share_today(ParameterName::CcerShare, year, owed));
+    share.unwrap_or_default() - line.surrendered.reductions.0 - line.pending.reductions.0
 }
 
 impl Workload {
@@ -107,11 +109,14 @@ impl Workload {
 
     /// Or what a province needs for it.
     fn allocate(&mut self, model: &Model) -> Option<Asked> {
-        let account = self.some_account_of_kind(model, AccountKind::Emitter, true)?;
+        let limited = self.some_limited(model).filter(|_| self.rng.chance(50));
+        let (account, instrument) = limited.or_else(|| {
+            let firm = self.some_account_of_kind(model, AccountKind::Emitter, true)?;
+            Some((firm, self.some_instrument(model)?))
+        })?;
         let province = model.province_of(account)?;
         let own = model.own_account(province)?;
-        let (officer, instrument) = (self.officer(), self.some_instrument(model)?);
-        let document = self.text(200);
+        let (officer, document) = (self.officer(), self.text(200));
         let all = registered(model, own, instrument);
         if all == 0 {
             let quantity = Quantity(self.rng.between(1, 200_000));
@@ -122,13 +127,32 @@ impl Workload {
         }
         let kinds = [AllocationKind::PreAllocation, AllocationKind::TrueUp];
         let kind = *self.rng.pick(&kinds)?;
-        let quantity = Quantity(self.rng.between(1, all));
+        let limit = model.may_pre_allocate(account, instrument);
+        let quantity = match limit.and_then(|may| i64::try_from(may).ok()) {
+            Some(may) if kind == AllocationKind::PreAllocation => {
+                *self.rng.pick(&[may / 2, may, may + 1])?
+            }
+            _ => self.rng.between(1, all),
+        };
+        let quantity = Quantity(quantity.clamp(1, all));
         let order = Asking::Allocate { province, account, instrument, kind, quantity, document };
         Some((officer, Command::Compliance(order)))
     }
 
+    /// One of the first firms and vintages whose pre-allocation has a limit: few, so that
+    /// pre-allocations and recalls meet.
+    fn some_limited(&mut self, model: &Model) -> Option<(AccountId, InstrumentCode)> {
+        let firms = model.emissions().iter().map(|entry| entry.account);
+        let all = firms.flat_map(|firm| model.instruments.keys().map(move |of| (firm, *of)));
+        let limited = all.filter(|(firm, of)| model.may_pre_allocate(*firm, *of).is_some());
+        self.rng.pick(&limited.take(2).collect::<Vec<_>>()).copied()
+    }
+
     fn recall(&mut self, model: &Model) -> Option<Asking> {
-        let (account, instrument, all) = self.some_registered(model)?;
+        let limited = self.some_limited(model).filter(|_| self.rng.chance(50));
+        let held = limited.map(|(firm, of)| (firm, of, registered(model, firm, of)));
+        let (account, instrument, all) =
+            held.filter(|(.., all)| *all > 0).or_else(|| self.some_registered(model))?;
         model.province_of(account)?;
         let (quantity, document) = (self.a_part(all), self.text(200));
         Some(Asking::Recall { account, instrument, quantity, document })
@@ -167,11 +191,10 @@ impl Workload {
         let lines = model.obligations();
         for _ in 0..TRIES {
             let (line, of) = (*self.rng.pick(&lines)?, self.some_instrument(model)?);
-            let new = |year: u32| year >= 2025;
             let most = match vintage(of) {
-                Some(year) if new(year) != new(line.year.year().into()) => 0,
+                Some(_) if !model.year_takes(line.year, of) => 0,
                 Some(_) => still_owed(&line),
-                None => still_owed(&line).min(reductions_left(&line)),
+                None => still_owed(&line).min(reductions_left(model, &line)),
             };
             let most = most.min(registered(model, line.account, of));
             if most > 0 {

@@ -25,11 +25,11 @@ impl Workload {
         Some(Command::Compliance(command))
     }
 
-    fn nobody(&mut self, model: &Model) -> Option<AccountId> {
+    pub(super) fn nobody(&mut self, model: &Model) -> Option<AccountId> {
         self.rng.pick(&[0, model.last_account().0 + 1, u32::MAX]).map(|id| AccountId(*id))
     }
 
-    fn not_positive(&mut self) -> Option<Quantity> {
+    pub(super) fn not_positive(&mut self) -> Option<Quantity> {
         self.rng.pick(&[0, -1, i64::MIN]).map(|tonnes| Quantity(*tonnes))
     }
 
@@ -179,8 +179,7 @@ impl Workload {
                 let account = self.some_account_of_kind(model, AccountKind::Emitter, true)?;
                 let year = self.some_year()?;
                 let owes = lines.iter().any(|line| (line.account, line.year) == (account, year));
-                let era = |year: u32| year >= 2025;
-                let fits = vintage(of).is_none_or(|old| era(old) == era(year.year().into()));
+                let fits = model.year_takes(year, of);
                 let enough = registered(model, account, of) > 0;
                 (!owes && fits && enough).then(|| apply(account, year, of, 1))?
             }
@@ -190,10 +189,9 @@ impl Workload {
                 apply(line.account, line.year, of, all + 1)
             }
             4..7 => {
-                // Of the other era.
+                // Of a vintage that the year does not take.
                 let fits = |line: &&registry_ledger::Obligation| {
-                    let new = u32::from(line.year.year()) >= 2025;
-                    vintage(of).is_some_and(|old| (old >= 2025) != new)
+                    !model.year_takes(line.year, of)
                         && registered(model, line.account, of) > 0
                         && still_owed(line) > 0
                 };
@@ -204,17 +202,17 @@ impl Workload {
             7 => {
                 let ccer = InstrumentCode::parse("CCER")?;
                 let fits = |line: &&registry_ledger::Obligation| {
-                    let beyond = reductions_left(line).max(0) + 1;
+                    let beyond = reductions_left(model, line).max(0) + 1;
                     registered(model, line.account, ccer) >= beyond && still_owed(line) >= beyond
                 };
                 let found: Vec<_> = lines.iter().filter(fits).collect();
                 let line = *self.rng.pick(&found)?;
-                apply(line.account, line.year, ccer, reductions_left(line).max(0) + 1)
+                apply(line.account, line.year, ccer, reductions_left(model, line).max(0) + 1)
             }
             _ => {
                 let fits = |line: &&registry_ledger::Obligation| {
-                    let new = u32::from(line.year.year()) >= 2025;
-                    vintage(of).is_some_and(|old| (old >= 2025) == new)
+                    vintage(of).is_some()
+                        && model.year_takes(line.year, of)
                         && registered(model, line.account, of) > still_owed(line).max(0)
                 };
                 let found: Vec<_> = lines.iter().filter(fits).collect();

@@ -35,6 +35,9 @@ impl Workload {
             (3, Some(day)) => Command::ClearDay(day.date),
             (9, _) if self.rng.chance(50) => self.activation(model),
             (9, _) => self.account_change(model).unwrap_or(Command::ExpireDue),
+            (8, _) if self.rng.chance(50) => {
+                self.seventh_rules_call(model).map_or(Command::ExpireDue, |(_, asked)| asked)
+            }
             (8, _) => self.compliance_call(model).map_or(Command::ExpireDue, |(_, asked)| asked),
             (4..6, _) => self.encumbrance(model).unwrap_or(Command::ExpireDue),
             (6..8, _) => self.quota(),
@@ -55,7 +58,8 @@ impl Workload {
     /// The next version of the rules; the last one again when all are in force.
     fn activation(&mut self, model: &Model) -> Command {
         let rules_version = (model.later_rules + 2).min(RULES_KNOWN);
-        let document = self.text(200);
+        // Never blank: a market that begins by the newest rules waits for this approval.
+        let document = format!("notice {}", self.text(190));
         Command::Cluster(ClusterCommand::ActivateRules { rules_version, document })
     }
 

@@ -1,13 +1,13 @@
 //! What a settlement day needs next.
 
 use registry_ledger::{
-    Chunk, Command, Date, DayState, Fen, FreePosition, Quantity, TradeNumber, TradeStatus,
+    Chunk, Command, DayState, Fen, FreePosition, Quantity, TradeNumber, TradeStatus,
 };
 
 use super::calls::last_day;
 use super::{Asked, Workload};
 use crate::model::Model;
-use crate::model::calendar::{DAY_MS, beijing_day, date_of, day_number, is_weekend};
+use crate::model::calendar::{DAY_MS, beijing_day, date_of, day_number};
 use crate::model::day::{Day, amount};
 use crate::model::positions::Position;
 
@@ -49,10 +49,9 @@ impl Workload {
         let today = beijing_day(registry_ledger::LedgerTime(self.clock_ms));
         let after_last = last_day(model).map_or(today, |day| day_number(day.date) + 1);
         let mut number = after_last + if self.rng.chance(8) { 33 } else { self.rng.between(0, 2) };
-        let closed = |date: Date| is_weekend(date) || model.holidays.contains(&date);
         let date = loop {
             match date_of(number) {
-                Some(date) if !closed(date) => break date,
+                Some(date) if model.is_trading_day(date) => break date,
                 _ => number += 1,
             }
         };

@@ -59,7 +59,10 @@ impl Workload {
                 let own = self.some_province().and_then(|province| model.own_account(province));
                 // What a province may do meanwhile is a rule of its own.
                 let own = own.filter(|_| self.rng.chance(60));
-                let account = own.or_else(|| self.some_account(model))?;
+                // So is what others may do for a frozen firm.
+                let owes = self.rng.pick(model.emissions()).filter(|_| self.rng.chance(50));
+                let firm = owes.map(|entry| entry.account);
+                let account = own.or(firm).or_else(|| self.some_account(model))?;
                 Some(FreezeTarget::Account { account })
             }
             1..4 => {

@@ -29,7 +29,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         some.extend(some.clone());
         some
     };
-    match rng.below(43) {
+    match rng.below(46) {
         0 => Command::MoveHolding {
             account: account(rng, model),
             instrument: instrument(rng),
@@ -98,6 +98,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
             let extreme = extreme(rng);
             super::repo::hostile(rng, model, extreme)
         }
+        37 => super::parameters::hostile(rng, date),
         _ => Command::Compliance(hostile_compliance(rng, model, date)),
     }
 }
@@ -142,10 +143,11 @@ fn hostile_compliance(rng: &mut Rng, model: &Model, date: Date) -> ComplianceCom
     let number = extreme(rng) as u64;
     let surrender = rng.below(model.surrenders().len() as u64 + 2);
     let (verified, report_sha256) = (quantity, [0xff; 32]);
-    match rng.below(11) {
+    match rng.below(15) {
         0 => Asking::AssignProvince { account, province, document },
         1 => {
-            let kinds = [AllocationKind::TrueUp, AllocationKind::Recall];
+            let kinds =
+                [AllocationKind::PreAllocation, AllocationKind::TrueUp, AllocationKind::Recall];
             let kind = *rng.pick(&kinds).unwrap_or(&AllocationKind::TrueUp);
             Asking::Allocate { province, account, instrument, kind, quantity, document }
         }
@@ -171,6 +173,13 @@ fn hostile_compliance(rng: &mut Rng, model: &Model, date: Date) -> ComplianceCom
             beneficiary: document.clone(),
             reason: document,
         },
+        10 => {
+            let helper = self::account(rng, model);
+            Asking::AskHelp { account, helper, year, instrument, quantity }
+        }
+        11 => Asking::GiveHelp { helper: account, surrender },
+        12 => Asking::DeclineHelp { party: account, surrender, reason: document },
+        13 => Asking::EntrustSurrender { province, account, year, instrument, quantity, document },
         _ => Asking::Transfer {
             cause: TransferCause::Court,
             from: account,

@@ -8,7 +8,7 @@ use registry_ledger::{
 use super::Workload;
 use super::calls::last_day;
 use crate::model::Model;
-use crate::model::calendar::{DAY_MS, beijing_day, date_of};
+use crate::model::calendar::{DAY_MS, beijing_day, date_of, is_weekend};
 
 impl Workload {
     pub(super) fn account_fault(&mut self, model: &Model) -> Option<Command> {
@@ -123,7 +123,11 @@ impl Workload {
             }
             4 => open(weekday(today + 40 + self.rng.between(0, 300))?),
             5 => open(last_day(model)?.date),
-            6 => open(*self.rng.pick(&model.holidays)?),
+            6 => {
+                let mut closed: Vec<_> = (today - 5..today + 20).filter_map(date_of).collect();
+                closed.retain(|date| !is_weekend(*date) && !model.is_trading_day(*date));
+                open(*self.rng.pick(&closed)?)
+            }
             _ => {
                 let last = last_day(model).filter(|day| day.state != DayState::Final)?.date;
                 let Command::OpenDay { date, .. } = self.open_day(model) else { return None };

@@ -10,12 +10,15 @@ mod compliance_faults;
 mod control;
 mod day_faults;
 mod day_steps;
+mod entrusted;
 mod faults;
 mod freezes;
+mod help;
 mod hostile;
 mod inclusive;
 mod market;
 mod market_faults;
+mod parameters;
 mod pledge_faults;
 mod pledges;
 mod repo;
@@ -56,6 +59,8 @@ pub struct Workload {
     begins_new: bool,
     /// What each content proposed so far stands for.
     proposed: BTreeMap<Vec<u8>, Command>,
+    /// What is asked next, whatever happens.
+    queued: Vec<Asked>,
 }
 
 impl Workload {
@@ -79,6 +84,7 @@ impl Workload {
             forgetting_until: 0,
             begins_new,
             proposed: BTreeMap::new(),
+            queued: Vec::new(),
         }
     }
 
@@ -120,7 +126,10 @@ impl Workload {
         if model.days.is_empty() && self.requests < 120 {
             return self.market_call(model);
         }
-        let roll = self.rng.below(107);
+        if let Some(asked) = self.queued.pop() {
+            return asked;
+        }
+        let roll = self.rng.below(114);
         let fault = match roll {
             0..4 => self.pledge_fault(model),
             4..18 => self.fault(model),
@@ -146,6 +155,10 @@ impl Workload {
                 Some(asked) => asked,
                 None => self.day_call(model),
             },
+            None if roll >= 107 => match self.seventh_rules_call(model) {
+                Some(asked) => asked,
+                None => self.compliance_call(model).unwrap_or_else(|| self.day_call(model)),
+            },
             None if roll >= 100 => match self.compliance_call(model) {
                 Some(asked) => asked,
                 None => self.day_call(model),
@@ -155,6 +168,18 @@ impl Workload {
                 None => self.day_call(model),
             },
             None => self.day_call(model),
+        }
+    }
+
+    /// What came with the seventh version of the rules; seldom before, when all of it is refused.
+    fn seventh_rules_call(&mut self, model: &Model) -> Option<Asked> {
+        if !model.has_seventh_rules() && self.rng.chance(92) {
+            return None;
+        }
+        match self.rng.below(14) {
+            0..4 => self.parameter_call(model),
+            4..7 => self.entrust_call(model),
+            _ => self.help_call(model),
         }
     }
 

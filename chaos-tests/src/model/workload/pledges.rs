@@ -235,13 +235,15 @@ impl Workload {
         let mut trade = self.trade(model, &day)?;
         (trade.seller, trade.seller_bank) = (contract.pledgor, contract.pledgee);
         (trade.instrument, trade.kind) = (contract.instrument, TradeKind::Listed);
+        trade.traded_at = self.trade_time(model, &day, &trade)?;
         let (low, high) = model.price_limits(&day, &trade);
         trade.price = Price(self.rng.between(low, high));
         let (buyer, bank, money) = self.richest(model, contract.pledgor)?;
         (trade.buyer, trade.buyer_bank) = (buyer, bank);
         let price = i128::from(trade.price.0);
         let needed = (contract.due() + price - 1) / price;
-        let most = needed.min(contract.tonnes).min(money / price).clamp(1, 99_999);
+        let listed = model.block_threshold(trade.instrument, day.date) - 1;
+        let most = needed.min(contract.tonnes).min(money / price).clamp(1, listed.into());
         let most = i64::try_from(most).ok()?;
         trade.quantity =
             Quantity(if self.rng.chance(70) { most } else { self.rng.between(1, most) });

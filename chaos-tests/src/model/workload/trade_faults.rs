@@ -6,7 +6,6 @@ use registry_ledger::{
 
 use super::Workload;
 use crate::model::Model;
-use crate::model::calendar::{DAY_MS, beijing_midnight_ms};
 use crate::model::day::Day;
 
 /// Amount of a giant trade: two do not fit into 64 bits, one and a market's day do.
@@ -26,7 +25,7 @@ impl Workload {
         if self.rng.chance(50) && !earlier.is_empty() {
             known = earlier.to_vec();
         }
-        let midnight = beijing_midnight_ms(day.date);
+        let threshold = model.block_threshold(trade.instrument, day.date);
         let no_account = AccountId(*self.rng.pick(&[0, model.last_account().0 + 1, u32::MAX])?);
         let no_bank = BankId(*self.rng.pick(&[0, 99, 999, u16::MAX])?);
         let not_positive = *self.rng.pick(&[0, -1, i64::MIN])?;
@@ -51,19 +50,21 @@ impl Workload {
             10 => Trade { quantity: Quantity(not_positive), ..trade },
             11 => Trade { price: Price(not_positive), ..trade },
             12 => match trade.kind {
-                TradeKind::Listed => Trade { quantity: Quantity(100_000), ..trade },
-                TradeKind::Block => Trade { quantity: Quantity(99_999), ..trade },
+                TradeKind::Listed => Trade { quantity: Quantity(threshold), ..trade },
+                TradeKind::Block => Trade { quantity: Quantity(threshold - 1), ..trade },
             },
             13 => Trade { price: Price(high + 1), ..trade },
             14 => Trade { price: Price(low - 1), ..trade },
             15 => {
-                let other_day =
-                    *self.rng.pick(&[midnight - 1, midnight + DAY_MS, i64::MAX, i64::MIN])?;
-                Trade { traded_at: LedgerTime(other_day), ..trade }
+                let hours = model.hours_ms(trade.kind, trade.instrument, day.date);
+                let [first, last] = *self.rng.pick(&hours)?;
+                let outside = [first - 1, last + 1, first - 1, last + 1, i64::MAX, i64::MIN];
+                Trade { traded_at: LedgerTime(*self.rng.pick(&outside)?), ..trade }
             }
             _ => {
                 let fen = if self.rng.chance(30) { GIANT_FEN / trade.price.0 } else { i64::MAX };
-                Trade { kind: TradeKind::Block, quantity: Quantity(fen), ..trade }
+                let giant = Trade { kind: TradeKind::Block, quantity: Quantity(fen), ..trade };
+                Trade { traded_at: self.trade_time(model, day, &giant)?, ..giant }
             }
         })
     }

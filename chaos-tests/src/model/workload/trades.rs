@@ -4,7 +4,6 @@ use registry_ledger::{BankId, LedgerTime, Price, Quantity, Trade, TradeKind, Tra
 
 use super::Workload;
 use crate::model::Model;
-use crate::model::calendar::{DAY_MS, beijing_midnight_ms};
 use crate::model::day::{Day, amount};
 use crate::model::positions::Position;
 
@@ -14,17 +13,18 @@ impl Workload {
         let instruments: Vec<_> = day.instruments.iter().copied().collect();
         let instrument = *self.rng.pick(&instruments)?;
         let block = self.rng.chance(8);
-        let least = if block { 100_000 } else { 1 };
+        let threshold = model.block_threshold(instrument, day.date);
+        let least = if block { threshold } else { 1 };
         let trading = |account| model.positions.goods(account, instrument, Position::Trading);
         let mut seller = self.some_account(model)?;
         for _ in 0..8 {
-            if trading(seller) >= least {
+            if trading(seller) >= i128::from(least) {
                 break;
             }
             seller = self.some_account(model)?;
         }
         let owned = i64::try_from(trading(seller)).ok()?;
-        let quantity = self.quantity(block, owned);
+        let quantity = self.quantity(block, threshold, owned);
         let mut trade = Trade {
             number: self.new_trade_number(),
             kind: if block { TradeKind::Block } else { TradeKind::Listed },
@@ -35,9 +35,12 @@ impl Workload {
             seller_bank: self.some_bank(model)?,
             quantity: Quantity(quantity),
             price: Price(1),
-            traded_at: self.trade_time(day),
+            traded_at: LedgerTime(0),
         };
+        trade.traded_at = self.trade_time(model, day, &trade)?;
         let (low, high) = model.price_limits(day, &trade);
+        // The widest band reaches down to nothing.
+        let low = low.max(1);
         trade.price = Price(match self.rng.below(12) {
             0 => low,
             1 => high,
@@ -57,13 +60,13 @@ impl Workload {
         Some(trade)
     }
 
-    fn quantity(&mut self, block: bool, owned: i64) -> i64 {
+    fn quantity(&mut self, block: bool, threshold: i64, owned: i64) -> i64 {
         match (block, self.rng.below(10)) {
-            (true, 0) => 100_000,
-            (true, _) => self.rng.between(100_000, owned.clamp(100_000, 500_000)),
-            (false, 0) => self.rng.between(1, 99_999),
-            (false, 1) => owned.clamp(1, 99_999),
-            (false, _) => self.rng.between(1, (owned / 3).clamp(1, 99_999)),
+            (true, 0) => threshold,
+            (true, _) => self.rng.between(threshold, owned.clamp(threshold, 5 * threshold)),
+            (false, 0) => self.rng.between(1, threshold - 1),
+            (false, 1) => owned.clamp(1, threshold - 1),
+            (false, _) => self.rng.between(1, (owned / 3).clamp(1, threshold - 1)),
         }
     }
 
@@ -75,17 +78,20 @@ impl Workload {
         TradeNumber(self.trade_number)
     }
 
-    /// Mostly in trading hours; any moment of the Beijing day is allowed.
-    fn trade_time(&mut self, day: &Day) -> LedgerTime {
-        let midnight = beijing_midnight_ms(day.date);
-        LedgerTime(
-            midnight
-                + match self.rng.below(20) {
-                    0 => 0,
-                    1 => DAY_MS - 1,
-                    _ => self.rng.between(34_200_000, 54_000_000),
-                },
-        )
+    /// In the hours of such a trade, now and then at one of their ends.
+    pub(super) fn trade_time(
+        &mut self,
+        model: &Model,
+        day: &Day,
+        trade: &Trade,
+    ) -> Option<LedgerTime> {
+        let [first, last] =
+            *self.rng.pick(&model.hours_ms(trade.kind, trade.instrument, day.date))?;
+        Some(LedgerTime(match self.rng.below(20) {
+            0 => first,
+            1 => last,
+            _ => self.rng.between(first, last),
+        }))
     }
 
     pub(super) fn chunk_trades(&mut self, model: &Model, day: &Day) -> Vec<Trade> {
