@@ -17,7 +17,7 @@ const shown = () => ({
     [`settlement?date=${RECORD_DAY}&trade=7`, /817.22 million CNY.*taken as number 7/s, /8.17 亿元.*账户 \d+/s],
     [`pledges?pledge=${market.PLEDGE}`, 'Recognised in both cities', '两城均已认可'],
     [`account?account=${market.SELLER}`, 'Pending in', '待入账'],
-    ['compliance', 'Firms that are short', '有缺口的单位'],
+    ['compliance', /Firms that are short.*2021-12-31, in arrears.*the deadline of surrender/s, /有缺口的单位.*2021-12-31，欠缴.*清缴截止日/s],
     ['approvals', `--sha256 ${market.PROPOSAL.content_sha256.slice(0, 16)}`, '内容哈希'],
     ['events', 'The last event is number', '最新事件'],
     ['cluster', 'Serving', '正常服务'],
@@ -80,6 +80,7 @@ export function pages() {
     await sees(page, '.close', /44\.22.*\+1\.16.*\+2\.69%/);
     assert.deepEqual(await page.locator('.headline dd').allInnerTexts(), ['43.65', '45.20', '43.15', '43.06', '4.76%', '39.90', '20.48 million t', '817.22 million CNY']);
     assert.deepEqual(await page.locator('.headline .tag').allInnerTexts(), []);
+    await sees(page, '.methods tbody', /38\.75–47\.37.*30\.14–55\.98/s);
     const colour = () => page.locator('.close').evaluate((of) => getComputedStyle(of).color);
     assert.equal(await colour(), 'rgb(196, 18, 47)');
     await page.getByRole('button', { name: 'Red is up' }).press('Enter');

@@ -53,6 +53,17 @@ export function heldFor(code) {
   return code;
 }
 
+/** Whose tonnes a surrender takes, if not the firm's own. @param {import('/line.js').Row} surrender */
+export function giver({ helper_account_id: account, entrusted }) {
+  if (entrusted) return t('entrusted by the province');
+  return account ? t('helper: account {account}', { account }) : '';
+}
+
+/** @param {import('/line.js').Row} obligation */
+export function deadline({ deadline_date: date, deadline_passed: isPassed, shortfall_tco2e: shortfall }) {
+  return isPassed && shortfall !== '0' ? t('{date}, in arrears', { date }) : date;
+}
+
 /** @param {string} state of a node, in a status or a drill */
 export function nodeState(state) {
   if (state === 'unreachable' || state === 'down') return t('no answer');

@@ -51,7 +51,7 @@ pub(super) const PAGES: &[Entry] = &[
     Entry {
         name: "compliance",
         roles: &["registry", "auditor", "province", "firm"],
-        views: &["obligations", "overview", "surrenders", "province"],
+        views: &["obligations", "overview", "surrenders", "province", "parameters"],
     },
     Entry {
         name: "approvals",

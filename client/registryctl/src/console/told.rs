@@ -11,8 +11,9 @@ use crate::output;
 use crate::task::Task;
 
 /// Keys whose texts are the programs' own. All others may be a user's, and stay as they are.
-const SENTENCES: [&str; 10] = [
-    "verdict", "told", "alarm", "alarms", "one_city", "does", "hint", "purpose", "what", "failures",
+const SENTENCES: [&str; 11] = [
+    "verdict", "told", "alarm", "alarms", "one_city", "does", "hint", "purpose", "what",
+    "failures", "meaning",
 ];
 
 pub(super) fn for_people(mut answer: Value) -> Value {

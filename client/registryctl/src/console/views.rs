@@ -83,6 +83,7 @@ pub(super) const VIEWS: &[View] = &[
         .asks(&["after"])
         .own(&["province", "account"]),
     command("province", &["compliance", "province"]).own(&["province"]),
+    command("parameters", &["parameter", "list"]).asks(&["year"]),
     command("proposals", &["control", "list", "--page-size=100"]).asks(&["after"]),
     of("events", Source::Events).asks(&["after"]),
     of("cluster", Source::Here(|site, _| Ok(site.pulse.cluster()))),

@@ -5,7 +5,7 @@ import { Ask, Empty, Facts, Save, Section } from '/parts.js';
 import { useConfirmed, useView } from '/read.js';
 import { go, link } from '/route.js';
 import { Table, figure, text } from '/table.js';
-import { heldFor, named, t } from '/words.js';
+import { deadline, giver, heldFor, named, t } from '/words.js';
 
 /** @import { Row } from '/line.js' */
 /** @import { Column } from '/table.js' */
@@ -57,8 +57,11 @@ const occasional = (isConfirmed) => [
     text(t('Court'), 'court', 14), text(t('Document'), 'document', 14), text(t('Since'), (of) => moment(of.imposed_at_ms), 11),
     { title: t('Tonnes'), cell: (of) => (of.what === 'tonnes' ? grouped(of.frozen_tco2e) : of.what === 'pledge' ? t('a pledge') : t('the whole account')), isFigure: true },
   ]],
-  ['obligations', t('Compliance'), [text(t('Year'), 'year'), figure(t('Owed, t'), 'obligation_tco2e'), figure(t('Shortfall, t'), 'shortfall_tco2e')]],
-  ['surrenders', t('Surrenders that wait'), [text(t('Number'), 'surrender_id'), text(t('Year'), 'year'), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
+  ['obligations', t('Compliance'), [text(t('Year'), 'year'), figure(t('Owed, t'), 'obligation_tco2e'), figure(t('Shortfall, t'), 'shortfall_tco2e'), text(t('Deadline'), deadline)]],
+  ['surrenders', t('Surrenders that wait'), [
+    text(t('Number'), 'surrender_id'), text(t('State'), (of) => named(of.state, 'SURRENDER_STATE_')), text(t('Account'), 'account_id'), text(t('Year'), 'year'),
+    text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Given by'), giver, 12),
+  ]],
   ['repos', t('Repos'), [text(t('Number'), 'repo_id'), text(t('State'), (of) => named(of.state, 'REPO_STATE_')), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
   ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Asked for'), (of) => moment(of.requested_at_ms), 11)]],
   ['claims', t('Owed to the risk reserve'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'claim_yuan', 9)]],

@@ -1,11 +1,11 @@
-// A year's obligations: who is short, and which surrenders wait for the province.
+// A year's obligations: who is short, which surrenders wait, and by which parameters.
 import { html, useMemo, useState } from '/vendor/ui.js';
 import { dateOf, grouped, moment, narrow, tonnesHeadline } from '/format.js';
 import { Ask, Command, Facts, Filter, Section, State, accountLink } from '/parts.js';
 import { useList, useView } from '/read.js';
 import { go } from '/route.js';
 import { Count, Table, figure, matching, text } from '/table.js';
-import { named, t } from '/words.js';
+import { deadline, giver, named, t } from '/words.js';
 
 /** @import { Now, Row } from '/line.js' */
 
@@ -21,7 +21,8 @@ export function Page({ chosen, now }) {
   return html`
     ${now.role === 'firm' ? html`<${Own} />` : year && html`<${Obligations} year=${year} />`}
     <${Surrenders} got=${surrenders} now=${now} />
-    ${now.role === 'province' && html`<${Province} />`}`;
+    ${now.role === 'province' && html`<${Province} />`}
+    ${year && html`<${Parameters} year=${year} />`}`;
 }
 
 const obligationColumns = () => [
@@ -40,10 +41,13 @@ const obligationColumns = () => [
     isFigure: true,
     width: 8,
   },
+  text(t('Deadline'), deadline, 12),
 ];
 
 function Own() {
-  const columns = [text(t('Year'), 'year'), ...obligationColumns()];
+  /** @param {Row} of */
+  const vintages = (of) => of.first_vintage && `${of.first_vintage}–${of.last_vintage}`;
+  const columns = [text(t('Year'), 'year'), ...obligationColumns(), text(t('Vintages'), vintages), figure(t('CCER limit, t'), 'reductions_limit_tco2e')];
   return html`<${Section} name="obligations" title=${t('Obligations')} got=${useView('overview', {})} show=${(/** @type {Row} */ of) => html`
     <${Table} title=${t('Obligations')} columns=${columns} rows=${of.obligations} empty=${t('No emissions are recorded')} />`} />`;
 }
@@ -80,27 +84,43 @@ function Surrenders({ got, now }) {
   /** @type {Row[]} */
   const all = got.data?.rows ?? [];
   const waiting = all.filter((of) => of.state === 'PENDING');
-  const rows = [...waiting, ...all.filter((of) => of.state !== 'PENDING').reverse()];
+  const asked = all.filter((of) => of.state === 'ASKED');
+  /** @param {Row} of */
+  const isOpen = (of) => ['PENDING', 'ASKED'].includes(of.state);
+  const rows = [...waiting, ...asked, ...all.filter((of) => !isOpen(of)).reverse()];
   const columns = [
     text(t('Number'), 'surrender_id', 5),
-    text(t('State'), (of) => html`<${State} word=${named(of.state, 'SURRENDER_STATE_')} needsPerson=${of.state === 'PENDING'} />`),
+    text(t('State'), (of) => html`<${State} word=${named(of.state, 'SURRENDER_STATE_')} needsPerson=${isOpen(of)} />`, 8),
     text(t('Account'), (of) => accountLink(of.account_id), 5),
     text(t('Year'), 'year', 4),
     text(t('Instrument'), 'instrument'),
     figure(t('Tonnes'), 'quantity_tco2e'),
+    text(t('Given by'), giver, 13),
     text(t('Asked for'), (of) => moment(of.applied_at_ms), 11),
     text(t('Why'), 'reason', 14),
   ];
   /** @param {Row} of */
+  const values = (of) => ({ account: of.account_id, helper: of.helper_account_id, tonnes: grouped(of.quantity_tco2e), instrument: of.instrument, year: of.year });
+  /** @param {Row} of */
   const decision = (of) => {
     const which = `--province ${now.name} --surrender ${of.surrender_id}`;
-    const values = { account: of.account_id, tonnes: grouped(of.quantity_tco2e), instrument: of.instrument, year: of.year };
-    return html`<div class="told"><p>${t('Account {account} would surrender {tonnes} t of {instrument} for {year}.', values)}</p>
+    const told = of.helper_account_id
+      ? t('Account {helper} would give {tonnes} t of {instrument} for what account {account} owes for {year}.', values(of))
+      : t('Account {account} would surrender {tonnes} t of {instrument} for {year}.', values(of));
+    return html`<div class="told"><p>${told}</p>
       <${Command} line=${`registryctl compliance approve ${which}`} />
       <${Command} line=${`registryctl compliance decline ${which} --reason REASON`} /></div>`;
   };
+  /** @param {Row} of */
+  const help = (of) => {
+    const which = `--account ${now.name} --surrender ${of.surrender_id}`;
+    return html`<div class="told"><p>${t('Account {account} asks you for {tonnes} t of {instrument}, to meet what it owes for {year}.', values(of))}</p>
+      <${Command} line=${`registryctl compliance give-help ${which}`} />
+      <${Command} line=${`registryctl compliance decline-help ${which} --reason REASON`} /></div>`;
+  };
   const show = () => html`<${Table} title=${t('Surrenders')} columns=${columns} rows=${rows} empty=${t('Nothing waits')} />
-    ${now.role === 'province' && waiting.slice(0, DECIDED_AT_ONCE).map(decision)}`;
+    ${now.role === 'province' && waiting.slice(0, DECIDED_AT_ONCE).map(decision)}
+    ${now.role === 'firm' && asked.filter((of) => String(of.helper_account_id) === now.name).slice(0, DECIDED_AT_ONCE).map(help)}`;
   return html`<${Section} name="surrenders" title=${t('Surrenders')} got=${got} show=${show} />`;
 }
 
@@ -108,4 +128,21 @@ function Province() {
   const columns = [text(t('Instrument'), 'instrument'), figure(t('Total'), 'total_tco2e'), figure(t('Registered'), 'registered_tco2e')];
   return html`<${Section} name="province" title=${t('The province\'s own account')} got=${useView('province', {})} show=${(/** @type {Row} */ of) => html`
     <${Table} title=${t('Holdings, t')} columns=${columns} rows=${of.holdings} />`} />`;
+}
+
+/** @param {{ year: string }} props */
+function Parameters({ year }) {
+  const got = useView('parameters', { year }, { everyMs: 60_000 });
+  // Earlier rules have none; any other fault the sections above tell.
+  if (got.fault && !got.data) return null;
+  const title = t('Parameters in force for {year}', { year });
+  const columns = [
+    text(t('What'), 'meaning'),
+    text(t('Value'), (of) => (of.unit === 't' ? `${grouped(of.value)} ${t('t')}` : of.value + of.unit)),
+    text(t('Since'), (of) => (of.default ? t('default') : of.valid_from_date)),
+    text(t('Document'), 'document'),
+  ];
+  return html`<${Section} name="parameters" title=${title} got=${got} show=${(/** @type {Row} */ of) => html`
+    <${Table} title=${title} columns=${columns} rows=${of.parameters} />
+    <p class="note">${t('An instrument may have values of its own: registryctl parameter list --instrument')}</p>`} />`;
 }

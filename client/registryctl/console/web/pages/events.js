@@ -24,14 +24,15 @@ function shown(key, value) {
 
 /** What an event says; a party that is not the caller's to know has the number 0. @param {Row} content */
 const said = (content) => Object.entries(content)
-  .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /_(account|id|ms)$/.test(key)))
+  .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year)$/.test(key)))
   .map(([key, value]) => /** @type {[string, string]} */ ([named(key), shown(key, value)]));
 
 /** Only what is shown is kept: an event may be large. @param {Row} event */
 function line({ event, log_index: entry, ledger_time_ms: time, actor, kind, content, postings }) {
   /** @type {Row[]} */
   const moved = postings.filter((/** @type {Row} */ of) => of.account_id);
-  const facts = [...moved.slice(0, POSTINGS_SHOWN).map((of) => [`${t('Account')} ${of.account_id}:`, posted(of)]), ...said(content)];
+  const worded = kind === 'parameter_set' ? { ...content, name: named(content.name, 'PARAMETER_NAME_') } : content;
+  const facts = [...moved.slice(0, POSTINGS_SHOWN).map((of) => [`${t('Account')} ${of.account_id}:`, posted(of)]), ...said(worded)];
   if (moved.length > POSTINGS_SHOWN) facts.push([t('Moved'), t('and {count} more', { count: grouped(moved.length - POSTINGS_SHOWN) })]);
   const brief = facts.filter(([, value]) => value.length !== 64).map((fact) => fact.join(' ')).join(' · ');
   const numbers = [content, ...moved].flatMap(Object.values).map((value) => String(value).replace(/^-/, '')).filter((value) => /^[\d.]{1,20}$/.test(value));

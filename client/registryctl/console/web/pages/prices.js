@@ -124,13 +124,17 @@ function Candles({ days, day, stamp, onPick }) {
 function Methods({ day }) {
   /** @param {unknown} name @param {bigint} tonnes @param {bigint} amount */
   const line = (name, tonnes, amount) => ({ name, tonnes, price: average(amount, tonnes) || '–' });
+  /** @param {string} method */
+  const limits = (method) => day[`${method}_lower_limit_yuan`] && `${day[`${method}_lower_limit_yuan`]}–${day[`${method}_upper_limit_yuan`]}`;
   const rows = [
-    line(html`<i class="key listed"></i>${t('Listed')}`, BigInt(day.listed_tco2e), fen(day.listed_yuan)),
-    line(html`<i class="key"></i>${t('Block')}`, BigInt(day.block_tco2e), fen(day.block_yuan)),
+    { ...line(html`<i class="key listed"></i>${t('Listed')}`, BigInt(day.listed_tco2e), fen(day.listed_yuan)), limits: limits('listed') },
+    { ...line(html`<i class="key"></i>${t('Block')}`, BigInt(day.block_tco2e), fen(day.block_yuan)), limits: limits('block') },
   ];
   const listed = Number(perCent(rows[0].tonnes, volume(day))) / 100;
   const columns = [text(t('Method'), 'name'), figure(t('Volume, t'), 'tonnes'), figure(t('Average'), 'price')];
-  return html`<section>
+  // A node of an earlier release does not say them.
+  if (rows.some((of) => of.limits)) columns.push({ title: t('Price limits'), cell: (of) => of.limits, isFigure: true });
+  return html`<section class="methods">
     <div class="title"><h2>${t('By method')}</h2></div>
     <p class="shares"><i style=${{ width: `${listed}%` }}></i></p>
     <${Table} title=${t('By method')} columns=${columns} rows=${rows} sum=${line(t('Total'), volume(day), turnover(day))} />
