@@ -16,7 +16,7 @@ use crate::reads::ReadClient;
 /// Calls with an account holder's identity.
 #[derive(Clone, Debug)]
 pub struct FirmClient {
-    connector: Connector,
+    pub(crate) connector: Connector,
     reads: ReadClient,
 }
 

@@ -3,12 +3,13 @@
 //! Only the block is signed. People read the text, so it must be the very one that follows from
 //! the block, and nothing else may stand in the file.
 
+use data_encoding::BASE64;
 use prost::Message as _;
 use registry_client::proto::{ComplianceDocumentKind as Kind, ComplianceStatement, SignedDocument};
 use registry_client::signed::{PeerAuthority, StatementError};
 use registry_client::verify_compliance;
 
-use super::{base64, text};
+use super::text;
 
 /// A document has about 3 KiB.
 pub(super) const MOST_BYTES: u64 = 256 << 10;
@@ -36,7 +37,7 @@ pub(super) enum Broken {
 
 pub(super) fn written(said: &ComplianceStatement, document: &SignedDocument) -> String {
     let mut lines = vec![text::of(said, document.signed_at_ms), text::BEGIN.to_owned()];
-    let digits = base64::encode(&document.encode_to_vec());
+    let digits = BASE64.encode(&document.encode_to_vec());
     lines.extend(digits.as_bytes().chunks(DIGITS).map(|line| String::from_utf8_lossy(line).into()));
     lines.push(text::END.to_owned());
     lines.join("\n") + "\n"
@@ -56,7 +57,7 @@ pub(super) fn checked(
     let (begin, end) = (at(text::BEGIN)?, at(text::END)?);
     let block = all.get(begin + 1..end).ok_or(Broken::NoBlock)?;
     let digits: String = block.iter().map(|(_, line)| *line).collect();
-    let encoded = base64::decode(&digits).ok_or(Broken::Damaged)?;
+    let encoded = BASE64.decode(digits.as_bytes()).map_err(|_| Broken::Damaged)?;
     let document = SignedDocument::decode(&encoded[..]).map_err(|_| Broken::Damaged)?;
 
     let said = verify_compliance(&document, authority)?;

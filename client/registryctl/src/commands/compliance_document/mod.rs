@@ -1,7 +1,6 @@
 //! A firm's notice (履约通知书) and certificate (履约证书) of a year as files: saved from a node,
 //! and checked without one.
 
-mod base64;
 mod file;
 #[cfg(test)]
 mod tests;
