@@ -599,8 +599,9 @@ pub(super) fn compare_compliance(model: &Model, ledger: &Ledger) -> Result<(), D
             same(|| stringify!($entries).to_owned(), &book.$entries, &found)?;
             if let Some(middle) = book.$entries.get(book.$entries.len() / 2) {
                 let account = Some(middle.account);
+                let also_of: fn(&_) -> Option<AccountId> = $also_of;
                 let own = book.$entries.iter().filter(|entry| {
-                    entry.account == middle.account || $also_of(*entry) == account
+                    entry.account == middle.account || also_of(*entry) == account
                 });
                 let expected: Vec<_> = own.take(2).cloned().collect();
                 let filter = EntryFilter { account, ..all };
