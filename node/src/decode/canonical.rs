@@ -17,7 +17,7 @@ use registry_ledger::BankReference;
 use registry_ledger::amount::{format_yuan, parse_yuan};
 use registry_proto::registry::TradeChunk;
 
-use super::{fields, inclusive, repo, settlement, wire};
+use super::{fields, inclusive, parameter, repo, settlement, wire};
 
 /// How values of a field are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +32,8 @@ enum Compared {
     Default(i64),
     /// As a set: neither order nor repetition means anything.
     Set,
+    /// As a parameter's change, whose name says how its value is read.
+    Parameter,
     /// As a message whose fields have rules of their own, by its place in the list.
     Message(usize),
 }
@@ -135,6 +137,10 @@ impl Messages {
                     let inside = wire::delimited(wire_type, &mut rest).ok()?;
                     self.canonical(inner, inside).map(|inside| delimited(number, &inside))
                 }
+                Compared::Parameter => {
+                    let inside = wire::delimited(wire_type, &mut rest).ok()?;
+                    parameter::canonical(inside).map(|inside| delimited(number, &inside))
+                }
                 Compared::Set => {
                     let mut items = BTreeSet::from([wire::delimited(wire_type, &mut rest).ok()?]);
                     let mut following = rest;
@@ -188,6 +194,9 @@ fn compared(
     let name = format!("{message}.{}", field.name());
     let encoded = ENCODED.iter().find(|(holder, _)| *holder == name);
     let inside = encoded.map_or_else(|| type_name(field), |(_, inside)| inside);
+    if inside == "registry.v1.ParameterChange" {
+        return Compared::Parameter;
+    }
     if let Some(inside) = place(inside) {
         return Compared::Message(inside);
     }

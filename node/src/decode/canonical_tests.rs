@@ -127,6 +127,9 @@ fn text(message: &str, name: &str, written: Written) -> &'static str {
     if name.ends_with("_yuan") {
         return if written == Written::Otherwise { "0100.5" } else { "100.50" };
     }
+    if name == "value" {
+        return if written == Written::Otherwise { "07.50" } else { "7.5" };
+    }
     if name == "bank_reference" {
         return if written == Written::Otherwise { "ab－１２ 34" } else { "AB-1234" };
     }

@@ -1,5 +1,6 @@
 //! A parameter's new value.
 
+use prost::Message as _;
 use registry_ledger::{Command, ParameterName, Reason, Rejection, Scope, Setting};
 use registry_proto::registry::ParameterChange;
 
@@ -8,10 +9,8 @@ use super::fields;
 const VALUE_BYTES: usize = 1_000;
 
 pub(crate) fn change(message: &ParameterChange) -> Result<Command, Rejection> {
-    // The wire has the ledger's numbers.
-    let name = ParameterName::ALL.iter().find(|name| **name as i32 == message.name);
-    let name = match (name, message.name) {
-        (Some(name), _) => *name,
+    let name = match (named(message.name), message.name) {
+        (Some(name), _) => name,
         (None, 0) => return fields::missing("name"),
         (None, other) => return fields::unknown_value("name", other),
     };
@@ -32,4 +31,16 @@ pub(crate) fn change(message: &ParameterChange) -> Result<Command, Rejection> {
     };
     let document = fields::line(&message.document, "document")?;
     Ok(Command::SetParameter { setting, valid_from, document })
+}
+
+/// An encoded change with its value as the ledger keeps it.
+pub(super) fn canonical(encoded: &[u8]) -> Option<Vec<u8>> {
+    let change = ParameterChange::decode(encoded).ok()?;
+    let value = named(change.name)?.value_of(&change.value)?.to_string();
+    Some(ParameterChange { value, ..change }.encode_to_vec())
+}
+
+/// The wire has the ledger's numbers.
+fn named(number: i32) -> Option<ParameterName> {
+    ParameterName::ALL.iter().copied().find(|name| *name as i32 == number)
 }

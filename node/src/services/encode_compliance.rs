@@ -7,6 +7,7 @@ use registry_ledger::{
 use registry_proto::registry as proto;
 
 use crate::services::encode::digest;
+use crate::services::parameter::today;
 
 pub(super) fn allocation(entry: &Allocation) -> proto::Allocation {
     proto::Allocation {
@@ -112,7 +113,7 @@ pub(super) fn tonnes(lines: &[(InstrumentCode, Quantity)]) -> Vec<proto::MovedTo
 }
 
 pub(super) fn obligation(ledger: &Ledger, line: &Obligation) -> proto::Obligation {
-    let terms = ledger.surrender_terms(line.year);
+    let terms = ledger.surrender_terms_on(line.year, today(ledger));
     let reductions_limit = terms.ccer_share.of(line.verified.0.into());
     proto::Obligation {
         account_id: line.account.0.into(),

@@ -1,13 +1,15 @@
 //! Dated parameters, for everybody to read.
 
+use registry_ledger::calendar::beijing_date;
 use registry_ledger::{
-    ComplianceYear, Date, Ledger, ParameterName, ParameterRow, Rejection, Scope, Scoped,
+    ComplianceYear, Date, Ledger, LedgerTime, ParameterName, ParameterRow, Rejection, Scope, Scoped,
 };
 use registry_proto::registry::parameter_service_server::ParameterService;
 use registry_proto::registry::{ListParametersReply, ListParametersRequest, Parameter};
 use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
+use crate::raft::now_ms;
 use crate::security::Caller;
 use crate::services::gateway::Gateway;
 use crate::services::price::{known_instrument, optional_date};
@@ -30,7 +32,7 @@ impl ParameterService for Parameters {
 
 fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParametersReply, Rejection> {
     ledger.require_market_rules()?;
-    let date = optional_date(&asked.date, "date")?.unwrap_or_else(|| ledger.today());
+    let date = optional_date(&asked.date, "date")?.unwrap_or_else(|| today(ledger));
     let instrument = match asked.instrument.as_str() {
         "" => Scope::All,
         code => Scope::Instrument(known_instrument(ledger, code)?),
@@ -53,6 +55,12 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
         in_force: names.map(|name| in_force(ledger, *name, scope(*name), date)).collect(),
         rows: ledger.parameter_rows().map(row).collect(),
     })
+}
+
+/// The day on which a command would be decided now. Ledger time stands still while nothing is
+/// written, say over New Year.
+pub(super) fn today(ledger: &Ledger) -> Date {
+    beijing_date(LedgerTime(now_ms())).map_or(ledger.today(), |now| now.max(ledger.today()))
 }
 
 fn in_force(ledger: &Ledger, name: ParameterName, scope: Scope, date: Date) -> Parameter {
@@ -88,6 +96,12 @@ mod tests {
     use registry_proto::registry as proto;
 
     use super::*;
+
+    #[test]
+    fn today_does_not_wait_for_an_entry() {
+        let quiet = Ledger::new();
+        assert!(today(&quiet) > Date::parse("2026-01-01").unwrap().max(quiet.today()));
+    }
 
     #[test]
     fn the_wire_names_every_parameter_as_the_ledger_does() {

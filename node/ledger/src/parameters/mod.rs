@@ -76,7 +76,7 @@ impl Setting {
             }
             _ => {}
         }
-        match name.form().parse(text) {
+        match name.value_of(text) {
             Some(value) => Ok(Self { name, scope, value }),
             None => refuse("value", name.form().remedy(name)),
         }

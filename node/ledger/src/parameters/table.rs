@@ -130,6 +130,14 @@ parameters! {
     14 Repos "repos": Form::Switch, Never, ByToday, |_| Value::Switch(true);
 }
 
+impl ParameterName {
+    /// The value that a text is of this parameter, if any.
+    #[must_use]
+    pub fn value_of(self, text: &str) -> Option<Value> {
+        self.form().parse(text)
+    }
+}
+
 impl fmt::Display for ParameterName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.code())

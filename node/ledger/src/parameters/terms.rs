@@ -25,7 +25,7 @@ pub(crate) struct TradingTerms {
     pub(crate) block_hours: Hours,
 }
 
-/// How a year's obligation is met today.
+/// How a year's obligation is met on a day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SurrenderTerms {
     /// The last day.
@@ -97,9 +97,15 @@ impl Ledger {
         !is_weekend(date) && !self.is_holiday(date)
     }
 
+    /// Today, by ledger time.
     #[must_use]
     pub fn surrender_terms(&self, year: ComplianceYear) -> SurrenderTerms {
-        let (scope, today) = (Scope::Year(year), self.today());
+        self.surrender_terms_on(year, self.today())
+    }
+
+    #[must_use]
+    pub fn surrender_terms_on(&self, year: ComplianceYear, today: Date) -> SurrenderTerms {
+        let scope = Scope::Year(year);
         let deadline = match self.parameter(Name::SurrenderDeadline, scope, today) {
             Value::Day(deadline) => deadline,
             _ => today,
