@@ -106,10 +106,8 @@ impl Ledger {
     #[must_use]
     pub fn surrender_terms_on(&self, year: ComplianceYear, today: Date) -> SurrenderTerms {
         let scope = Scope::Year(year);
-        let deadline = match self.parameter(Name::SurrenderDeadline, scope, today) {
-            Value::Day(deadline) => deadline,
-            _ => today,
-        };
+        let deadline = self.parameter(Name::SurrenderDeadline, scope, today);
+        let deadline = if let Value::Day(last) = deadline { last } else { today };
         let is_late = today > deadline;
         let vintages = match (self.rules_version() >= MARKET_RULES, is_late) {
             (false, _) => year.era(),
