@@ -20,9 +20,13 @@ impl Workload {
         };
         let date = day.date;
         if day.state == DayState::Suspended {
-            return (officer, Command::ResumeDay(date));
+            // What a close in dispute allows meanwhile is a rule of its own.
+            let disputed = day.suspended_from == Some(DayState::Disputed) && self.rng.chance(60);
+            let offer = if disputed { self.offer_pledge(model) } else { None };
+            return offer.unwrap_or((officer, Command::ResumeDay(date)));
         }
-        if day.state != DayState::Final && self.rng.chance(3) {
+        let suspends = if day.state == DayState::Disputed { 10 } else { 3 };
+        if day.state != DayState::Final && self.rng.chance(suspends) {
             return (officer, Command::SuspendDay(date));
         }
         let exchange = "exchange/sh".to_owned();

@@ -35,6 +35,9 @@ impl Workload {
             return (officer, Command::SetHolidays(self.holidays()));
         }
         let asked = match roll {
+            10 if model.later_rules >= 5 => {
+                self.account_change(model).map(|it| (self.officer(), it))
+            }
             10..40 => self.deposit(model),
             40..65 => self.issue(model),
             _ => self.move_holding(model),

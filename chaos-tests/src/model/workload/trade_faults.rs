@@ -62,8 +62,12 @@ impl Workload {
                 Trade { traded_at: LedgerTime(*self.rng.pick(&outside)?), ..trade }
             }
             _ => {
-                let fen = if self.rng.chance(30) { GIANT_FEN / trade.price.0 } else { i64::MAX };
-                let giant = Trade { kind: TradeKind::Block, quantity: Quantity(fen), ..trade };
+                // The band of block trades may be the narrower one.
+                let (low, high) = model.band(TradeKind::Block, trade.instrument, day.date);
+                let price = Price(trade.price.0.clamp(low, high));
+                let fen = if self.rng.chance(30) { GIANT_FEN / price.0 } else { i64::MAX };
+                let giant =
+                    Trade { kind: TradeKind::Block, quantity: Quantity(fen), price, ..trade };
                 Trade { traded_at: self.trade_time(model, day, &giant)?, ..giant }
             }
         })
