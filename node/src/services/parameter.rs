@@ -100,7 +100,7 @@ mod tests {
     #[test]
     fn today_does_not_wait_for_an_entry() {
         let quiet = Ledger::new();
-        assert!(today(&quiet) > Date::parse("2026-01-01").unwrap().max(quiet.today()));
+        assert!(today(&quiet) > Date::parse("2026-01-01").expect("a date").max(quiet.today()));
     }
 
     #[test]

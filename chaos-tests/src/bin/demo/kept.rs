@@ -123,16 +123,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_a_shell_is_still_starting_counts_as_running() {
-        let folder = tempfile::tempdir().unwrap();
+    fn a_node_that_a_shell_is_still_starting_counts_as_running() -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
         let script = "sleep 0.3; exec -a registry-node sleep 60";
-        let mut node =
-            Command::new("bash").args(["-c", script]).current_dir(&folder).spawn().unwrap();
+        let mut node = Command::new("bash").args(["-c", script]).current_dir(&folder).spawn()?;
         let recorded = [("wh-1".to_owned(), node.id())];
-        record(folder.path(), &recorded).unwrap();
+        record(folder.path(), &recorded)?;
         let found = running(folder.path());
-        node.kill().unwrap();
-        node.wait().unwrap();
-        assert_eq!(found.unwrap(), recorded);
+        node.kill()?;
+        node.wait()?;
+        assert_eq!(found?, recorded);
+        Ok(())
     }
 }

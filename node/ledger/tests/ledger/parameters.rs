@@ -85,7 +85,9 @@ pub(crate) const ROWS: &[Row] = &[
 
 #[test]
 fn a_value_is_kept_in_one_form_and_what_is_none_is_refused() {
-    let rows: &[(Name, &[(&str, &str)], &[&str])] = &[
+    /// Texts with what is kept of them, and texts that are refused.
+    type Texts<'a> = (Name, &'a [(&'a str, &'a str)], &'a [&'a str]);
+    let rows: &[Texts<'_>] = &[
         (
             Name::ListedBand,
             &[("7.50", "7.5"), ("010", "10"), ("0.01", "0.01"), ("99.99", "99.99")],
