@@ -26,6 +26,7 @@ use crate::raft::progress::written_log::WrittenLog;
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 /// This node's log, and those who need it.
+#[derive(Default)]
 struct Seen {
     snapshot: u64,
     purged: u64,
@@ -49,7 +50,7 @@ pub(in crate::raft) async fn run(consensus: Consensus, settings: RaftConfig) {
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut written = WrittenLog::new(settings.lagging_log_bytes);
     // Up to where it was to be purged at the last look, and what was committed by then.
-    let (mut wanted, mut committed) = (0, 0);
+    let (mut wanted, mut before) = (0, Seen::default());
     loop {
         tick.tick().await;
         let seen = Seen::of(&consensus);
@@ -61,13 +62,14 @@ pub(in crate::raft) async fn run(consensus: Consensus, settings: RaftConfig) {
             in_files.max(written.bytes_behind(behind))
         };
         let upto = seen.purge_upto(&settings, kept_bytes).unwrap_or(0);
-        if seen.committed > committed {
+        if seen.committed > before.committed {
             let_go(&consensus, seen.holding(wanted.min(upto)));
         }
-        (wanted, committed) = (upto, seen.committed);
+        note_fallen_behind(&consensus, seen.left_behind_since(&before));
         if upto > seen.purged && consensus.raft().trigger().purge_log(upto).await.is_err() {
             return;
         }
+        (wanted, before) = (upto, seen);
     }
 }
 
@@ -86,6 +88,14 @@ fn let_go(consensus: &Consensus, members: impl Iterator<Item = u64>) {
                 "the node takes the log too slowly: its append stream ends, and a snapshot follows"
             );
         }
+    }
+}
+
+/// Whether their streams were ended or timed out by themselves makes no difference.
+fn note_fallen_behind(consensus: &Consensus, members: impl Iterator<Item = u64>) {
+    let unreachable = consensus.inner.peer_health.repeatedly_unreachable();
+    for node_id in members.filter(|id| !unreachable.contains(id)) {
+        consensus.inner.peers.slow_members().fell_behind(node_id);
     }
 }
 
@@ -124,6 +134,16 @@ impl Seen {
         let is_there = wanted > self.purged;
         let reads = move |it: &&Member| is_there && it.matched < wanted && it.sent <= it.matched;
         self.members.iter().filter(reads).map(|member| member.id)
+    }
+
+    /// Members that could go on with the log at an earlier look, and now need a snapshot.
+    fn left_behind_since(&self, before: &Self) -> impl Iterator<Item = u64> {
+        let is_left = |then: &&Member| {
+            let now = self.members.iter().find(|now| now.id == then.id);
+            then.matched.max(then.sent) >= before.purged
+                && now.is_some_and(|now| now.matched.max(then.sent) < self.purged)
+        };
+        before.members.iter().filter(is_left).map(|member| member.id)
     }
 }
 
@@ -168,5 +188,15 @@ mod tests {
         assert_eq!(holding(1_800), [2, 3], "the last one is being sent a snapshot");
         assert_eq!(holding(1_500), [3]);
         assert!(holding(1_000).is_empty(), "that is gone");
+    }
+
+    #[test]
+    fn a_member_falls_behind_when_the_log_that_it_needs_goes() {
+        let before = [(1_200, 0), (1_200, 0), (1_200, 0), (7, 1_100), (7, 0), (7, 1_800)];
+        let now = [(1_800, 0), (1_300, 0), (1_300, 1_900), (7, 1_100), (7, 0), (7, 1_800)];
+        let before = Seen { purged: 1_000, ..seen(&before) };
+        let now = Seen { purged: 1_800, ..seen(&now) };
+        assert_eq!(now.left_behind_since(&before).collect::<Vec<u64>>(), [2, 3, 4]);
+        assert_eq!(now.left_behind_since(&now).count(), 0, "once");
     }
 }

@@ -66,13 +66,14 @@ impl SlowMembers {
     }
 
     pub(in crate::raft) fn snapshot_begins(&self, id: u64, log_index: u64) {
+        self.with(id, |member| (member.snapshot_index, member.is_let_go) = (log_index, false));
+    }
+
+    /// The log that the member needs went while it answered.
+    pub(in crate::raft) fn fell_behind(&self, id: u64) {
         self.with(id, |member| {
-            member.snapshot_index = log_index;
-            if std::mem::take(&mut member.is_let_go) {
-                let before = member.fell_behind_at.replace(Instant::now());
-                if is_lately(before) {
-                    member.fell_behind_again_at = member.fell_behind_at;
-                }
+            if is_lately(member.fell_behind_at.replace(Instant::now())) {
+                member.fell_behind_again_at = member.fell_behind_at;
             }
         });
     }
@@ -135,6 +136,7 @@ mod tests {
         let falls_behind = || {
             assert!(members.let_go(13));
             assert!(!members.let_go(13), "its stream was still open");
+            members.fell_behind(13);
             members.snapshot_begins(13, 7);
             // After a connection that broke.
             members.snapshot_begins(13, 8);
