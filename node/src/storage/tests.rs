@@ -401,7 +401,7 @@ async fn a_snapshot_that_cannot_be_read_costs_a_node_nothing() {
     drop(db);
     let meta = as_snapshot(unreadable.clone()).expect("its manifest is whole").meta;
     let error = machine.install_snapshot(&meta, unreadable).await.expect_err("another format");
-    assert!(error.to_string().contains("has format 5"), "{error}");
+    assert!(error.to_string().contains(&format!("has format {}", mark.format)), "{error}");
     // Its records, in memory and on disk, and its snapshot are what they were.
     assert_eq!(machine.applied_state().await.expect("state").0, Some(log_id(1, 3)));
     let kept = machine.get_current_snapshot().await.expect("readable").expect("still there");

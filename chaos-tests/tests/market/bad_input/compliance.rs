@@ -16,12 +16,13 @@ use tonic::Code::{AlreadyExists, FailedPrecondition, InvalidArgument, NotFound};
 
 use super::{Bench, Refused};
 
-const HUBEI: u32 = 42;
+pub(super) const HUBEI: u32 = 42;
 const YEAR: u32 = 2020;
 
 /// Hubei, and accounts by their numbers.
 struct Parties {
     province: ProvinceClient,
+    own: u64,
     fund: u64,
     /// Of the kind that a province's own account is, and nobody's.
     second: u64,
@@ -39,6 +40,7 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
     carry_overs(bench).await;
     exits(bench, &of).await;
     reads(bench).await;
+    super::served::tables(bench, &of.province, of.own).await?;
     denied(bench).await
 }
 
@@ -46,7 +48,7 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
 /// 1,000 t, asked to surrender 600 t, and got 100 t of them declined.
 async fn set_up(bench: &Bench) -> anyhow::Result<Parties> {
     let registry = &bench.registry;
-    for instrument in ["CCER", "CEA-2025"] {
+    for instrument in ["CCER", "CEA-2025", "CEA-2027"] {
         let request = RegisterInstrumentRequest {
             instrument: instrument.to_owned(),
             reference_price_yuan: "43.06".to_owned(),
@@ -85,7 +87,7 @@ async fn set_up(bench: &Bench) -> anyhow::Result<Parties> {
     pki::issue_user(&bench.cluster.plan().pki_dir(), Role::Province, "42")?;
     let province = ProvinceClient::new(bench.cluster.connect_as("province-42")?);
     province.decline_surrender(decline(2, "no")).await?;
-    Ok(Parties { province, fund, second })
+    Ok(Parties { province, own, fund, second })
 }
 
 fn document() -> String {
@@ -397,8 +399,8 @@ async fn applications(bench: &mut Bench, parties: &Parties) {
             (FailedPrecondition, "CCER_SHARE", "quantity_tco2e"),
         ),
         (
-            "a later era",
-            of(1, YEAR, "CEA-2025", 1),
+            "too late even for arrears",
+            of(1, YEAR, "CEA-2027", 1),
             (FailedPrecondition, "VINTAGE_NOT_ALLOWED", "instrument"),
         ),
         (

@@ -13,6 +13,7 @@ mod inclusive;
 mod opening;
 mod registration;
 mod repo;
+mod served;
 mod settle_stream;
 mod stream;
 mod trades;

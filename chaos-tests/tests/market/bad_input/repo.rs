@@ -4,9 +4,10 @@ use registry_chaos_tests::beijing::date_in;
 use registry_chaos_tests::market::{INSTRUMENT, bank_of};
 use registry_client::RepoClient;
 use registry_client::pki::{self, Role};
+use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    AcceptRepoRequest, DeclineRepoRequest, ListReposRequest, ProposeRepoRequest, RepoTerms,
-    ReturnRepoRequest,
+    AcceptRepoRequest, DeclineRepoRequest, ListReposRequest, ParameterChange, ParameterName,
+    ProposeRepoRequest, RepoTerms, ReturnRepoRequest,
 };
 use tonic::Code::{FailedPrecondition, InvalidArgument, NotFound};
 
@@ -45,7 +46,23 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
     offers(bench, &seller).await;
     answers(bench, &seller, &buyer, &other).await?;
     denied(bench, &seller).await?;
-    too_many(bench, &seller).await
+    too_many(bench, &seller).await?;
+    switched_off(bench, &other).await
+}
+
+async fn switched_off(bench: &mut Bench, firm: &RepoClient) -> anyhow::Result<()> {
+    let change = ParameterChange {
+        name: ParameterName::Repos.into(),
+        value: "off".to_owned(),
+        document: "notice".to_owned(),
+        ..Default::default()
+    };
+    bench.officers.carry_out("", Command::ParameterChange(change)).await?;
+    bench.refusals.accept_changes().await?;
+    let terms = RepoTerms { seller_account: 3, seller_bank: bank_of(3), ..terms() };
+    let outcome = firm.propose_repo(propose(terms)).await;
+    bench.refusals.row("repos are off", outcome, (FailedPrecondition, "SWITCHED_OFF", "")).await;
+    Ok(())
 }
 
 async fn offers(bench: &mut Bench, seller: &RepoClient) {
