@@ -15,6 +15,7 @@ const PROTOS: &[&str] = &[
     "registry/v1/event.proto",
     "registry/v1/inclusive.proto",
     "registry/v1/instrument.proto",
+    "registry/v1/order.proto",
     "registry/v1/parameter.proto",
     "registry/v1/pledge.proto",
     "registry/v1/price.proto",

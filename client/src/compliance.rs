@@ -8,8 +8,8 @@ use registry_proto::registry::{
     GetObligationRequest, GetProvinceReply, GetProvinceRequest, GiveHelpRequest,
     ListAllocationsReply, ListCancellationsReply, ListCancellationsRequest, ListCarryOversReply,
     ListCarryOversRequest, ListComplianceRequest, ListEmissionsReply, ListObligationsReply,
-    ListObligationsRequest, ListSurrendersReply, Obligation, RecordEmissionsRequest,
-    SurrenderReply,
+    ListObligationsRequest, ListReorganisationsReply, ListReorganisationsRequest,
+    ListSurrendersReply, Obligation, RecordEmissionsRequest, SurrenderReply,
 };
 
 use crate::calls::{read_calls, write_calls};
@@ -64,6 +64,8 @@ impl ReadClient {
         list_carry_overs(ListCarryOversRequest) -> ListCarryOversReply;
         /// One page of the public register of cancellations.
         list_cancellations(ListCancellationsRequest) -> ListCancellationsReply;
+        /// One page of the public register of mergers, divisions and successions.
+        list_reorganisations(ListReorganisationsRequest) -> ListReorganisationsReply;
     }
 
     /// The whole shortfall report of a year, page by page: of a province, or of

@@ -1,10 +1,12 @@
 //! The exchange's side: the day's trades, manifest, confirmation, single trades.
 
+use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
-    AmendTradeRequest, ConfirmClearingRequest, DayReply, DeliverDayReply, SellPledgedRequest,
-    SettleTradeReply, SettleTradeRequest, SubmitManifestRequest, SubmitTradesReply, Trade,
+    AmendTradeRequest, ConfirmClearingRequest, ControlReply, DayReply, DeliverDayReply,
+    ProposeReply, ProposeRequest, SellPledgedRequest, SettleTradeReply, SettleTradeRequest,
+    SubmitManifestRequest, SubmitTradesReply, Trade, WithdrawRequest,
 };
 
 use crate::calls::{role_client, write_calls};
@@ -33,6 +35,13 @@ impl ExchangeClient {
         confirm_clearing(ConfirmClearingRequest) -> DayReply;
         /// Replaces or voids one trade while the day is disputed.
         amend_trade(AmendTradeRequest) -> DayReply;
+    }
+
+    write_calls! { ControlServiceClient:
+        /// Proposes a restriction of its own, or its lifting; a registry officer approves it.
+        propose(ProposeRequest) -> ProposeReply;
+        /// Takes back what it proposed.
+        withdraw(WithdrawRequest) -> ControlReply;
     }
 
     write_calls! { PledgeServiceClient:

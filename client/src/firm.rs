@@ -2,11 +2,13 @@
 
 use registry_proto::registry::account_service_client::AccountServiceClient;
 use registry_proto::registry::cash_service_client::CashServiceClient;
+use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::{
-    AddToPledgeRequest, MoveHoldingReply, MoveHoldingRequest, OfferSubstitutionRequest,
-    PledgeReply, PledgeRequest, ProposePledgeRequest, RepayReserveReply, RepayReserveRequest,
-    RequestWithdrawalRequest, WithdrawalReply,
+    AddToPledgeRequest, ApproveReply, ApproveRequest, ControlReply, DeclineRequest,
+    MoveHoldingReply, MoveHoldingRequest, OfferSubstitutionRequest, PayClaimRequest, PledgeReply,
+    PledgeRequest, ProposePledgeRequest, ProposeReply, ProposeRequest, RepayReserveReply,
+    RepayReserveRequest, RequestWithdrawalRequest, WithdrawRequest, WithdrawalReply,
 };
 
 use crate::calls::{role_client, write_calls};
@@ -35,6 +37,17 @@ impl FirmClient {
         repay_reserve(RepayReserveRequest) -> RepayReserveReply;
     }
 
+    write_calls! { ControlServiceClient:
+        /// Proposes an order, for another representative of the firm to approve.
+        propose(ProposeRequest) -> ProposeReply;
+        /// Approves what another representative proposed: it is carried out.
+        approve(ApproveRequest) -> ApproveReply;
+        /// Declines what another representative proposed.
+        decline(DeclineRequest) -> ControlReply;
+        /// Takes an own proposal back.
+        withdraw(WithdrawRequest) -> ControlReply;
+    }
+
     write_calls! { PledgeServiceClient:
         /// Offers tonnes to a bank; they are held from then on.
         propose_pledge(ProposePledgeRequest) -> PledgeReply;
@@ -46,5 +59,7 @@ impl FirmClient {
         offer_substitution(OfferSubstitutionRequest) -> PledgeReply;
         /// Takes that offer back.
         decline_substitution(PledgeRequest) -> PledgeReply;
+        /// Pays on the claim after a default; the last fen gives the tonnes back.
+        pay_claim(PayClaimRequest) -> PledgeReply;
     }
 }

@@ -233,7 +233,10 @@ fn write_user(
     role: Role,
     name: &str,
 ) -> Result<PathBuf, PkiError> {
-    if role.is_numbered() && !is_number(name) {
+    // A firm's representative is `<account>-<who>`.
+    let representative =
+        name.split_once('-').filter(|(_, who)| role == Role::Firm && !who.is_empty());
+    if role.is_numbered() && !is_number(representative.map_or(name, |(account, _)| account)) {
         return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
     }
     write_holder(dir, client_ca, role.as_str(), name)

@@ -129,12 +129,14 @@ impl Ledger {
         self.balances.open(&marked).get_mut(place(id)?)
     }
 
-    /// What the account holds, or a rejection that names the field.
+    /// What an open account holds, or a rejection that names the field. Every rule comes
+    /// through here, so none books to a closed one.
     pub(crate) fn known_balances(
         &self,
         id: AccountId,
         field: &str,
     ) -> Result<&Balances, Rejection> {
+        self.require_open(id, field)?;
         self.balances_at(id).ok_or_else(|| unknown_account(id, field))
     }
 
@@ -146,6 +148,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let code = uscc::check(uscc)?;
         text::check_line(name, "name")?;
+        self.require_admitted(kind)?;
         self.check_code_is_free(&code, None)?;
         let id = self.next_account(1)?;
 
@@ -167,6 +170,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::RulesVersion, "rules_version", message));
         }
         let known = self.account_at(id).ok_or_else(|| unknown_account(id, "account_id"))?;
+        self.require_open(id, "account_id")?;
         let mut account = known.clone();
         if let Some(name) = name {
             text::check_line(name, "name")?;

@@ -7,6 +7,7 @@ use crate::compliance::ComplianceCommand;
 use crate::control::Approval;
 use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
 use crate::freeze::FreezeCommand;
+use crate::holder::HolderCommand;
 use crate::inclusive::InclusiveCommand;
 use crate::ledger::Ledger;
 use crate::parameters::Setting;
@@ -305,6 +306,8 @@ pub enum Command {
     },
     /// About repos.
     Repo(RepoCommand),
+    /// About an account's life; needs a checker.
+    Holder(HolderCommand),
 }
 
 impl Command {
@@ -334,6 +337,7 @@ impl Command {
                 | Self::SuspendDay(_)
                 | Self::ResumeDay(_)
                 | Self::Freeze(_)
+                | Self::Holder(_)
         ) || matches!(self, Self::Compliance(command) if command.needs_checker())
     }
 }
@@ -356,6 +360,15 @@ impl Ledger {
                 "the cluster has no genesis yet; bootstrap it first",
             ));
         }
+        self.carry_out_within_limits(entry, command)
+    }
+
+    /// Hands a command to its rule.
+    pub(crate) fn dispatch(
+        &mut self,
+        entry: &Entry,
+        command: &Command,
+    ) -> Result<Receipt, Rejection> {
         match command {
             Command::Genesis(genesis) => self.found(genesis),
             Command::OpenAccount { uscc, name, kind } => self.open_account(uscc, name, *kind),
@@ -455,6 +468,7 @@ impl Ledger {
             Command::Compliance(command) => self.carry_out_compliance(command),
             Command::Inclusive(command) => self.carry_out_inclusive(command),
             Command::Repo(command) => self.carry_out_repo(command),
+            Command::Holder(command) => self.carry_out_holder(entry, command),
             Command::Cluster(command) => self.carry_out_cluster(command),
         }
     }

@@ -181,6 +181,7 @@ impl Ledger {
                 "this command needs no second person; send it directly",
             ));
         }
+        self.check_deciders(&proposal.maker, &entry.actor, command)?;
         Ok((proposal, command))
     }
 

@@ -51,6 +51,7 @@ impl Ledger {
         self.check_encumbered(&mut report)?;
         self.check_inclusive()?;
         self.check_repos()?;
+        self.check_closed()?;
         for day in self.days.values() {
             check_day(&day.whole())?;
             count(&mut report.days);
@@ -176,6 +177,13 @@ impl Ledger {
         }
         ensure(interbank == 0, || format!("interbank positions sum to {interbank} fen"))?;
         ensure(sums.is_empty(), || format!("money at unknown banks: {sums:?}"))
+    }
+
+    /// Nothing came to an account, and nothing was asked of it, after its end.
+    fn check_closed(&self) -> Result<(), BrokenInvariant> {
+        let closed = self.holders.iter().filter(|(_, holder)| holder.closure.is_some());
+        let mut kept = closed.filter_map(|(account, _)| self.what_keeps_open(account));
+        kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))
     }
 
     /// What is pending out is what open withdrawals ask for; claims are of known

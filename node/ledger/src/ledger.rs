@@ -12,6 +12,7 @@ use crate::compliance::Compliance;
 use crate::control::Counters;
 use crate::entry::{Entry, Genesis};
 use crate::freeze::Freezes;
+use crate::holder::{Holders, Reorganisation};
 use crate::inclusive::Inclusive;
 use crate::instrument::Instrument;
 use crate::journal::{EventKind, Journal};
@@ -50,6 +51,8 @@ pub struct Ledger {
     /// What each account holds, in the same places; apart, because it is read
     /// and written for every trade.
     pub(crate) balances: Recorded<Segmented<Balances>>,
+    pub(crate) holders: Recorded<Holders>,
+    pub(crate) reorganisations: Recorded<BTreeMap<u64, Reorganisation>>,
     pub(crate) banks: Recorded<Banks>,
     pub(crate) instruments: Recorded<BTreeMap<InstrumentCode, Instrument>>,
     pub(crate) holidays: Recorded<BTreeSet<Date>>,

@@ -40,6 +40,7 @@ mod entry;
 pub mod formats;
 mod freeze;
 pub mod history;
+mod holder;
 mod inclusive;
 mod instrument;
 mod invariants;
@@ -96,6 +97,10 @@ pub use day_store::{DayStore, PutAway, StoredRecords};
 pub use digest::{Digest, record_hash};
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
 pub use freeze::{Freeze, FreezeCommand, FreezeTarget};
+pub use holder::{
+    Allowance, Authority, Closure, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
+    Restricted, Restriction, Succession,
+};
 pub use inclusive::{
     CreditBatch, CreditLine, Grams, INCLUSIVE_LINES_LIMIT, InclusiveAccountId,
     InclusiveAccountView, InclusiveCommand, InclusiveReceipt, OwnerId, PLATFORM_NAME_LIMIT,
@@ -124,7 +129,7 @@ pub use repo::{
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
 pub use requests::ANSWER_RETENTION_MS;
-pub use rules::{FIRST_RULES, MARKET_RULES, RULES_KNOWN};
+pub use rules::{ACCOUNTS_LIVE, FIRST_RULES, MARKET_RULES, RULES_KNOWN};
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS,

@@ -103,6 +103,7 @@ impl Ledger {
     ) -> Result<Account, Rejection> {
         let code = uscc::check(&books.uscc)?;
         text::check_line(&books.name, "name")?;
+        self.require_admitted(books.kind)?;
         self.check_code_is_free(&code, None)?;
         if !codes.insert(code) {
             return Err(Rejection::new(

@@ -343,6 +343,19 @@ reasons! {
     /// The seller has as many open offers as are allowed.
     TooManyRepos = 201, "TOO_MANY_REPOS";
 
+    /// A restriction keeps the account from this.
+    AccountRestricted = 240, "ACCOUNT_RESTRICTED";
+    /// The account has no such restriction by this authority.
+    UnknownRestriction = 241, "UNKNOWN_RESTRICTION";
+    /// The account has ended.
+    AccountClosed = 242, "ACCOUNT_CLOSED";
+    /// The account still has or owes something.
+    AccountInUse = 243, "ACCOUNT_IN_USE";
+    /// One person alone may not commit this.
+    SecondPersonNeeded = 244, "SECOND_PERSON_NEEDED";
+    /// Maker and checker are not the two who decide this.
+    WrongDeciders = 245, "WRONG_DECIDERS";
+
     /// No such city in this cluster.
     UnknownCity = 220, "UNKNOWN_CITY";
     /// No such node, or not one that this can be done with.

@@ -16,7 +16,7 @@ use crate::types::InstrumentCode;
 
 /// Newest version of the rules that this program applies. A node that meets a
 /// later one stops: it would come to other answers than the others.
-pub const RULES_KNOWN: u32 = 7;
+pub const RULES_KNOWN: u32 = 8;
 
 /// What every registry begins with.
 pub const FIRST_RULES: u32 = 1;
@@ -79,6 +79,15 @@ pub(crate) const HOLDERS_CHANGE: u32 = 6;
 /// its default, and a year takes the vintages of its era.
 pub const MARKET_RULES: u32 = 7;
 
+/// Since version 8 accounts are restricted and closed, persons may have one, a firm has
+/// representatives and limits for each, and its province decides on its merger or division.
+/// Before, any certificate of a firm, or one officer, commits all that it has.
+pub const ACCOUNTS_LIVE: u32 = 8;
+
+/// Since version 8 a pledge that is being enforced can be paid for or released. Before, it
+/// ends by sale only.
+pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
+
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.
     #[must_use]
@@ -95,10 +104,15 @@ impl Ledger {
     /// # Errors
     /// `RULES_VERSION`.
     pub fn require_market_rules(&self) -> Result<(), Rejection> {
-        if self.rules_version() >= MARKET_RULES {
+        self.require_rules(MARKET_RULES)
+    }
+
+    pub(crate) fn require_rules(&self, version: u32) -> Result<(), Rejection> {
+        if self.rules_version() >= version {
             return Ok(());
         }
-        let message = "this needs version 7 of the rules; have two officers put it in force";
+        let message =
+            format!("this needs version {version} of the rules; have two officers put it in force");
         Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
     }
 

@@ -8,7 +8,7 @@ use crate::uscc;
 
 /// A text in the form in which names are compared: people type other widths, capitals and
 /// spaces than a licence has.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SearchText(String);
 
 /// Some accounts that were found.
@@ -28,12 +28,15 @@ impl SearchText {
     pub fn parse(typed: &str) -> Result<Self, Rejection> {
         const FIELD: &str = "text";
         text::check_line(typed, FIELD)?;
+        Self::of(typed).ok_or_else(|| Rejection::new(Reason::FieldMissing, FIELD, "text is blank"))
+    }
+
+    /// Any text that is not blank.
+    #[must_use]
+    pub fn of(text: &str) -> Option<Self> {
         let mut compared = String::new();
-        compare_as(typed, &mut compared);
-        match compared.is_empty() {
-            true => Err(Rejection::new(Reason::FieldMissing, FIELD, "text is blank")),
-            false => Ok(Self(compared)),
-        }
+        compare_as(text, &mut compared);
+        (!compared.is_empty()).then_some(Self(compared))
     }
 
     /// The credit code that it is, if it is a whole one.

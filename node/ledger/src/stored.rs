@@ -295,7 +295,7 @@ macro_rules! stored_enum {
 
 pub(crate) use {stored_enum, stored_numbers, stored_struct};
 
-stored_numbers!(AccountKind, "account kind": Emitter = 1, Institution = 2, Province = 3);
+stored_numbers!(AccountKind, "account kind": Emitter = 1, Institution = 2, Province = 3, Person = 4);
 stored_numbers!(FreePosition, "free position": Registered = 1, Trading = 2);
 
 #[cfg(test)]

@@ -71,6 +71,8 @@ pub enum AccountKind {
     Institution,
     /// Provincial authority's allocation account.
     Province,
+    /// A natural person, under a number that the registry gave in the form of a credit code.
+    Person,
 }
 
 /// The two positions that a holder moves allowances between (划转).

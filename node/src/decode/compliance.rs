@@ -1,7 +1,8 @@
 //! Yearly compliance: what is asked directly, and what needs a checker.
 
 use registry_ledger::{
-    AllocationKind, Command, ComplianceCommand, Quantity, Reason, Rejection, TransferCause,
+    AllocationKind, Command, ComplianceCommand, Quantity, Reason, Rejection, Succession,
+    TransferCause,
 };
 use registry_proto::registry::{
     self as proto, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest, AskHelpRequest,
@@ -176,6 +177,7 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
             Some((fields::instrument(code, "instrument")?, fields::quantity(tonnes, QUANTITY)?))
         }
     };
+    let decided = order.province != 0;
     Ok(Command::Compliance(ComplianceCommand::Transfer {
         cause,
         from: fields::account(order.from_account_id, "from_account_id")?,
@@ -183,6 +185,10 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
         part,
         document: fields::line(&order.document, "document")?,
         document_sha256: fields::sha256(&order.document_sha256, "document_sha256")?,
+        succession: Succession {
+            province: decided.then(|| fields::province(order.province, "province")).transpose()?,
+            liable: fields::any_account(order.liable_account_id, "liable_account_id")?,
+        },
     }))
 }
 

@@ -63,6 +63,11 @@ pub(crate) fn account(id: u64, field: &str) -> Result<AccountId, Rejection> {
     })
 }
 
+/// The same where 0 names none.
+pub(crate) fn any_account(id: u64, field: &str) -> Result<Option<AccountId>, Rejection> {
+    (id != 0).then(|| account(id, field)).transpose()
+}
+
 /// A bank id that may exist.
 pub(crate) fn bank(id: u32, field: &str) -> Result<BankId, Rejection> {
     if id == 0 {
@@ -157,6 +162,7 @@ pub(crate) fn account_kind(kind: i32, field: &str) -> Result<AccountKind, Reject
         Ok(registry::AccountKind::Emitter) => Ok(AccountKind::Emitter),
         Ok(registry::AccountKind::Institution) => Ok(AccountKind::Institution),
         Ok(registry::AccountKind::Province) => Ok(AccountKind::Province),
+        Ok(registry::AccountKind::Person) => Ok(AccountKind::Person),
         Ok(registry::AccountKind::Unspecified) => missing(field),
         Err(_) => unknown_value(field, kind),
     }

@@ -8,6 +8,7 @@ pub(crate) mod chunk;
 pub(crate) mod cluster;
 pub(crate) mod compliance;
 pub(crate) mod fields;
+pub(crate) mod holder;
 pub(crate) mod inclusive;
 pub(crate) mod instrument;
 pub(crate) mod parameter;

@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 use super::table;
 use crate::security::Role;
 use crate::security::policy::{
-    AUDITOR, BANK, BANK_OWN, DISPLAY, EXCHANGE, FIRM, FIRM_OWN, NODE, OPERATOR, PLATFORM,
-    PLATFORM_OWN, PROVINCE, PROVINCE_OWN, Port, REGISTRY, Rule, Scope, client, peer,
+    AUDITOR, BANK, BANK_OWN, DISPLAY, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, NODE, OPERATOR,
+    PLATFORM, PLATFORM_OWN, PROVINCE, PROVINCE_OWN, Port, REGISTRY, Rule, Scope, client, peer,
 };
 
 const EVERY_ROLE: &[(Role, Scope)] =
@@ -76,7 +76,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.EventService/GetJournal", JOURNAL_READERS),
     client(
         "registry.v1.ControlService/ListProposals",
-        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN],
+        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN],
     ),
     client("registry.v1.ComplianceService/GetProvince", &[REGISTRY, AUDITOR, PROVINCE_OWN]),
     client("registry.v1.ComplianceService/GetObligation", COMPLIANCE_READERS),
@@ -87,6 +87,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.ComplianceService/ListAllocations", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListCarryOvers", &[REGISTRY, AUDITOR, FIRM_OWN]),
     client("registry.v1.ComplianceService/ListCancellations", BUT_DISPLAYS),
+    client("registry.v1.ComplianceService/ListReorganisations", PUBLIC),
     client("registry.v1.ParameterService/ListParameters", PUBLIC),
     client("registry.v1.QueryService/GetOverview", HOLDERS),
     client("registry.v1.QueryService/GetBalancesAt", HOLDERS),

@@ -10,6 +10,7 @@ use registry_proto::storage::{Approve, ExpireDue};
 
 use super::table;
 use crate::decode::fields;
+use crate::security::Party;
 
 pub(super) fn propose(message: &ProposeRequest) -> Result<Command, Rejection> {
     if message.content.len() > PROPOSAL_BYTES_LIMIT {
@@ -84,9 +85,9 @@ pub(crate) fn is_of_operators(bytes: &[u8]) -> bool {
     content(bytes).as_ref().is_some_and(table::is_of_operators)
 }
 
-/// The province that may propose the content, because it gives what is its own.
-pub(crate) fn proposing_province(bytes: &[u8]) -> Option<u32> {
-    content(bytes).as_ref().and_then(table::proposing_province)
+/// Who may propose the content beside officers, because it is their own matter.
+pub(crate) fn party_of(bytes: &[u8]) -> Option<Party> {
+    content(bytes).as_ref().and_then(table::party)
 }
 
 /// A leader proposes it when something has had its time.

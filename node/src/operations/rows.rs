@@ -92,17 +92,17 @@ macro_rules! operations {
 /// The same of commands under maker-checker, from their rows
 ///
 /// ```text
-/// tag Name: decoder [, by operators] [, of province |message| id]
+/// tag Name: decoder [, by operators] [, of whom |message| id]
 ///     [, about account |message| id] [, since version];
 /// ```
 ///
-/// Two registry officers decide unless two operators do. `of province` lets that province
-/// propose it; `about account` shows it to officers and auditors who look at the account.
+/// Two registry officers decide unless two operators do. `of` lets that province, that firm
+/// or the exchange propose it, and the firm decide too; `about account` shows it to officers and auditors who look at the account.
 macro_rules! controlled {
     ($(
         $tag:literal $name:ident: $decoder:expr
         $(, by $operators:ident)?
-        $(, of province |$message:ident| $province:expr)?
+        $(, of $whom:ident |$message:ident| $id:expr)?
         $(, about account |$about:ident| $account:expr)?
         $(, since $since:literal)?;
     )+) => {
@@ -126,10 +126,10 @@ macro_rules! controlled {
             false
         }
 
-        /// The province that may propose it, because it gives what is its own.
-        pub(super) fn proposing_province(content: &Content) -> Option<u32> {
+        /// Who may propose it beside officers, because it is their own matter.
+        pub(super) fn party(content: &Content) -> Option<Party> {
             match content {
-                $($(Content::$name($message) => Some($province),)?)+
+                $($(Content::$name($message) => party!($whom, $id),)?)+
                 _ => None,
             }
         }
@@ -156,6 +156,18 @@ macro_rules! caller_of {
     };
     (platform, $call:ident, $id:expr) => {
         Caller::of_platform($call, $id)
+    };
+}
+
+macro_rules! party {
+    (province, $code:expr) => {
+        Some(Party::Province($code))
+    };
+    (firm, $account:expr) => {
+        Some(Party::Firm($account))
+    };
+    (exchange, $is_its_own:expr) => {
+        $is_its_own.then_some(Party::Exchange)
     };
 }
 
@@ -187,4 +199,4 @@ macro_rules! decoded {
     };
 }
 
-pub(super) use {caller_of, controlled, decoded, operations, rpc, since};
+pub(super) use {caller_of, controlled, decoded, operations, party, rpc, since};

@@ -39,6 +39,9 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.AllocateSuspenseRequest", numbers: &[6], since: 5 },
     Later { of: "registry.v1.ReturnSuspenseRequest", numbers: &[5], since: 5 },
     Later { of: "registry.v1.FundReserveRequest", numbers: &[5], since: 5 },
+    Later { of: "registry.v1.AccountKind", numbers: &[4], since: 8 },
+    Later { of: "registry.v1.NonTradeTransfer", numbers: &[8, 9], since: 8 },
+    Later { of: "registry.v1.ParameterName", numbers: &[15, 16], since: 8 },
 ];
 
 /// Commands say it in their own table.

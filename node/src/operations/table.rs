@@ -6,16 +6,17 @@ use registry_proto::storage::log_command::Command as Wire;
 use tonic::Extensions;
 
 use super::request::request;
-use super::rows::{Operation, caller_of, controlled, decoded, operations, rpc, since};
+use super::rows::{Operation, caller_of, controlled, decoded, operations, party, rpc, since};
 use super::{control, request as asked};
 use crate::decode::{
-    account, cash, cluster, compliance, inclusive, instrument, parameter, pledge, repo, settlement,
+    account, cash, cluster, compliance, holder, inclusive, instrument, parameter, pledge, repo,
+    settlement,
 };
 use crate::security::policy::{
-    BANK, BANK_OWN, EXCHANGE, FIRM, FIRM_OWN, OPERATOR, PLATFORM_OWN, PROVINCE_OWN, REGISTRY, Rule,
-    client,
+    BANK, BANK_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR, PLATFORM_OWN, PROVINCE_OWN,
+    REGISTRY, Rule, client,
 };
-use crate::security::{AccessError, Caller};
+use crate::security::{AccessError, Caller, Party};
 
 operations! {
     by_leader {
@@ -82,14 +83,16 @@ operations! {
         58 DeclareDefault: pledge::declare_default, by &[BANK];
         59 SellPledged: pledge::sell, by &[EXCHANGE];
         60 TakeProceeds: pledge::take_proceeds, by &[BANK_OWN], of bank |asked| asked.bank_id;
+        62 PayClaim: pledge::pay_claim, by &[FIRM], since 8;
     }
-    // Operators: only what is about the cluster.
+    // Operators: only what is about the cluster. Others: what the content's row says is theirs.
     ControlService {
-        40 Propose: control::propose, by &[REGISTRY, OPERATOR, PROVINCE_OWN], takes long;
-        41 Approve: asked::approval, by &[REGISTRY, OPERATOR], with request, takes long;
-        42 Decline: control::decline, by &[REGISTRY, OPERATOR];
+        40 Propose: control::propose,
+            by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN], takes long;
+        41 Approve: asked::approval, by &[REGISTRY, OPERATOR, FIRM_OWN], with request, takes long;
+        42 Decline: control::decline, by &[REGISTRY, OPERATOR, FIRM_OWN];
         43 WithdrawProposal as Withdraw: control::withdraw,
-            by &[REGISTRY, OPERATOR, PROVINCE_OWN];
+            by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN];
     }
     ComplianceService {
         85 AssignProvince: compliance::assign, by &[REGISTRY];
@@ -151,11 +154,19 @@ controlled! {
     11 FreezeExecution: pledge::freeze_execution;
     12 AccountChange: account::change, about account |change| change.account_id, since 6;
     13 ParameterChange: parameter::change, since 7;
+    14 AccountRestriction: holder::restriction, of exchange |order| order.by_exchange,
+        about account |order| order.account_id, since 8;
+    15 RestrictionLifting: holder::lifting, of exchange |order| order.by_exchange,
+        about account |order| order.account_id, since 8;
+    16 AccountLimits: holder::limits, about account |order| order.account_id, since 8;
+    17 AccountClosure: holder::closure, about account |order| order.account_id, since 8;
+    18 FirmOrder: holder::order, of firm |order| order.account_id,
+        about account |order| order.account_id, since 8;
     20 Allocation: compliance::allocation, of province |order| order.province;
     21 Recall: compliance::recall, about account |order| order.account_id;
     22 EmissionsCorrection: compliance::correction;
     23 CarryOver: compliance::carry_over, about account |order| order.account_id;
-    24 NonTradeTransfer: compliance::transfer;
+    24 NonTradeTransfer: compliance::transfer, of province |order| order.province;
     25 EntrustedSurrender: compliance::entrusted, of province |order| order.province,
         about account |order| order.account_id, since 7;
     40 InclusiveQuota: inclusive::quota;

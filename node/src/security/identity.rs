@@ -23,7 +23,7 @@ pub(crate) enum Role {
     Registry,
     /// A settlement bank; its name is its bank id.
     Bank,
-    /// An account holder; its name is its account id.
+    /// An account holder; its name is its account id, and for a representative `<id>-<who>`.
     Firm,
     /// Runs the cluster, sees no holdings.
     Operator,
@@ -51,6 +51,15 @@ pub(crate) struct Caller {
     /// The RPC, as in the table.
     pub(crate) rpc: &'static str,
     pub(crate) scope: Scope,
+}
+
+/// Whose own matter a proposal is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Party {
+    Province(u32),
+    /// By its account.
+    Firm(u64),
+    Exchange,
 }
 
 /// Why a call is not allowed.
@@ -122,7 +131,14 @@ impl Principal {
 
     /// The number that is the name of a node, bank, firm or province.
     pub(crate) fn id(&self) -> Option<u64> {
-        self.role.has_numeric_name().then(|| self.name.parse().ok()).flatten()
+        self.role.has_numeric_name().then(|| self.number().parse().ok()).flatten()
+    }
+
+    fn number(&self) -> &str {
+        match self.name.split_once('-') {
+            Some((account, who)) if self.role == Role::Firm && !who.is_empty() => account,
+            _ => &self.name,
+        }
     }
 
     /// Reads a DER certificate that the TLS handshake has verified.
@@ -178,11 +194,13 @@ impl Principal {
                 "the certificate's URI has a name that is not 1-64 of A-Z a-z 0-9 -",
             ));
         }
-        let canonical_number = name.parse::<u64>().is_ok_and(|id| id > 0 && id.to_string() == name);
+        let principal = Self { role, name: name.to_owned() };
+        let canonical_number =
+            principal.id().is_some_and(|id| id > 0 && id.to_string() == principal.number());
         if role.has_numeric_name() && !canonical_number {
             return Err(refused("a node, bank, firm or province is named by its id"));
         }
-        Ok(Self { role, name: name.to_owned() })
+        Ok(principal)
     }
 
     /// The caller of a request, from its connection.
@@ -253,6 +271,27 @@ impl Caller {
             (true, true) | (false, false) => Ok(()),
             (true, false) => Err(self.denied("decide what is not of the cluster")),
             (false, true) => Err(self.denied("decide about the cluster")),
+        }
+    }
+
+    /// Whether a proposal is the caller's own matter.
+    pub(crate) fn is_party(&self, party: Option<Party>) -> bool {
+        match party {
+            Some(Party::Province(code)) => self.is(Role::Province, code.into()),
+            Some(Party::Firm(account)) => self.is(Role::Firm, account),
+            Some(Party::Exchange) => self.principal.role == Role::Exchange,
+            None => false,
+        }
+    }
+
+    /// Refuses a proposal to somebody whose right ends at their own matters.
+    pub(crate) fn require_party(&self, party: Option<Party>) -> Result<(), AccessError> {
+        match (self.scope == Scope::Own && !self.is_party(party), party, self.principal.role) {
+            (false, ..) => Ok(()),
+            (true, Some(Party::Province(_)), Role::Province) => {
+                Err(self.denied("act for a province other than itself"))
+            }
+            (true, ..) => Err(self.denied("do this beyond its own account")),
         }
     }
 

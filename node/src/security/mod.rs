@@ -12,5 +12,5 @@ pub(crate) mod tls;
 
 pub(crate) use accept::secured;
 pub(crate) use certificates::{Certificates, Concern};
-pub(crate) use identity::{AccessError, Caller, Principal, Role, peer_node_id};
+pub(crate) use identity::{AccessError, Caller, Party, Principal, Role, peer_node_id};
 pub(crate) use policy::{Port, Scope};

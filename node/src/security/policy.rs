@@ -46,6 +46,7 @@ pub(crate) const fn peer(rpc: &'static str) -> Rule {
 
 pub(crate) const REGISTRY: (Role, Scope) = (Role::Registry, Scope::All);
 pub(crate) const EXCHANGE: (Role, Scope) = (Role::Exchange, Scope::All);
+pub(crate) const EXCHANGE_OWN: (Role, Scope) = (Role::Exchange, Scope::Own);
 pub(crate) const BANK: (Role, Scope) = (Role::Bank, Scope::All);
 pub(crate) const BANK_OWN: (Role, Scope) = (Role::Bank, Scope::Own);
 pub(crate) const FIRM: (Role, Scope) = (Role::Firm, Scope::All);

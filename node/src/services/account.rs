@@ -12,7 +12,7 @@ use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::gateway::{Gateway, page_size};
 use crate::services::writes::writes;
-use crate::services::{encode, find_accounts};
+use crate::services::{find_accounts, holder};
 
 pub(super) struct Accounts(pub(super) Gateway);
 
@@ -34,7 +34,7 @@ impl AccountService for Accounts {
             .read(message.consistency, |ledger| {
                 let id = fields::account(message.account_id, "account_id")?;
                 let account = ledger.account(id).ok_or_else(|| unknown_account(id))?;
-                Ok(encode::account(&account))
+                Ok(holder::account(ledger, &account))
             })
             .await?;
         Ok(Response::new(GetAccountReply { stamp: Some(stamp), account: Some(account) }))
@@ -55,7 +55,10 @@ impl AccountService for Accounts {
                 let mut views = ledger.accounts_after(after, limit + 1);
                 let more = views.len() > limit;
                 views.truncate(limit);
-                Ok((views.iter().map(encode::account).collect::<Vec<_>>(), more))
+                Ok((
+                    views.iter().map(|view| holder::account(ledger, view)).collect::<Vec<_>>(),
+                    more,
+                ))
             })
             .await?;
         let last = accounts.last().map_or(0, |account| account.account_id);

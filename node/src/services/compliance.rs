@@ -13,6 +13,7 @@ use crate::decode::fields;
 use crate::operations;
 use crate::security::Caller;
 use crate::services::gateway::{Gateway, page_size, unexpected};
+use crate::services::holder;
 use crate::services::writes::writes;
 use crate::services::{compliance_document, encode, encode_compliance, writes};
 
@@ -47,12 +48,14 @@ impl ComplianceService for Compliance {
         };
         // The name as this node knows it now: a read that fails would hide what was cancelled.
         let stale = proto::Consistency::StaleOk.into();
-        let (_, holder) =
-            self.0.read(stale, |ledger| Ok(holder(ledger, cancellation.account))).await?;
+        let (_, name) = self
+            .0
+            .read(stale, |ledger| Ok(holder::public_name(ledger, cancellation.account)))
+            .await?;
         Ok(Response::new(proto::CancelUnitsReply {
             stamp: Some(stamp),
             holding: Some(encode::holding(cancellation.instrument, &holding)),
-            cancellation: Some(encode_compliance::cancellation(&cancellation, holder)),
+            cancellation: Some(encode_compliance::cancellation(&cancellation, name)),
         }))
     }
 
@@ -217,14 +220,30 @@ impl ComplianceService for Compliance {
         let list = List::of_account(message.account_id, message.after_id, message.page_size);
         let page = self.read_page(message.consistency, list, |ledger, asked| {
             let found = ledger.cancellations_after(asked.filter, asked.after, asked.limit);
-            let named = found
-                .into_iter()
-                .map(|entry| encode_compliance::cancellation(entry, holder(ledger, entry.account)));
+            let named = found.into_iter().map(|entry| {
+                encode_compliance::cancellation(entry, holder::public_name(ledger, entry.account))
+            });
             named.collect()
         });
         let (stamp, cancellations, more) = page.await?;
         let next_after_id = next(more, cancellations.last().map(|entry| entry.cancellation_id));
         Ok(Response::new(proto::ListCancellationsReply { stamp, cancellations, next_after_id }))
+    }
+
+    async fn list_reorganisations(
+        &self,
+        request: Request<proto::ListReorganisationsRequest>,
+    ) -> Reply<proto::ListReorganisationsReply> {
+        let _caller = Caller::of(request.extensions())?;
+        let message = request.into_inner();
+        let list = List::of_account(0, message.after_id, message.page_size);
+        let page = self.read_page(message.consistency, list, |ledger, asked| {
+            let found = ledger.reorganisations_after(asked.after).take(asked.limit);
+            found.map(|entry| holder::reorganisation(ledger, entry)).collect()
+        });
+        let (stamp, reorganisations, more) = page.await?;
+        let next_after_id = next(more, reorganisations.last().map(|it| it.reorganisation_id));
+        Ok(Response::new(proto::ListReorganisationsReply { stamp, reorganisations, next_after_id }))
     }
 }
 
@@ -300,8 +319,4 @@ fn optional<N: PartialEq + Default, T>(
 
 fn next(more: bool, last: Option<u64>) -> u64 {
     if more { last.unwrap_or_default() } else { 0 }
-}
-
-fn holder(ledger: &Ledger, account: AccountId) -> String {
-    ledger.account(account).map(|account| account.name).unwrap_or_default()
 }

@@ -15,12 +15,12 @@ use registry_proto::storage::Approve;
 use registry_proto::storage::log_command::Command;
 use tonic::{Request, Response, Status};
 
-use crate::operations::{is_of_operators, proposing_province};
-use crate::security::{Caller, Role, Scope};
+use crate::operations::{is_of_operators, party_of};
+use crate::security::{AccessError, Caller, Role, Scope};
 use crate::services::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::writes::Reply as _;
 use crate::services::{
-    encode, encode_cluster, encode_compliance, encode_pledge, inclusive, parameter,
+    encode, encode_cluster, encode_compliance, encode_pledge, holder, inclusive, parameter, repo,
 };
 
 /// Proposals of a page, at most and when the caller does not say.
@@ -37,13 +37,8 @@ impl ControlService for Control {
         &self,
         request: Request<ProposeRequest>,
     ) -> Result<Response<ProposeReply>, Status> {
-        // A province may propose what its own account gives, and nothing else.
-        let content = &request.get_ref().content;
-        let caller = match proposing_province(content) {
-            Some(province) => Caller::of_province(request.extensions(), province)?,
-            None => Caller::of(request.extensions())?,
-        };
-        caller.require_control_of_cluster(is_of_operators(content))?;
+        let caller = Caller::of_party(request.extensions())?;
+        require_own_matter(&caller, &request.get_ref().content)?;
         let command = Command::Propose(request.into_inner());
         let (stamp, receipt) = self.0.write(&caller, command).await?;
         Ok(Response::new(ProposeReply::of(stamp, receipt)?))
@@ -53,7 +48,7 @@ impl ControlService for Control {
         &self,
         request: Request<ApproveRequest>,
     ) -> Result<Response<ApproveReply>, Status> {
-        let caller = Caller::of(request.extensions())?;
+        let caller = Caller::of_party(request.extensions())?;
         let message = request.into_inner();
         let id = ProposalId(message.proposal_id);
         // Not open any more: the log still knows the answer if it was given.
@@ -64,7 +59,7 @@ impl ControlService for Control {
             })
             .await?;
         if !content.is_empty() {
-            caller.require_control_of_cluster(is_of_operators(&content))?;
+            require_own_matter(&caller, &content)?;
         }
         let approve = Approve { request: Some(message), content: content.into() };
         let (stamp, receipt) = self.0.write(&caller, Command::Approve(approve)).await?;
@@ -86,7 +81,9 @@ impl ControlService for Control {
                 shortfall_yuan: format_yuan(shortfall),
                 claim_yuan: format_yuan(claim),
             }),
-            Receipt::Compliance(receipt) => approved(*receipt)?,
+            Receipt::Compliance(receipt) => self.approved(*receipt).await,
+            Receipt::Withdrawal(step, _) => Approved::Withdrawal(encode::withdrawal(&step)),
+            Receipt::Repo(step) => Approved::Repo(repo::repo(&step)),
             Receipt::Pledge { pledge, state, version, quantity } => {
                 Approved::Pledge(encode_pledge::step(pledge, state, version, quantity))
             }
@@ -106,25 +103,25 @@ impl ControlService for Control {
             | Receipt::Trade(_)
             | Receipt::Delivered { .. }
             | Receipt::Proposed { .. }
-            | Receipt::Withdrawal(..)
             | Receipt::ControlAccounts(..)
             | Receipt::Repaid { .. }
             | Receipt::Proceeds { .. }
             | Receipt::Reported { .. }
-            | Receipt::Inclusive(_)
-            | Receipt::Repo(_)) => return Err(unexpected(&other)),
+            | Receipt::Inclusive(_)) => return Err(unexpected(&other)),
         };
-        Ok(Response::new(ApproveReply { stamp: Some(stamp), result: Some(result) }))
+        let is_of_pledge = matches!(result, Approved::Pledge(_));
+        let notice = if is_of_pledge { encode_pledge::notice() } else { String::new() };
+        Ok(Response::new(ApproveReply { stamp: Some(stamp), result: Some(result), notice }))
     }
 
     async fn decline(
         &self,
         request: Request<DeclineRequest>,
     ) -> Result<Response<ControlReply>, Status> {
-        let caller = Caller::of(request.extensions())?;
+        let caller = Caller::of_party(request.extensions())?;
         let message = request.into_inner();
         let id = ProposalId(message.proposal_id);
-        let (_, about_cluster) = self
+        let (_, content) = self
             .0
             .read(Consistency::Linearizable.into(), |ledger| {
                 // Whose matter it is can only be told once there is one.
@@ -132,11 +129,11 @@ impl ControlService for Control {
                     let message = format!("nothing was proposed under {} yet", id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
                 }
-                Ok(ledger.proposal(id).map(|open| is_of_operators(&open.content)))
+                Ok(ledger.proposal(id).map(|open| open.content.clone()))
             })
             .await?;
-        if let Some(about_cluster) = about_cluster {
-            caller.require_control_of_cluster(about_cluster)?;
+        if let Some(content) = content {
+            require_own_matter(&caller, &content)?;
         }
         self.done(&caller, Command::Decline(message)).await
     }
@@ -156,6 +153,9 @@ impl ControlService for Control {
     ) -> Result<Response<ListProposalsReply>, Status> {
         let caller = Caller::of_party(request.extensions())?;
         let own = (caller.scope == Scope::Own).then(|| caller.principal.actor());
+        let decides = |open: &Proposal| {
+            caller.principal.role == Role::Firm && caller.is_party(party_of(&open.content))
+        };
         let operator = caller.principal.role == Role::Operator;
         let message = request.into_inner();
         let limit = page_size_of(message.page_size, USUAL_PER_PAGE, MOST_PER_PAGE)?;
@@ -165,7 +165,7 @@ impl ControlService for Control {
             .read(message.consistency, |ledger| {
                 let (mut page, mut bytes, mut more) = (Vec::new(), 0, false);
                 let visible = |open: &&Proposal| {
-                    own.as_ref().is_none_or(|own| *own == open.maker)
+                    own.as_ref().is_none_or(|own| *own == open.maker || decides(open))
                         && (!operator || is_of_operators(&open.content))
                 };
                 for open in ledger.proposals_after(after).filter(visible) {
@@ -188,35 +188,47 @@ impl ControlService for Control {
     }
 }
 
-/// What an approved command of yearly compliance did.
-fn approved(receipt: ComplianceReceipt) -> Result<Approved, Status> {
-    Ok(match receipt {
-        ComplianceReceipt::Allocated { allocation, .. } => {
-            Approved::Allocation(encode_compliance::allocation(&allocation))
-        }
-        ComplianceReceipt::Emissions { emissions } => {
-            Approved::Emissions(encode_compliance::emissions(&emissions))
-        }
-        ComplianceReceipt::CarriedOver { carry_over, .. } => {
-            Approved::CarryOver(encode_compliance::carry_over(&carry_over))
-        }
-        ComplianceReceipt::Transferred { from, to, moved } => {
-            Approved::Transfer(encode_compliance::transfer(from, to, &moved))
-        }
-        ComplianceReceipt::Entrusted { surrender, surplus, shortfall } => {
-            Approved::Entrusted(EntrustedDone {
-                surrender: Some(encode_compliance::surrender(&surrender)),
-                surplus_tco2e: surplus.0,
-                shortfall_tco2e: shortfall.0,
-            })
-        }
-        other @ (ComplianceReceipt::Surrender { .. } | ComplianceReceipt::Cancelled { .. }) => {
-            return Err(unexpected(&other.into()));
-        }
-    })
+/// Refuses content that is not the caller's to propose or decide.
+fn require_own_matter(caller: &Caller, content: &[u8]) -> Result<(), AccessError> {
+    caller.require_party(party_of(content))?;
+    caller.require_control_of_cluster(is_of_operators(content))
 }
 
 impl Control {
+    /// What an approved command of yearly compliance did.
+    async fn approved(&self, receipt: ComplianceReceipt) -> Approved {
+        match receipt {
+            ComplianceReceipt::Allocated { allocation, .. } => {
+                Approved::Allocation(encode_compliance::allocation(&allocation))
+            }
+            ComplianceReceipt::Emissions { emissions } => {
+                Approved::Emissions(encode_compliance::emissions(&emissions))
+            }
+            ComplianceReceipt::CarriedOver { carry_over, .. } => {
+                Approved::CarryOver(encode_compliance::carry_over(&carry_over))
+            }
+            ComplianceReceipt::Transferred { from, to, moved } => {
+                Approved::Transfer(encode_compliance::transfer(from, to, &moved))
+            }
+            ComplianceReceipt::Entrusted { surrender, surplus, shortfall } => {
+                Approved::Entrusted(EntrustedDone {
+                    surrender: Some(encode_compliance::surrender(&surrender)),
+                    surplus_tco2e: surplus.0,
+                    shortfall_tco2e: shortfall.0,
+                })
+            }
+            ComplianceReceipt::Surrender { surrender, .. } => {
+                Approved::Surrender(encode_compliance::surrender(&surrender))
+            }
+            ComplianceReceipt::Cancelled { cancellation, .. } => {
+                // As this node knows it now: a read that fails would hide what was cancelled.
+                let view = self.0.replica.ledger().read().await;
+                let name = holder::public_name(&view.ledger, cancellation.account);
+                Approved::Cancellation(encode_compliance::cancellation(&cancellation, name))
+            }
+        }
+    }
+
     /// The cluster's record after a command about it.
     async fn topology(&self) -> Result<Topology, Status> {
         let view = self.0.replica.ledger().read().await;

@@ -19,6 +19,7 @@ pub(super) fn account(view: &AccountView) -> proto::Account {
         kind: account_kind(view.kind).into(),
         holdings: view.holdings.iter().map(|(code, h)| holding(*code, h)).collect(),
         cash: view.cash.iter().map(|(bank, balance)| cash(*bank, balance)).collect(),
+        ..proto::Account::default()
     }
 }
 
@@ -27,6 +28,7 @@ pub(super) fn account_kind(kind: AccountKind) -> proto::AccountKind {
         AccountKind::Emitter => proto::AccountKind::Emitter,
         AccountKind::Institution => proto::AccountKind::Institution,
         AccountKind::Province => proto::AccountKind::Province,
+        AccountKind::Person => proto::AccountKind::Person,
     }
 }
 

@@ -62,6 +62,16 @@ events! {
         account_id: account, uscc: uscc, name: name, former_uscc: former_uscc,
         former_name: former_name, document: document
     };
+    AccountRestricted {
+        account_id: account, by_exchange: by, scope: scope, reason: reason, document: document
+    };
+    RestrictionLifted { account_id: account, restriction_id: restriction, document: document };
+    LimitsSet { account_id: account, limits: limits, document: document };
+    AccountClosed { account_id: account, successor_account_id: successor, document: document };
+    Reorganised {
+        reorganisation_id: reorganisation, from_account_id: from, to_account_id: to,
+        province: province, liable_account_id: liable
+    };
     AccountsLoaded {
         first_account_id: first, account_count: count, accounts_sha256: accounts_sha256,
         document: document
@@ -116,6 +126,7 @@ events! {
         pledge: pledge, date: date, trade_number: trade, quantity_tco2e: quantity, left_tco2e: left
     };
     ProceedsPaid { pledge: pledge, amount_yuan: amount, disposed: disposed };
+    ClaimPaid { pledge: pledge, amount_yuan: amount, left_yuan: left };
     Substituted { pledge: pledge, instrument: instrument, quantity_tco2e: quantity };
     SubstitutionEnded { pledge: pledge };
     ProceedsTaken {};

@@ -11,7 +11,7 @@ use crate::decode::fields;
 use crate::security::{Caller, Role, Scope};
 use crate::services::gateway::{Gateway, page_size};
 use crate::services::reading::Basis;
-use crate::services::{encode, status};
+use crate::services::{encode, holder, status};
 
 /// Names of one look at the ledger: some milliseconds.
 const NAMES_PER_LOOK: u32 = 1 << 14;
@@ -58,9 +58,10 @@ impl Sees {
 
     /// The account as far as the caller may see it.
     fn shown(self, ledger: &Ledger, account: AccountId) -> Option<Account> {
-        let mut account = encode::account(&ledger.account(account)?);
+        let view = ledger.account(account)?;
+        let mut account = encode::account(&view);
         match self {
-            Self::Everybody | Self::Itself(_) => {}
+            Self::Everybody | Self::Itself(_) => return Some(holder::account(ledger, &view)),
             Self::CustomersOf(bank) => {
                 account.holdings.clear();
                 account.cash.retain(|cash| cash.bank_id == u32::from(bank.0));

@@ -15,6 +15,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::decode::fields;
 use crate::security::{Caller, Role};
+use crate::services::filing::{self, Filed};
 use crate::services::gateway::{Gateway, page_size};
 use crate::services::writes::writes;
 use crate::services::{encode, encode_pledge, event, status};
@@ -43,6 +44,7 @@ impl PledgeService for Pledges {
         decline_substitution: DeclineSubstitution(PledgeRequest) -> PledgeReply;
         declare_default: DeclareDefault(DeclareDefaultRequest) -> PledgeReply;
         sell_pledged: SellPledged(SellPledgedRequest) -> SettleTradeReply;
+        pay_claim: PayClaim(PayClaimRequest) -> PledgeReply;
         take_proceeds: TakeProceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }
 
@@ -102,6 +104,7 @@ impl PledgeService for Pledges {
             stamp: Some(stamp),
             pledges,
             next_after_pledge_id: if more { last } else { 0 },
+            notice: encode_pledge::notice(),
         }))
     }
 
@@ -156,16 +159,17 @@ async fn verify(
     message: &VerifyPledgeRequest,
 ) -> Result<VerifyPledgeReply, Status> {
     let found = |ledger: &Ledger| {
-        let id = PledgeId(message.pledge_id);
+        let Filed { id, matches, others } = Filed::find(ledger, caller, message)?;
         let view = ledger.pledge_view(id).ok_or_else(|| {
             let message = format!("no pledge {}", id.0);
             Rejection::new(Reason::UnknownPledge, "pledge_id", message)
         })?;
         let pledgor = ledger.account(view.pledge.pledgor);
         let pledgee = ledger.bank_name(view.pledge.pledgee).unwrap_or_default().to_owned();
-        Ok((view, pledgor, pledgee))
+        Ok((view, pledgor, pledgee, matches, others))
     };
-    let (stamp, (view, pledgor, pledgee_name)) = gateway.read(message.consistency, found).await?;
+    let (stamp, (view, pledgor, pledgee_name, matches, others)) =
+        gateway.read(message.consistency, found).await?;
     caller.require_account(view.pledge.pledgor.0.into())?;
     let (pledgor_uscc, pledgor_name) =
         pledgor.map(|account| (account.uscc, account.name)).unwrap_or_default();
@@ -190,6 +194,9 @@ async fn verify(
         pledgor_uscc,
         pledgor_name,
         pledgee_name,
+        notice: encode_pledge::notice(),
+        filing_match: matches.into(),
+        same_filing_pledge_ids: others,
     })
 }
 
@@ -206,7 +213,13 @@ fn list(
         filter.pledgee = Some(fields::bank(message.pledgee_bank, "pledgee_bank")?);
     }
     let after = PledgeId(message.after_pledge_id);
-    let mut found = ledger.pledges_after(filter, after, limit + 1);
+    let mut found = match filing::reference(&message.filing_reference)? {
+        None => ledger.pledges_after(filter, after, limit + 1),
+        Some(reference) => {
+            let filed = ledger.pledges_filed_as(&reference, after);
+            filed.filter(|pledge| filter.accepts(pledge)).take(limit + 1).collect()
+        }
+    };
     let more = found.len() > limit;
     found.truncate(limit);
     let shown = |pledge| {

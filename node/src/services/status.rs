@@ -251,6 +251,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::UnknownEmissions
         | Reason::UnknownSurrender
         | Reason::UnknownPledge
+        | Reason::UnknownRestriction
         | Reason::UnknownFreeze => Code::NotFound,
         Reason::UnknownPlatform
         | Reason::UnknownInclusiveAccount
@@ -324,6 +325,11 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::ObligationOpen
         | Reason::ParameterInUse
         | Reason::SwitchedOff
+        | Reason::AccountRestricted
+        | Reason::AccountClosed
+        | Reason::AccountInUse
+        | Reason::SecondPersonNeeded
+        | Reason::WrongDeciders
         | Reason::NotCounterparty
         | Reason::VintageExpiring
         | Reason::AccountFrozen

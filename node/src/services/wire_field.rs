@@ -3,15 +3,15 @@
 use bytes::Bytes;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
-    AccountId, AccountKind, AllocationKind, BankId, ClusterChange, ComplianceYear, Date, Fen,
-    FreezeId, FreezeTarget, Grams, InclusiveAccountId, InstrumentCode, LedgerTime, ParameterName,
-    PlatformId, PledgeId, PledgeRef, Price, ProposalId, ProvinceCode, Quantity, RepoId,
-    RepoShortage, RepoTerms, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause,
-    VoucherId,
+    AccountId, AccountKind, AllocationKind, Allowance, Authority, BankId, ClusterChange,
+    ComplianceYear, Date, Fen, FreezeId, FreezeTarget, Grams, InclusiveAccountId, InstrumentCode,
+    LedgerTime, ParameterName, PlatformId, PledgeId, PledgeRef, Price, ProposalId, ProvinceCode,
+    Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Trade, TradeNumber, TradeResult,
+    TradeStatus, TransferCause, VoucherId,
 };
 use registry_proto::registry as proto;
 
-use crate::services::{encode, encode_compliance, encode_pledge, repo};
+use crate::services::{encode, encode_compliance, encode_pledge, holder, repo};
 
 /// A value as a field of this type.
 pub(super) trait OnWire<T> {
@@ -37,6 +37,11 @@ on_wire! {
     String => String: |text| text.clone();
     [u8; 32] => Bytes: |hash| encode::digest(*hash);
     AccountId => u64: |id| id.0.into();
+    Option<AccountId> => u64: |id| id.map_or(0, |id| id.0.into());
+    Authority => bool: |by| *by == Authority::Exchange;
+    Restricted => i32: |scope| holder::scope(*scope).into();
+    Option<Allowance> => Option<proto::DailyLimits>: |limits| limits.map(holder::limits);
+    Option<ProvinceCode> => u32: |province| province.map_or(0, |it| it.code().into());
     BankId => u32: |id| id.0.into();
     FreezeId => u64: |id| id.0;
     InclusiveAccountId => u32: |id| id.0;

@@ -107,7 +107,7 @@ impl Ledger {
     }
 
     /// Money of an account at a bank, and that there is enough of it.
-    fn available_cash(
+    pub(crate) fn available_cash(
         &self,
         account: AccountId,
         bank: BankId,

@@ -1,6 +1,7 @@
 //! Commands of yearly compliance.
 
 use super::types::{AllocationKind, ComplianceYear, ProvinceCode, TransferCause};
+use crate::holder::Succession;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// What is asked for around a year's obligations.
@@ -161,6 +162,7 @@ pub enum ComplianceCommand {
         document: String,
         /// Of the document.
         document_sha256: [u8; 32],
+        succession: Succession,
     },
 }
 

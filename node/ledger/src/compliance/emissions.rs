@@ -61,6 +61,7 @@ impl Ledger {
             let message = format!("entry {corrects} was corrected; correct entry {newest} instead");
             return Err(Rejection::new(Reason::EmissionsSuperseded, FIELD, message));
         }
+        self.require_open(account, FIELD)?;
         check_verified(verified)?;
         text::check_line(document, "document")?;
         Ok(self.note_emissions(Emissions {

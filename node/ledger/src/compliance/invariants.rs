@@ -42,7 +42,7 @@ impl Ledger {
             let fits = match kind {
                 Some(AccountKind::Province) => own && !firm,
                 Some(AccountKind::Emitter) => firm && !own,
-                Some(AccountKind::Institution) | None => false,
+                Some(AccountKind::Institution | AccountKind::Person) | None => false,
             };
             ensure(fits, || format!("account {} is {kind:?} of province {province}", account.0))?;
         }

@@ -146,8 +146,8 @@ impl Ledger {
             Command::Cancel { account, instrument, quantity, beneficiary, reason } => {
                 self.cancel(*account, *instrument, *quantity, beneficiary, reason)
             }
-            Command::Transfer { cause, from, to, part, document, document_sha256 } => {
-                self.transfer(*cause, *from, *to, *part, document, document_sha256)
+            Command::Transfer { cause, from, to, part, document, document_sha256, succession } => {
+                self.transfer(*cause, [*from, *to], *part, document, document_sha256, *succession)
             }
         }
     }

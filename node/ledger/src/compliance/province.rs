@@ -31,6 +31,10 @@ impl Ledger {
                 );
                 return Err(Rejection::new(Reason::ProvinceTaken, "province", message));
             }
+            AccountKind::Person => {
+                let message = format!("account {} is no emitter's", account.0);
+                return Err(Rejection::new(Reason::AccountKind, FIELD, message));
+            }
             AccountKind::Institution => {
                 let message = format!(
                     "account {} is an institution's; only emitters and provincial authorities \
@@ -100,12 +104,20 @@ impl Ledger {
         account: AccountId,
     ) -> Result<(), Rejection> {
         let of = self.province_of_firm(account, "account_id")?;
-        if of == province {
-            return Ok(());
-        }
-        let message = format!("account {} belongs to province {of}, not to {province}", account.0);
-        Err(Rejection::new(Reason::OtherProvince, "province", message))
+        same_province(account, of, province)
     }
+}
+
+pub(super) fn same_province(
+    account: AccountId,
+    of: ProvinceCode,
+    asking: ProvinceCode,
+) -> Result<(), Rejection> {
+    if of == asking {
+        return Ok(());
+    }
+    let message = format!("account {} belongs to province {of}, not to {asking}", account.0);
+    Err(Rejection::new(Reason::OtherProvince, "province", message))
 }
 
 impl Compliance {

@@ -2,6 +2,7 @@
 
 use std::ops::Bound::{Excluded, Included, Unbounded};
 
+use super::province::same_province;
 use super::{
     Allocation, Cancellation, CarryOver, ComplianceYear, Emissions, EntryFilter, Obligation,
     ProvinceCode, ProvinceView, Surrender, YearLine,
@@ -62,9 +63,12 @@ impl Ledger {
         year: ComplianceYear,
         asked_by: Option<ProvinceCode>,
     ) -> Result<Obligation, Rejection> {
-        self.known_account(account, "account_id")?;
-        if let Some(province) = asked_by {
-            self.check_own_firm(province, account)?;
+        // What a closed account gave can still be read.
+        match (asked_by, self.province_of(account).filter(|_| self.is_closed(account))) {
+            (Some(asking), Some(of)) => same_province(account, of, asking)?,
+            (Some(asking), None) => self.check_own_firm(asking, account)?,
+            (None, Some(_)) => {}
+            (None, None) => self.known_account(account, "account_id").map(drop)?,
         }
         let line = self.compliance.years.get(&(year, account));
         line.and_then(|line| self.obligation_of(year, account, line)).ok_or_else(|| {

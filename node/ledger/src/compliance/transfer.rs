@@ -2,6 +2,7 @@
 //! court transfer.
 
 use super::{ComplianceReceipt, TransferCause, less_of, minus, more_of, plus};
+use crate::holder::Succession;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
@@ -13,11 +14,11 @@ impl Ledger {
     pub(super) fn transfer(
         &mut self,
         cause: TransferCause,
-        from: AccountId,
-        to: AccountId,
+        [from, to]: [AccountId; 2],
         part: Option<(InstrumentCode, Quantity)>,
         document: &str,
         document_sha256: &[u8; 32],
+        succession: Succession,
     ) -> Result<Receipt, Rejection> {
         const FROM: &str = "from_account_id";
         let inside = |refused: Rejection| match refused.field.as_str() {
@@ -42,6 +43,7 @@ impl Ledger {
             None => self.all_registered(from)?,
         };
         text::check_line(document, "document")?;
+        self.check_succession(cause, [from, to], succession)?;
         let gives = self.known_balances(from, FROM)?;
         let mut changes = Vec::with_capacity(moved.len());
         for (instrument, quantity) in &moved {
@@ -63,9 +65,10 @@ impl Ledger {
                 more_of(to, *instrument, Position::Registered, *quantity),
             ]
         });
-        let (document, document_sha256) = (document.to_owned(), *document_sha256);
-        let what = EventKind::Transferred { cause, document, document_sha256 };
+        let document_sha256 = *document_sha256;
+        let what = EventKind::Transferred { cause, document: document.to_owned(), document_sha256 };
         self.record(what, lines.collect());
+        self.publish_reorganisation(cause, [from, to], succession, document);
         Ok(ComplianceReceipt::Transferred { from, to, moved }.into())
     }
 

@@ -105,7 +105,7 @@ impl Ledger {
         valid_from: Option<Date>,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_market_rules()?;
+        self.require_rules(setting.name.since())?;
         if let Scope::Instrument(instrument) = setting.scope {
             self.known_instrument(instrument, "instrument")?;
         }

@@ -8,6 +8,7 @@ use std::fmt;
 
 use super::value::{Form, Hours, Percent, Value, Vintages, YearDays};
 use crate::compliance::ComplianceYear;
+use crate::rules::{ACCOUNTS_LIVE, MARKET_RULES};
 use crate::stored::stored_numbers;
 use crate::types::{Date, InstrumentCode, Quantity};
 
@@ -128,9 +129,19 @@ parameters! {
         |_| percent(15_000);
     /// Whether repos can be made.
     14 Repos "repos": Form::Switch, Never, ByToday, |_| Value::Switch(true);
+    /// Whether an account without limits of its own needs two people for every deed.
+    15 SecondPerson "second-person": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    /// Whether persons get accounts.
+    16 Persons "persons": Form::Switch, Never, ByToday, |_| Value::Switch(false);
 }
 
 impl ParameterName {
+    /// The version of the rules that brings it.
+    #[must_use]
+    pub fn since(self) -> u32 {
+        if self < Self::SecondPerson { MARKET_RULES } else { ACCOUNTS_LIVE }
+    }
+
     /// The value that a text is of this parameter, if any.
     #[must_use]
     pub fn value_of(self, text: &str) -> Option<Value> {

@@ -8,7 +8,7 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::MARKET_RULES;
 use crate::settlement::price::limits;
-use crate::types::{Date, InstrumentCode, Price, Quantity};
+use crate::types::{AccountKind, Date, InstrumentCode, Price, Quantity};
 
 /// Lowest and highest price of each method on a day; none where it is beyond what a price can be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,6 +127,19 @@ impl Ledger {
         let (scope, today) = (Scope::Year(into), self.today());
         let of_sales = self.percent(Name::CarryOverShare, scope, today).of(net_sold.max(0));
         of_sales.saturating_add(self.tonnes(Name::CarryOverBase, scope, today).0.into())
+    }
+
+    pub(crate) fn needs_second_person(&self) -> bool {
+        self.switch(Name::SecondPerson, Scope::All, self.today())
+    }
+
+    /// Persons who have an account keep it.
+    pub(crate) fn require_admitted(&self, kind: AccountKind) -> Result<(), Rejection> {
+        if kind != AccountKind::Person || self.switch(Name::Persons, Scope::All, self.today()) {
+            return Ok(());
+        }
+        let message = "persons are not admitted; two officers set the parameter persons to on";
+        Err(Rejection::new(Reason::SwitchedOff, "kind", message))
     }
 
     /// Repos that are open are returned all the same.

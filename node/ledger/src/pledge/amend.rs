@@ -6,7 +6,7 @@ use crate::account::positive_quantity;
 use crate::amount::format_price;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
-use crate::pledge::check::{FIELD, refuse_stay, require_pledgee, require_pledgor};
+use crate::pledge::check::{FIELD, refuse_stay, require_pledgee};
 use crate::pledge::command::SubstitutionOffer;
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::goods::Goods;
@@ -28,7 +28,7 @@ impl Ledger {
         version: u32,
         offer: &SubstitutionOffer,
     ) -> Result<Receipt, Rejection> {
-        require_pledgor(actor, self.known_pledge(id)?)?;
+        self.require_pledgor(actor, self.known_pledge(id)?)?;
         let pledge = self.pledge_in(id, version, &AMENDABLE)?;
         if pledge.substitution.is_some() {
             let message = format!("pledge {} has other tonnes on offer already", id.0);
@@ -148,7 +148,7 @@ impl Ledger {
         version: u32,
     ) -> Result<Receipt, Rejection> {
         let pledge = self.known_pledge(id)?;
-        require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))?;
+        self.require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))?;
         open_substitution(self.pledge_in(id, version, &AMENDABLE)?)?;
 
         self.end_substitution(id);

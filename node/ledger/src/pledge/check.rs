@@ -1,24 +1,22 @@
 //! What every command about a pledge looks at first.
 
+use crate::holder::is_of_firm;
 use crate::ledger::Ledger;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::rejection::{Reason, Rejection};
-use crate::types::PledgeId;
+use crate::rules::ACCOUNTS_LIVE;
+use crate::types::{AccountId, PledgeId};
 
 /// Where most commands about pledges are refused.
 pub(super) const FIELD: &str = "pledge_id";
 
 /// Refuses anybody but the party that a command belongs to.
-pub(super) fn require_party(actor: &str, role: &str, id: u32) -> Result<(), Rejection> {
+fn require_party(actor: &str, role: &str, id: u32) -> Result<(), Rejection> {
     if actor.strip_prefix(role).and_then(|rest| rest.strip_prefix('/')) == Some(&*id.to_string()) {
         return Ok(());
     }
     let message = format!("{actor} is not the party that may do this, which is {role}/{id}");
     Err(Rejection::new(Reason::NotCounterparty, FIELD, message))
-}
-
-pub(super) fn require_pledgor(actor: &str, pledge: &Pledge) -> Result<(), Rejection> {
-    require_party(actor, "firm", pledge.pledgor.0)
 }
 
 pub(super) fn require_pledgee(actor: &str, pledge: &Pledge) -> Result<(), Rejection> {
@@ -41,6 +39,17 @@ pub(super) fn refuse_stay(pledge: &Pledge) -> Result<(), Rejection> {
 }
 
 impl Ledger {
+    pub(super) fn require_pledgor(&self, actor: &str, pledge: &Pledge) -> Result<(), Rejection> {
+        self.require_firm(actor, pledge.pledgor)
+    }
+
+    pub(super) fn require_firm(&self, actor: &str, account: AccountId) -> Result<(), Rejection> {
+        if self.rules_version() >= ACCOUNTS_LIVE && is_of_firm(actor, account) {
+            return Ok(());
+        }
+        require_party(actor, "firm", account.0)
+    }
+
     /// The pledge, or a rejection.
     pub(crate) fn known_pledge(&self, id: PledgeId) -> Result<&Pledge, Rejection> {
         self.pledge(id).ok_or_else(|| {

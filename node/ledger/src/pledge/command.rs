@@ -107,6 +107,14 @@ pub enum PledgeCommand {
         /// Sold by the pledgor and paid at the pledgee.
         trade: Trade,
     },
+    /// The pledgor pays on the claim after a default.
+    PayClaim {
+        pledge: PledgeId,
+        /// As seen.
+        version: u32,
+        /// How much, > 0, at most what is still claimed.
+        amount: Fen,
+    },
     /// A pledgee takes what sales have brought it out of the market.
     TakeProceeds {
         /// Which pledgee.
@@ -205,6 +213,9 @@ impl Ledger {
             }
             PledgeCommand::Sell { pledge, date, trade } => {
                 self.sell_pledged(*pledge, *date, trade, entry.log_index)
+            }
+            PledgeCommand::PayClaim { pledge, version, amount } => {
+                self.pay_claim(actor, *pledge, *version, *amount)
             }
             PledgeCommand::TakeProceeds { bank, amount } => self.take_proceeds(*bank, *amount),
         }

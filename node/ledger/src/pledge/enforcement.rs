@@ -177,11 +177,11 @@ impl Ledger {
         Ok(Receipt::Proceeds { bank, left })
     }
 
-    fn proceeds(&self, bank: BankId) -> Fen {
+    pub(super) fn proceeds(&self, bank: BankId) -> Fen {
         self.banks.get(bank).map_or(Fen(0), |bank: &Bank| bank.proceeds)
     }
 
-    fn set_proceeds(&mut self, bank: BankId, proceeds: Fen) {
+    pub(super) fn set_proceeds(&mut self, bank: BankId, proceeds: Fen) {
         self.put(record::Proceeds(bank), proceeds);
     }
 }

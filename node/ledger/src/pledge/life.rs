@@ -4,17 +4,14 @@ use crate::account::{overflow, positive_quantity};
 use crate::amount::format_price;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
-use crate::pledge::check::{FIELD, refuse_stay, require_pledgee, require_pledgor};
+use crate::pledge::check::{FIELD, refuse_stay, require_pledgee};
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::ENFORCEMENT_CAN_END;
 use crate::text;
 use crate::types::{FreePosition, PledgeId, Quantity};
-
-/// States that end by giving back.
-const RELEASABLE: [PledgeState; 3] =
-    [PledgeState::Active, PledgeState::MarginCall, PledgeState::Defaulted];
 
 impl Ledger {
     /// The registry's part, under maker-checker: from then on it is recognised.
@@ -57,7 +54,7 @@ impl Ledger {
         from: FreePosition,
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
-        require_pledgor(actor, self.known_pledge(id)?)?;
+        self.require_pledgor(actor, self.known_pledge(id)?)?;
         let needed = [PledgeState::Active, PledgeState::MarginCall];
         let pledge = self.pledge_in(id, version, &needed)?;
         positive_quantity(quantity, "quantity_tco2e")?;
@@ -83,7 +80,7 @@ impl Ledger {
         part: Option<Quantity>,
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, self.known_pledge(id)?)?;
-        let pledge = self.pledge_in(id, version, &RELEASABLE)?;
+        let pledge = self.pledge_in(id, version, self.releasable())?;
         refuse_stay(pledge)?;
         let quantity = part.unwrap_or(pledge.quantity);
         positive_quantity(quantity, "quantity_tco2e")?;
@@ -111,13 +108,22 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         // What the parties changed since the order does not undo it.
-        let pledge = self.pledge_since(id, version, &RELEASABLE)?;
+        let pledge = self.pledge_since(id, version, self.releasable())?;
         refuse_stay(pledge)?;
         text::check_line(document, "document")?;
         let quantity = pledge.quantity;
 
         self.give_back(id, quantity, Quantity(0), document.to_owned());
         self.pledge_receipt(id)
+    }
+
+    /// States that end by giving back.
+    fn releasable(&self) -> &'static [PledgeState] {
+        use PledgeState::{Active, Defaulted, Enforcing, MarginCall};
+        match self.rules_version() >= ENFORCEMENT_CAN_END {
+            true => &[Active, MarginCall, Defaulted, Enforcing],
+            false => &[Active, MarginCall, Defaulted],
+        }
     }
 
     /// What is left still covers the loan at a settled close of these days.
@@ -142,7 +148,13 @@ impl Ledger {
         Err(Rejection::new(Reason::CoverBelowContract, "quantity_tco2e", message))
     }
 
-    fn give_back(&mut self, id: PledgeId, quantity: Quantity, left: Quantity, document: String) {
+    pub(super) fn give_back(
+        &mut self,
+        id: PledgeId,
+        quantity: Quantity,
+        left: Quantity,
+        document: String,
+    ) {
         let Some(pledge) = self.pledge(id) else { return };
         let (of, goods) = (pledge.to_ref(), pledge.goods(quantity));
         if left == Quantity(0) {

@@ -11,6 +11,7 @@ mod enforcement;
 mod goods;
 mod life;
 mod offer;
+mod payment;
 mod records;
 mod state;
 mod watch;

@@ -5,7 +5,7 @@ use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::pledge::check::{FIELD, require_party, require_pledgee, require_pledgor};
+use crate::pledge::check::{FIELD, require_pledgee};
 use crate::pledge::command::PledgeOffer;
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::goods::Goods;
@@ -51,7 +51,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let PledgeOffer { pledgor, pledgee, instrument, quantity, from, .. } = *offer;
         self.known_balances(pledgor, "pledgor_account")?;
-        require_party(actor, "firm", pledgor.0)?;
+        self.require_firm(actor, pledgor)?;
         self.require_unfrozen(pledgor, "pledgor_account")?;
         self.known_bank(pledgee, "pledgee_bank")?;
         self.known_instrument(instrument, "instrument")?;
@@ -248,7 +248,7 @@ impl Ledger {
         version: u32,
     ) -> Result<Receipt, Rejection> {
         let pledge = self.known_pledge(id)?;
-        require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))?;
+        self.require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))?;
         self.pledge_in(id, version, &[PledgeState::Proposed, PledgeState::Accepted])?;
 
         self.end_offer(id, PledgeState::Declined);

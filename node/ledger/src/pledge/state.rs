@@ -6,6 +6,7 @@ use std::ops::Bound::{Excluded, Unbounded};
 use crate::codec::Problem;
 use crate::ledger::Ledger;
 use crate::records::{Table, record};
+use crate::search::SearchText;
 use crate::stored::stored_numbers;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
@@ -192,6 +193,8 @@ pub(crate) struct Pledges {
     open_by_pledgor: BTreeSet<(AccountId, PledgeId)>,
     /// Index.
     by_pledgee: BTreeSet<(BankId, PledgeId)>,
+    /// Index: by the reference in the movable-property registration, which never changes.
+    by_filing: BTreeMap<SearchText, BTreeSet<PledgeId>>,
 }
 
 impl Pledge {
@@ -225,7 +228,8 @@ impl Pledge {
 }
 
 impl PledgeFilter {
-    fn accepts(&self, pledge: &Pledge) -> bool {
+    #[must_use]
+    pub fn accepts(&self, pledge: &Pledge) -> bool {
         self.pledgor.is_none_or(|pledgor| pledge.pledgor == pledgor)
             && self.pledgee.is_none_or(|pledgee| pledge.pledgee == pledgee)
             && (!self.open_only || pledge.state.is_open())
@@ -283,6 +287,9 @@ impl Table<record::Pledge> for Pledges {
             self.open_by_pledgor.remove(&(pledge.pledgor, id));
         }
         self.by_pledgee.insert((pledge.pledgee, id));
+        if let Some(reference) = SearchText::of(&pledge.filing_reference) {
+            self.by_filing.entry(reference).or_default().insert(id);
+        }
         self.by_id.insert(id, pledge);
     }
 
@@ -332,6 +339,17 @@ impl Ledger {
                 all.map(|(_, pledge)| pledge).filter(wanted).take(limit).collect()
             }
         }
+    }
+
+    /// Pledges with a filing reference, however wide its letters are typed, in order of number.
+    pub fn pledges_filed_as(
+        &self,
+        reference: &SearchText,
+        after: PledgeId,
+    ) -> impl Iterator<Item = &Pledge> {
+        let filed = self.pledges.by_filing.get(reference).into_iter();
+        let behind = filed.flat_map(move |ids| ids.range((Excluded(after), Unbounded)));
+        behind.filter_map(|id| self.pledge(*id))
     }
 
     /// Changes a pledge that was looked up; its version grows.

@@ -16,6 +16,7 @@ use crate::compliance::Compliance;
 use crate::control::Counters;
 use crate::entry;
 use crate::freeze::Freezes;
+use crate::holder::{self, Holders};
 use crate::inclusive::{Inclusive, InclusiveAccountId, PlatformId, VoucherId};
 use crate::instrument::Instrument;
 use crate::journal::Tree;
@@ -62,6 +63,8 @@ records! {
     17 Counters() in counters: Counters, unless default;
     /// A dated value of a parameter.
     18 Parameter(number: u64) in parameters: Parameters;
+    /// An account's restrictions, limits and end; none of them is no record.
+    19 Holder(account: AccountId) in holders: Holders;
     20 Pledge(id: PledgeId) in pledges: Pledges;
     21 Freeze(id: FreezeId) in freezes: Freezes;
     /// The last day on which an instrument can meet obligations; open is no record.
@@ -89,6 +92,7 @@ records! {
     36 InclusiveAccount(id: InclusiveAccountId) in inclusive: Inclusive;
     37 Voucher(id: VoucherId) in inclusive: Inclusive;
     38 InclusivePlatform(id: PlatformId) in inclusive: Inclusive;
+    39 Reorganisation(number: u64) in reorganisations: BTreeMap<u64, holder::Reorganisation>;
     40 Repo(id: RepoId) in repos: Repos;
     /// The cluster, once it is not as the genesis made it.
     50 Topology(), by hand;

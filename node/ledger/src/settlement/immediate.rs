@@ -42,7 +42,7 @@ impl Ledger {
         let day = self.day_for_trades(date)?;
         let earlier = day.place_of(trade.number).and_then(|at| day.slot(at));
         check_number(trade, earlier.map(|slot| &slot.trade), place)?;
-        TradeCheck::new(self, day).trade(trade, place)?;
+        TradeCheck::new(self, day).forced(from_pledge.0 > 0).trade(trade, place)?;
         check_room(day, 1, "trade")?;
         let mut tally = Tally::of(day);
         tally.add(day, trade, true, place)?;

@@ -3,6 +3,7 @@
 use crate::account::overflow;
 use crate::amount::format_price;
 use crate::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
+use crate::holder::Restricted;
 use crate::ledger::Ledger;
 use crate::parameters::TradingTerms;
 use crate::rejection::{Reason, Rejection};
@@ -67,6 +68,8 @@ pub(crate) struct TradeCheck<'a> {
     day_number: i64,
     /// Of the last trade's instrument: trades of one instrument come together.
     terms: Option<Terms>,
+    /// The seller did not choose to sell, so its restrictions do not count.
+    is_forced: bool,
 }
 
 /// What trades of one instrument must keep to.
@@ -78,7 +81,11 @@ struct Terms {
 
 impl<'a> TradeCheck<'a> {
     pub(crate) fn new(ledger: &'a Ledger, day: &'a Day) -> Self {
-        Self { ledger, day, day_number: day_number(day.date), terms: None }
+        Self { ledger, day, day_number: day_number(day.date), terms: None, is_forced: false }
+    }
+
+    pub(crate) fn forced(self, is_forced: bool) -> Self {
+        Self { is_forced, ..self }
     }
 
     fn terms(&mut self, instrument: InstrumentCode) -> Option<&Terms> {
@@ -92,6 +99,7 @@ impl<'a> TradeCheck<'a> {
 
     pub(crate) fn trade(&mut self, trade: &Trade, place: Place) -> Result<(), Rejection> {
         let (ledger, day, day_number) = (self.ledger, self.day, self.day_number);
+        let forced = self.is_forced.then_some(trade.seller);
         let refuse = |reason, name: &str, message: String| {
             Err(Rejection::new(reason, place.field(name), message))
         };
@@ -105,6 +113,10 @@ impl<'a> TradeCheck<'a> {
         for (id, name) in [(trade.buyer, "buyer_account"), (trade.seller, "seller_account")] {
             if ledger.balances_at(id).is_none() {
                 return refuse(Reason::UnknownAccount, name, format!("no account {}", id.0));
+            }
+            if ledger.holders.bars(id, trade.traded_at) && forced != Some(id) {
+                ledger.require_open(id, &place.field(name))?;
+                ledger.require_unrestricted(id, &[Restricted::Trading], &place.field(name))?;
             }
         }
         for (id, name) in [(trade.buyer_bank, "buyer_bank"), (trade.seller_bank, "seller_bank")] {

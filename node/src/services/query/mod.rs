@@ -26,6 +26,7 @@ use crate::security::{Caller, Scope};
 use crate::services::account::unknown_account;
 use crate::services::find_accounts::is_customer;
 use crate::services::gateway::{Gateway, page_size};
+use crate::services::holder;
 use crate::services::price::{known_instrument, optional_date};
 use crate::services::reading::Basis;
 use crate::services::{encode, status};
@@ -74,6 +75,7 @@ impl QueryService for Queries {
                 let mut reply = encode_history::overview(&found, asked.bank);
                 encumbered::add(ledger, asked.account, asked.bank, &mut reply);
                 if asked.bank.is_none() {
+                    reply.account = Some(holder::account(ledger, &found.account));
                     waiting::add(ledger, asked.account, &mut reply);
                 }
                 if sees_proposals {

@@ -1,0 +1,97 @@
+//! The end of an account: only when it has and owes nothing, and for ever.
+
+use super::Closure;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::{CashBalance, Holding, Receipt};
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::{AccountId, BankId, DayState, FreezeId, TradeStatus};
+
+const ACCOUNT: &str = "account_id";
+
+impl Ledger {
+    pub(super) fn close_account(
+        &mut self,
+        account: AccountId,
+        successor: Option<AccountId>,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        const SUCCESSOR: &str = "successor_account_id";
+        self.known_balances(account, ACCOUNT)?;
+        if let Some(successor) = successor {
+            self.known_balances(successor, SUCCESSOR)?;
+            if successor == account {
+                let message = format!("account {} would succeed itself", account.0);
+                return Err(Rejection::new(Reason::SelfTransfer, SUCCESSOR, message));
+            }
+        }
+        text::check_line(document, "document")?;
+        if let Some(message) = self.what_keeps_open(account) {
+            return Err(Rejection::new(Reason::AccountInUse, ACCOUNT, message));
+        }
+
+        let document = document.to_owned();
+        let closure = Closure { successor, document: document.clone(), closed_at: self.now() };
+        self.change_holder(account, |holder| holder.closure = Some(closure));
+        self.record(EventKind::AccountClosed { account, successor, document }, Vec::new());
+        Ok(Receipt::Account(account))
+    }
+
+    pub(crate) fn is_closed(&self, account: AccountId) -> bool {
+        self.holder(account).is_some_and(|holder| holder.closure.is_some())
+    }
+
+    pub(crate) fn require_open(&self, account: AccountId, field: &str) -> Result<(), Rejection> {
+        if !self.is_closed(account) {
+            return Ok(());
+        }
+        let message = format!("account {} is closed, and is never opened again", account.0);
+        Err(Rejection::new(Reason::AccountClosed, field, message))
+    }
+
+    /// The first thing that must end before the account does, in words. Pledges and
+    /// withdrawals are in what it holds.
+    pub(crate) fn what_keeps_open(&self, account: AccountId) -> Option<String> {
+        let (id, balances) = (account.0, self.balances_at(account)?);
+        let mut holdings = balances.holdings.iter();
+        if let Some((code, _)) = holdings.find(|(_, held)| *held != Holding::default()) {
+            return Some(format!("account {id} still holds {code}; transfer it first"));
+        }
+        if let Some((bank, _)) = balances.cash.iter().find(|(_, it)| *it != CashBalance::default())
+        {
+            let bank = bank.0;
+            return Some(format!("account {id} still has money at bank {bank}; pay it out first"));
+        }
+        if self.claims_after(account, BankId(0)).next().is_some_and(|(of, ..)| of == account) {
+            return Some(format!("account {id} still owes the reserve"));
+        }
+        if self.freezes_after(Some(account), FreezeId(0)).next().is_some() {
+            return Some(format!("a court's freeze still stands on account {id}"));
+        }
+        if !self.restrictions(account).is_empty() {
+            return Some(format!("a restriction still stands on account {id}"));
+        }
+        if !self.surrenders_waiting(account, 1).is_empty() {
+            return Some(format!("a surrender of account {id}, or with its help, still waits"));
+        }
+        if let Some(year) = self.first_unmet_year(account) {
+            return Some(format!("account {id} still owes allowances for {year}"));
+        }
+        if self.repos.waiting(account).next().is_some() {
+            return Some(format!("a repo of account {id} is still offered or open"));
+        }
+        let own_of = |province| self.province(province).account == Some(account);
+        if self.province_of(account).is_some_and(own_of) {
+            return Some(format!("account {id} is a province's own"));
+        }
+        let mut unfinished = self.days.values().filter(|day| day.state != DayState::Final);
+        let waiting = unfinished.find(|day| {
+            day.trades.slots.iter().any(|slot| {
+                matches!(slot.status, TradeStatus::Accepted | TradeStatus::Held(_))
+                    && [slot.trade.buyer, slot.trade.seller].contains(&account)
+            })
+        });
+        waiting.map(|day| format!("a trade of account {id} on {} is not delivered yet", day.date))
+    }
+}

@@ -1,0 +1,142 @@
+//! Mergers, divisions and successions: the firm's province decides on the first two, somebody
+//! answers for what the firm still owes, and all of them are published.
+
+use crate::command::Command;
+use crate::compliance::{ComplianceCommand, ComplianceYear, ProvinceCode, TransferCause};
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::ACCOUNTS_LIVE;
+use crate::stored::stored_struct;
+use crate::types::{AccountId, AccountKind, LedgerTime};
+
+const HEIR: &str = "liable_account_id";
+
+/// What a transfer says beside what moves.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Succession {
+    /// The province that decided.
+    pub province: Option<ProvinceCode>,
+    /// Who answers for the giver's obligations: the giver or the receiver.
+    pub liable: Option<AccountId>,
+}
+
+/// An entry of the public register. What moved is between the two.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reorganisation {
+    /// From 1.
+    pub number: u64,
+    pub cause: TransferCause,
+    pub from: AccountId,
+    pub to: AccountId,
+    pub succession: Succession,
+    pub document: String,
+    pub registered_at: LedgerTime,
+}
+
+stored_struct!(Succession: province, liable);
+stored_struct!(Reorganisation: number, cause, from, to, succession, document, registered_at);
+
+impl Ledger {
+    pub(crate) fn check_succession(
+        &self,
+        cause: TransferCause,
+        [from, to]: [AccountId; 2],
+        succession: Succession,
+    ) -> Result<(), Rejection> {
+        if succession != Succession::default() {
+            self.require_rules(ACCOUNTS_LIVE)?;
+        }
+        if self.rules_version() < ACCOUNTS_LIVE {
+            return Ok(());
+        }
+        match (self.deciding_province(cause, from), succession.province) {
+            (needed, named) if needed == named => {}
+            (Some(needed), _) => {
+                let message = format!(
+                    "province {needed} decides on a merger or division of account {}; it must \
+                     propose this itself",
+                    from.0
+                );
+                return Err(Rejection::new(Reason::WrongDeciders, "province", message));
+            }
+            (None, _) => {
+                let message = "no province decides on this transfer; leave the province out";
+                return Err(Rejection::new(Reason::OtherProvince, "province", message));
+            }
+        }
+        let is_court = cause == TransferCause::Court;
+        match (succession.liable, self.first_unmet_year(from).filter(|_| !is_court)) {
+            (Some(liable), _) if is_court || ![from, to].contains(&liable) => {
+                let message = "the giver or the receiver answers for obligations, and a court's \
+                               transfer changes nothing of them";
+                Err(Rejection::new(Reason::OutOfRange, HEIR, message))
+            }
+            (None, Some(year)) => {
+                let message = format!(
+                    "account {} still owes allowances for {year}; name the account that answers \
+                     for them",
+                    from.0
+                );
+                Err(Rejection::new(Reason::FieldMissing, HEIR, message))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Officers do not propose in a province's name what it has to decide first.
+    pub(super) fn check_province_proposed(
+        &self,
+        maker: &str,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        let Command::Compliance(ComplianceCommand::Transfer { succession, .. }) = command else {
+            return Ok(());
+        };
+        let named = succession.province.filter(|_| self.rules_version() >= ACCOUNTS_LIVE);
+        let Some(province) = named.filter(|code| maker != format!("province/{code}")) else {
+            return Ok(());
+        };
+        let message = format!("province {province} must propose this itself, not {maker}");
+        Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
+    }
+
+    /// Behind the event of a transfer that was checked.
+    pub(crate) fn publish_reorganisation(
+        &mut self,
+        cause: TransferCause,
+        [from, to]: [AccountId; 2],
+        succession: Succession,
+        document: &str,
+    ) {
+        if self.rules_version() < ACCOUNTS_LIVE || cause == TransferCause::Court {
+            return;
+        }
+        let last = self.reorganisations.last_key_value().map_or(0, |(number, _)| *number);
+        let (number, document) = (last.saturating_add(1), document.to_owned());
+        let registered_at = self.now();
+        let entry = Reorganisation { number, cause, from, to, succession, document, registered_at };
+        self.put(record::Reorganisation(number), entry);
+        let Succession { province, liable } = succession;
+        let what = EventKind::Reorganised { reorganisation: number, from, to, province, liable };
+        self.record(what, Vec::new());
+    }
+
+    /// The public register in order of number, from the entry after `after`.
+    pub fn reorganisations_after(&self, after: u64) -> impl Iterator<Item = &Reorganisation> {
+        use std::ops::Bound::{Excluded, Unbounded};
+        self.reorganisations.range((Excluded(after), Unbounded)).map(|(_, entry)| entry)
+    }
+
+    pub(super) fn first_unmet_year(&self, account: AccountId) -> Option<ComplianceYear> {
+        let mut years = self.obligations_of(account).into_iter();
+        years.find(|line| line.shortfall().0 > 0).map(|line| line.year)
+    }
+
+    fn deciding_province(&self, cause: TransferCause, from: AccountId) -> Option<ProvinceCode> {
+        let is_firm = self.account_at(from)?.kind == AccountKind::Emitter;
+        let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division);
+        self.province_of(from).filter(|_| is_firm && is_reviewed)
+    }
+}

@@ -1,0 +1,231 @@
+//! Who acts for a firm. Whatever takes tonnes or money out of its hands without a trade is a
+//! deed: one person may do it within the account's limits for a day, two without any.
+
+use super::restriction::SELLING;
+use super::{Allowance, HolderCommand, Restricted};
+use crate::amount::format_yuan;
+use crate::command::Command;
+use crate::compliance::ComplianceCommand;
+use crate::entry::Entry;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::pledge::PledgeCommand;
+use crate::receipt::Receipt;
+use crate::rejection::{Reason, Rejection};
+use crate::repo::RepoCommand;
+use crate::rules::ACCOUNTS_LIVE;
+use crate::text;
+use crate::types::{AccountId, Fen, PledgeId, Quantity};
+
+const ACCOUNT: &str = "account_id";
+const UNITS: &[Restricted] = &[Restricted::Units];
+const CASH: &[Restricted] = &[Restricted::Cash];
+const BUYING: &[Restricted] = &[Restricted::Trading, Restricted::Cash];
+
+/// What a command would commit of an account.
+struct Deed {
+    account: AccountId,
+    commits: Allowance,
+    /// Restrictions that forbid it.
+    forbidden_by: &'static [Restricted],
+}
+
+/// Whether an actor is `firm/17`, or one of its representatives such as `firm/17-a`.
+pub(crate) fn is_of_firm(actor: &str, account: AccountId) -> bool {
+    let name = actor.strip_prefix("firm/").unwrap_or_default();
+    name.split_once('-').map_or(name, |(number, _)| number) == account.0.to_string()
+}
+
+fn is_officer(actor: &str) -> bool {
+    actor.starts_with("registry/")
+}
+
+fn is_cancellation(command: &Command) -> bool {
+    matches!(command, Command::Compliance(ComplianceCommand::Cancel { .. }))
+}
+
+/// What officers may do on a firm's written request; everything else is the firm's alone.
+fn is_open_to_officers(command: &Command) -> bool {
+    is_cancellation(command)
+        || matches!(
+            command,
+            Command::RequestWithdrawal { .. }
+                | Command::Compliance(ComplianceCommand::ApplySurrender { .. })
+        )
+}
+
+impl Ledger {
+    /// Carries a command out as far as the accounts in it let one person.
+    pub(crate) fn carry_out_within_limits(
+        &mut self,
+        entry: &Entry,
+        command: &Command,
+    ) -> Result<Receipt, Rejection> {
+        if self.rules_version() < ACCOUNTS_LIVE {
+            return self.dispatch(entry, command);
+        }
+        self.check_bystanders(command)?;
+        let Some(deed) = self.deed(&entry.actor, command) else {
+            return self.dispatch(entry, command);
+        };
+        self.require_unrestricted(deed.account, deed.forbidden_by, ACCOUNT)?;
+        if is_cancellation(command) && !is_of_firm(&entry.actor, deed.account) {
+            let message = "no officer alone cancels a firm's units; propose it as an order, for \
+                           a second officer to approve";
+            return Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message));
+        }
+        let used = self.used_with(&deed)?;
+
+        let receipt = self.dispatch(entry, command)?;
+        if self.holder(deed.account).is_some_and(|holder| holder.limits.is_some()) {
+            let today = self.today();
+            self.change_holder(deed.account, |holder| holder.used = Some((today, used)));
+        }
+        Ok(receipt)
+    }
+
+    /// Two people have decided it: it counts against no limit.
+    pub(super) fn carry_out_order(
+        &mut self,
+        entry: &Entry,
+        account: AccountId,
+        command: &Command,
+    ) -> Result<Receipt, Rejection> {
+        let deed = self.deed(&entry.actor, command).filter(|deed| deed.account == account);
+        let Some(deed) = deed else {
+            let message = format!("the order is about nothing of account {}", account.0);
+            return Err(Rejection::new(Reason::NotCounterparty, ACCOUNT, message));
+        };
+        self.check_bystanders(command)?;
+        self.require_unrestricted(account, deed.forbidden_by, ACCOUNT)?;
+        self.dispatch(entry, command)
+    }
+
+    /// Refuses a maker and a checker who are not the two that a command needs.
+    pub(crate) fn check_deciders(
+        &self,
+        maker: &str,
+        checker: &str,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        let Command::Holder(HolderCommand::Order { account, command }) = command else {
+            return self.check_province_proposed(maker, command);
+        };
+        let both = |is: &dyn Fn(&str) -> bool| is(maker) && is(checker);
+        if both(&|actor| is_of_firm(actor, *account))
+            || (both(&is_officer) && is_open_to_officers(command))
+        {
+            return Ok(());
+        }
+        let message = format!(
+            "{maker} and {checker} are not two representatives of account {}; two officers may \
+             only surrender, cancel and withdraw for it",
+            account.0
+        );
+        Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
+    }
+
+    pub(super) fn set_limits(
+        &mut self,
+        account: AccountId,
+        limits: Option<Allowance>,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.known_balances(account, ACCOUNT)?;
+        let Allowance { quantity, amount } = limits.unwrap_or_default();
+        for (limit, field) in [(quantity.0, "limits.daily_tco2e"), (amount.0, "limits.daily_yuan")]
+        {
+            if limit < 0 {
+                let message = "a limit must not be less than 0";
+                return Err(Rejection::new(Reason::OutOfRange, field, message));
+            }
+        }
+        text::check_line(document, "document")?;
+
+        self.change_holder(account, |holder| {
+            holder.limits = limits;
+            holder.used = limits.and(holder.used);
+        });
+        let document = document.to_owned();
+        self.record(EventKind::LimitsSet { account, limits, document }, Vec::new());
+        Ok(Receipt::Account(account))
+    }
+
+    /// What persons who act alone may commit of an account in a day; `None` for anything.
+    #[must_use]
+    pub fn limits_of(&self, account: AccountId) -> Option<Allowance> {
+        let own = self.holder(account).and_then(|holder| holder.limits);
+        own.or_else(|| self.needs_second_person().then(Allowance::default))
+    }
+
+    /// All that is committed today with this deed, if the limits have room for it.
+    fn used_with(&self, deed: &Deed) -> Result<Allowance, Rejection> {
+        let Deed { account, commits, .. } = *deed;
+        let before = self.holder(account).map(|it| it.used_on(self.today())).unwrap_or_default();
+        let used = Allowance {
+            quantity: Quantity(before.quantity.0.saturating_add(commits.quantity.0)),
+            amount: Fen(before.amount.0.saturating_add(commits.amount.0)),
+        };
+        let is_over = |limits: &Allowance| {
+            (commits.quantity.0 > 0 && used.quantity > limits.quantity)
+                || (commits.amount.0 > 0 && used.amount > limits.amount)
+        };
+        let Some(limits) = self.limits_of(account).filter(is_over) else { return Ok(used) };
+        let message = format!(
+            "one person may commit {} t and {} yuan of account {} in a day, with this it would \
+             be {} t and {} yuan; propose it as an order, for a second person to approve",
+            limits.quantity.0,
+            format_yuan(limits.amount),
+            account.0,
+            used.quantity.0,
+            format_yuan(used.amount)
+        );
+        Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
+    }
+
+    /// What is another's commits nothing here: its own rule refuses it, and tells no more.
+    fn deed(&self, actor: &str, command: &Command) -> Option<Deed> {
+        let tonnes = |account, quantity, forbidden_by| {
+            Some(Deed { account, commits: Allowance { quantity, amount: Fen(0) }, forbidden_by })
+        };
+        let money = |account, amount, forbidden_by| {
+            let commits = Allowance { quantity: Quantity(0), amount };
+            Some(Deed { account, commits, forbidden_by })
+        };
+        let own = |account| Some(account).filter(|account| is_of_firm(actor, *account));
+        let pledgor = |id: &PledgeId| own(self.pledge(*id)?.pledgor);
+        match command {
+            Command::RequestWithdrawal { account, amount, .. } => money(*account, *amount, CASH),
+            Command::Compliance(ComplianceCommand::ApplySurrender {
+                account, quantity, ..
+            }) => tonnes(*account, *quantity, &[]),
+            Command::Compliance(ComplianceCommand::Cancel { account, quantity, .. }) => {
+                tonnes(*account, *quantity, UNITS)
+            }
+            Command::Compliance(ComplianceCommand::GiveHelp { helper, surrender }) => {
+                let asked = self.compliance.surrenders.get(*surrender);
+                tonnes(*helper, asked.filter(|it| it.helper() == Some(*helper))?.quantity, UNITS)
+            }
+            Command::Pledge(PledgeCommand::Propose(offer)) => {
+                tonnes(own(offer.pledgor)?, offer.quantity, UNITS)
+            }
+            Command::Pledge(PledgeCommand::Add { pledge, quantity, .. }) => {
+                tonnes(pledgor(pledge)?, *quantity, UNITS)
+            }
+            Command::Pledge(PledgeCommand::Substitute { pledge, offer, .. }) => {
+                tonnes(pledgor(pledge)?, offer.quantity, UNITS)
+            }
+            Command::Pledge(PledgeCommand::PayClaim { pledge, amount, .. }) => {
+                money(pledgor(pledge)?, *amount, CASH)
+            }
+            Command::Repo(RepoCommand::Propose { terms, .. }) => {
+                tonnes(terms.seller, terms.quantity, SELLING)
+            }
+            Command::Repo(RepoCommand::Accept { repo, account }) => {
+                let repo = self.repos.get(*repo).filter(|repo| repo.terms.buyer == *account)?;
+                money(*account, repo.terms.opening_amount()?, BUYING)
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! What the ledger knows of an account beside its holder's name and what it holds.
+
+use std::collections::BTreeMap;
+
+use crate::ledger::Ledger;
+use crate::records::{Removable, Table, record};
+use crate::stored::{stored_numbers, stored_struct};
+use crate::types::{AccountId, Date, Fen, LedgerTime, Quantity};
+
+/// Who restricts an account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Authority {
+    Registry,
+    Exchange,
+}
+
+/// What an account is kept from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Restricted {
+    Trading,
+    /// Giving tonnes away or encumbering them.
+    Units,
+    /// Taking money out.
+    Cash,
+    All,
+}
+
+/// A restriction that has not been lifted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Restriction {
+    /// That of the event which imposed it.
+    pub number: u64,
+    pub by: Authority,
+    pub scope: Restricted,
+    pub reason: String,
+    pub document: String,
+    pub imposed_at: LedgerTime,
+}
+
+/// Tonnes and money of one day in Beijing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Allowance {
+    pub quantity: Quantity,
+    pub amount: Fen,
+}
+
+/// The end of an account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Closure {
+    pub successor: Option<AccountId>,
+    pub document: String,
+    pub closed_at: LedgerTime,
+}
+
+/// An account of which none of this is said has no record.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Holder {
+    /// In order of number.
+    pub restrictions: Vec<Restriction>,
+    /// What persons who act alone may commit together in a day.
+    pub limits: Option<Allowance>,
+    /// What they committed on the last day on which any did, under such limits.
+    pub used: Option<(Date, Allowance)>,
+    pub closure: Option<Closure>,
+}
+
+stored_numbers!(Authority, "authority": Registry = 1, Exchange = 2);
+stored_numbers!(Restricted, "restriction": Trading = 1, Units = 2, Cash = 3, All = 4);
+stored_struct!(Restriction: number, by, scope, reason, document, imposed_at);
+stored_struct!(Allowance: quantity, amount);
+stored_struct!(Closure: successor, document, closed_at);
+stored_struct!(Holder: restrictions, limits, used, closure);
+
+impl Restricted {
+    pub(super) fn covers(self, scope: Self) -> bool {
+        self == Self::All || self == scope
+    }
+}
+
+impl Holder {
+    /// What was committed alone on this day.
+    #[must_use]
+    pub fn used_on(&self, day: Date) -> Allowance {
+        self.used.filter(|(date, _)| *date == day).map(|(_, used)| used).unwrap_or_default()
+    }
+
+    /// From when on its trades are refused.
+    fn barred_from(&self) -> Option<LedgerTime> {
+        let of_trading = self.restrictions.iter().filter(|it| it.scope.covers(Restricted::Trading));
+        let closed = self.closure.as_ref().map(|_| LedgerTime(i64::MIN));
+        closed.or_else(|| of_trading.map(|restriction| restriction.imposed_at).min())
+    }
+}
+
+/// All accounts of which something is said.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Holders {
+    by_account: BTreeMap<AccountId, Holder>,
+    /// Index, which every trade asks: the few that may not trade, and from when.
+    barred: BTreeMap<AccountId, LedgerTime>,
+}
+
+impl Holders {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (AccountId, &Holder)> {
+        self.by_account.iter().map(|(account, holder)| (*account, holder))
+    }
+
+    pub(crate) fn bars(&self, account: AccountId, traded_at: LedgerTime) -> bool {
+        !self.barred.is_empty() && self.barred.get(&account).is_some_and(|from| *from <= traded_at)
+    }
+}
+
+impl Table<record::Holder> for Holders {
+    type Value = Holder;
+
+    fn get(&self, record::Holder(account): record::Holder) -> Option<&Holder> {
+        self.by_account.get(&account)
+    }
+
+    fn put(&mut self, record::Holder(account): record::Holder, holder: Holder) {
+        match holder.barred_from() {
+            Some(from) => self.barred.insert(account, from),
+            None => self.barred.remove(&account),
+        };
+        self.by_account.insert(account, holder);
+    }
+
+    fn keys(&self) -> impl Iterator<Item = record::Holder> {
+        self.by_account.keys().copied().map(record::Holder)
+    }
+}
+
+impl Removable<record::Holder> for Holders {
+    fn remove(&mut self, record::Holder(account): record::Holder) {
+        self.barred.remove(&account);
+        self.by_account.remove(&account);
+    }
+}
+
+impl Ledger {
+    /// An account's restrictions, limits and end, if it has any.
+    #[must_use]
+    pub fn holder(&self, account: AccountId) -> Option<&Holder> {
+        self.holders.get(record::Holder(account))
+    }
+
+    pub(super) fn change_holder(&mut self, account: AccountId, change: impl FnOnce(&mut Holder)) {
+        let mut holder = self.holder(account).cloned().unwrap_or_default();
+        change(&mut holder);
+        if holder == Holder::default() {
+            self.remove(record::Holder(account));
+        } else {
+            self.put(record::Holder(account), holder);
+        }
+    }
+}

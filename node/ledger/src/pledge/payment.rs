@@ -1,0 +1,58 @@
+//! The pledgor pays what the pledgee claims, and so ends a default without a sale.
+
+use crate::amount::format_yuan;
+use crate::cash::{into_pot, less_in, minus, plus};
+use crate::journal::{CashPosition, CashPot, EventKind};
+use crate::ledger::Ledger;
+use crate::pledge::check::refuse_stay;
+use crate::pledge::state::PledgeState;
+use crate::receipt::{CashBalance, Receipt};
+use crate::rejection::{Reason, Rejection};
+use crate::rules::ENFORCEMENT_CAN_END;
+use crate::types::{Fen, PledgeId, Quantity};
+
+impl Ledger {
+    /// From the pledgor's money at the pledgee. The last fen of the claim gives all tonnes back.
+    pub(super) fn pay_claim(
+        &mut self,
+        actor: &str,
+        id: PledgeId,
+        version: u32,
+        amount: Fen,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(ENFORCEMENT_CAN_END)?;
+        self.require_pledgor(actor, self.known_pledge(id)?)?;
+        // A sale in between lowers what is due, and must not keep the pledgor from paying.
+        let needed = [PledgeState::Defaulted, PledgeState::Enforcing];
+        let pledge = self.pledge_since(id, version, &needed)?;
+        refuse_stay(pledge)?;
+        let (of, quantity) = (pledge.to_ref(), pledge.quantity);
+        let before = self.available_cash(of.pledgor, of.pledgee, amount)?;
+        let due = minus(pledge.claim, pledge.proceeds)?;
+        if amount > due {
+            let message = format!(
+                "{} yuan are still claimed on pledge {}, {} were to be paid",
+                format_yuan(due),
+                id.0,
+                format_yuan(amount)
+            );
+            return Err(Rejection::new(Reason::ClaimExceeded, "amount_yuan", message));
+        }
+        let balance = CashBalance { available: minus(before.available, amount)?, ..before };
+        let (proceeds, left) = (plus(pledge.proceeds, amount)?, minus(due, amount)?);
+        let at_bank = plus(self.proceeds(of.pledgee), amount)?;
+
+        self.set_cash(of.pledgor, of.pledgee, balance);
+        self.set_proceeds(of.pledgee, at_bank);
+        self.change_pledge(id, |pledge| pledge.proceeds = proceeds);
+        let postings = vec![
+            less_in(of.pledgor, of.pledgee, CashPosition::Available, amount),
+            into_pot(of.pledgee, CashPot::Proceeds, amount),
+        ];
+        self.record(EventKind::ClaimPaid { pledge: of, amount, left }, postings);
+        if left == Fen(0) {
+            self.give_back(id, quantity, Quantity(0), String::new());
+        }
+        self.pledge_receipt(id)
+    }
+}

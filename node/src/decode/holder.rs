@@ -1,0 +1,97 @@
+//! An account's restrictions, limits and end, and what two people order for it.
+
+use registry_ledger::{
+    Allowance, Authority, Command, HolderCommand, Quantity, Reason, Rejection, Restricted, amount,
+};
+use registry_proto::registry::firm_order::Order;
+use registry_proto::registry::{
+    self as proto, AccountClosure, AccountLimits, AccountRestriction, FirmOrder, RestrictionLifting,
+};
+
+use super::{cash, compliance, fields, pledge, repo};
+
+type Decoded = Result<Command, Rejection>;
+
+pub(crate) fn restriction(message: &AccountRestriction) -> Decoded {
+    let scope = match proto::RestrictionScope::try_from(message.scope) {
+        Ok(proto::RestrictionScope::Trading) => Restricted::Trading,
+        Ok(proto::RestrictionScope::Units) => Restricted::Units,
+        Ok(proto::RestrictionScope::Cash) => Restricted::Cash,
+        Ok(proto::RestrictionScope::All) => Restricted::All,
+        Ok(proto::RestrictionScope::Unspecified) => return fields::missing("scope"),
+        Err(_) => return fields::unknown_value("scope", message.scope),
+    };
+    Ok(Command::Holder(HolderCommand::Restrict {
+        account: fields::account(message.account_id, "account_id")?,
+        by: authority(message.by_exchange),
+        scope,
+        reason: fields::line(&message.reason, "reason")?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn lifting(message: &RestrictionLifting) -> Decoded {
+    Ok(Command::Holder(HolderCommand::Lift {
+        account: fields::account(message.account_id, "account_id")?,
+        restriction: fields::number(message.restriction_id, "restriction_id")?,
+        by: authority(message.by_exchange),
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+fn authority(is_exchange: bool) -> Authority {
+    if is_exchange { Authority::Exchange } else { Authority::Registry }
+}
+
+pub(crate) fn limits(message: &AccountLimits) -> Decoded {
+    let limits = message.limits.as_ref().map(allowance).transpose();
+    Ok(Command::Holder(HolderCommand::SetLimits {
+        account: fields::account(message.account_id, "account_id")?,
+        limits: limits.map_err(|refused| fields::inside("limits", refused))?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+fn allowance(message: &proto::DailyLimits) -> Result<Allowance, Rejection> {
+    let amount = amount::parse_yuan(&message.daily_yuan, "daily_yuan")?;
+    for (limit, field) in [(message.daily_tco2e, "daily_tco2e"), (amount.0, "daily_yuan")] {
+        if limit < 0 {
+            let message = "a limit must not be less than 0";
+            return Err(Rejection::new(Reason::OutOfRange, field, message));
+        }
+    }
+    Ok(Allowance { quantity: Quantity(message.daily_tco2e), amount })
+}
+
+pub(crate) fn closure(message: &AccountClosure) -> Decoded {
+    Ok(Command::Holder(HolderCommand::Close {
+        account: fields::account(message.account_id, "account_id")?,
+        successor: fields::any_account(message.successor_account_id, "successor_account_id")?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+/// Whether it is about this account the ledger says: some name a pledge alone.
+pub(crate) fn order(message: &FirmOrder) -> Decoded {
+    let account = fields::account(message.account_id, "account_id")?;
+    let Some(order) = &message.order else { return fields::missing("order") };
+    let (name, request_id, command) = match order {
+        Order::Surrender(it) => ("surrender", &it.request_id, compliance::apply(it)),
+        Order::Cancellation(it) => ("cancellation", &it.request_id, compliance::cancel(it)),
+        Order::Withdrawal(it) => ("withdrawal", &it.request_id, cash::withdraw(it)),
+        Order::Help(it) => ("help", &it.request_id, compliance::give_help(it)),
+        Order::Pledge(it) => ("pledge", &it.request_id, pledge::propose(it)),
+        Order::PledgeAddition(it) => ("pledge_addition", &it.request_id, pledge::add(it)),
+        Order::Substitution(it) => ("substitution", &it.request_id, pledge::offer_substitution(it)),
+        Order::Repo(it) => ("repo", &it.request_id, repo::propose(it)),
+        Order::RepoAcceptance(it) => ("repo_acceptance", &it.request_id, repo::accept(it)),
+        Order::ClaimPayment(it) => ("claim_payment", &it.request_id, pledge::pay_claim(it)),
+    };
+    // It would promise what nothing keeps: the same id sent directly would book again.
+    if !request_id.is_empty() {
+        let message = "an order has no request id of its own; the proposal has one";
+        return Err(Rejection::new(Reason::Malformed, format!("{name}.request_id"), message));
+    }
+    let command = Box::new(command.map_err(|refused| fields::inside(name, refused))?);
+    Ok(Command::Holder(HolderCommand::Order { account, command }))
+}
