@@ -100,6 +100,8 @@ impl ReadClient {
         verify_pledge(VerifyPledgeRequest) -> VerifyPledgeReply;
         /// One page of pledges.
         list_pledges(ListPledgesRequest) -> ListPledgesReply;
+        /// One page of the pledges with a filing reference.
+        find_pledges(FindPledgesRequest) -> FindPledgesReply;
         /// One page of freezes that stand.
         list_freezes(ListFreezesRequest) -> ListFreezesReply;
     }
