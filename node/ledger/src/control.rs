@@ -10,13 +10,14 @@ use crate::account::overflow;
 use crate::command::Command;
 use crate::digest::Digest;
 use crate::entry::Entry;
+use crate::holder::is_of_another_firm;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::proposals::Share;
 use crate::receipt::Receipt;
 use crate::records::{Table as _, record};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ROOM_FOR_EVERY_MAKER;
+use crate::rules::{ACCOUNTS_LIVE, ROOM_FOR_EVERY_MAKER};
 use crate::span;
 use crate::text;
 use crate::types::{LedgerTime, ProposalId};
@@ -212,11 +213,15 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let proposal = self.open_proposal(id)?;
         if proposal.maker != actor {
-            return Err(Rejection::new(
-                Reason::NotMaker,
-                "proposal_id",
-                format!("{} proposed this; decline it instead of withdrawing it", proposal.maker),
-            ));
+            // A firm can ask about any number, and must not learn who is about to act.
+            let is_hidden =
+                self.rules_version() >= ACCOUNTS_LIVE && is_of_another_firm(actor, &proposal.maker);
+            let message = if is_hidden {
+                format!("{actor} did not propose this; only its maker withdraws it")
+            } else {
+                format!("{} proposed this; decline it instead of withdrawing it", proposal.maker)
+            };
+            return Err(Rejection::new(Reason::NotMaker, "proposal_id", message));
         }
         self.close_proposal(id, EventKind::ProposalWithdrawn { proposal: id });
         Ok(Receipt::Done)

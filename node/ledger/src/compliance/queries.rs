@@ -67,8 +67,8 @@ impl Ledger {
         match (asked_by, self.province_of(account).filter(|_| self.is_closed(account))) {
             (Some(asking), Some(of)) => same_province(account, of, asking)?,
             (Some(asking), None) => self.check_own_firm(asking, account)?,
-            (None, Some(_)) => {}
-            (None, None) => self.known_account(account, "account_id").map(drop)?,
+            (None, _) if self.is_closed(account) => {}
+            (None, _) => self.known_account(account, "account_id").map(drop)?,
         }
         let line = self.compliance.years.get(&(year, account));
         line.and_then(|line| self.obligation_of(year, account, line)).ok_or_else(|| {

@@ -32,8 +32,18 @@ struct Deed {
 
 /// Whether an actor is `firm/17`, or one of its representatives such as `firm/17-a`.
 pub(crate) fn is_of_firm(actor: &str, account: AccountId) -> bool {
-    let name = actor.strip_prefix("firm/").unwrap_or_default();
-    name.split_once('-').map_or(name, |(number, _)| number) == account.0.to_string()
+    firm_of(actor) == Some(&account.0.to_string())
+}
+
+/// Whether an actor is of a firm that `other` is not of.
+pub(crate) fn is_of_another_firm(actor: &str, other: &str) -> bool {
+    firm_of(actor).is_some_and(|firm| firm_of(other) != Some(firm))
+}
+
+/// The number of the actor's account, as it is written.
+fn firm_of(actor: &str) -> Option<&str> {
+    let name = actor.strip_prefix("firm/")?;
+    Some(name.split_once('-').map_or(name, |(number, _)| number))
 }
 
 fn is_officer(actor: &str) -> bool {
@@ -65,7 +75,9 @@ impl Ledger {
             return self.dispatch(entry, command);
         }
         self.check_bystanders(command)?;
-        let Some(deed) = self.deed(&entry.actor, command) else {
+        // The rule refuses an account that is closed or unknown, and no second person would help.
+        let is_open = |deed: &Deed| self.known_balances(deed.account, ACCOUNT).is_ok();
+        let Some(deed) = self.deed(&entry.actor, command).filter(is_open) else {
             return self.dispatch(entry, command);
         };
         self.require_unrestricted(deed.account, deed.forbidden_by, ACCOUNT)?;

@@ -8,7 +8,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::repo::RepoCommand;
+use crate::repo::{RepoCommand, RepoState};
 use crate::text;
 use crate::types::{AccountId, FreePosition};
 
@@ -99,7 +99,10 @@ impl Ledger {
                 self.require_unrestricted(*from, &[Restricted::Units], "from_account_id")
             }
             Command::Repo(RepoCommand::Accept { repo, account }) => {
-                let offered = self.repos.get(*repo).filter(|repo| repo.terms.buyer == *account);
+                // A buyer of the past is told nothing of the seller's restrictions.
+                let offered = self.repos.get(*repo).filter(|repo| {
+                    repo.terms.buyer == *account && repo.state == RepoState::Proposed
+                });
                 offered.map_or(Ok(()), |repo| {
                     self.require_unrestricted(repo.terms.seller, SELLING, "repo_id")
                 })
