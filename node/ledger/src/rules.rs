@@ -84,8 +84,8 @@ pub const MARKET_RULES: u32 = 7;
 /// Before, any certificate of a firm, or one officer, commits all that it has.
 pub const ACCOUNTS_LIVE: u32 = 8;
 
-/// Since version 8 a pledge that is being enforced can be paid for or released. Before, it
-/// ends by sale only.
+/// Since version 8 a pledge that is being enforced can be paid for or released, and its
+/// enforcement may name any version that was seen. Before, it ends by sale only.
 pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
 
 impl Ledger {

@@ -13,6 +13,7 @@ use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::ENFORCEMENT_CAN_END;
 use crate::text;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 
@@ -66,7 +67,13 @@ impl Ledger {
         version: u32,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        let pledge = self.pledge_in(id, version, &[PledgeState::Defaulted])?;
+        let needed = [PledgeState::Defaulted];
+        // The pledgor could put it off for ever by paying a fen before each approval.
+        let pledge = if self.rules_version() >= ENFORCEMENT_CAN_END {
+            self.pledge_since(id, version, &needed)?
+        } else {
+            self.pledge_in(id, version, &needed)?
+        };
         refuse_stay(pledge)?;
         text::check_line(document, "document")?;
         let (pledge, document) = (pledge.to_ref(), document.to_owned());
