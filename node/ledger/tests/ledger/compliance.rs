@@ -5,7 +5,8 @@ use registry_ledger::journal::{Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, Means, Price,
-    ProvinceCode, Quantity, Reason, Receipt, Retired, SurrenderState, Trade, TransferCause,
+    ProvinceCode, Quantity, Reason, Receipt, Retired, Succession, SurrenderState, Trade,
+    TransferCause,
 };
 
 use crate::control::{approval, propose};
@@ -31,7 +32,7 @@ pub(crate) fn hubei() -> ProvinceCode {
     province(42)
 }
 
-fn shanghai() -> ProvinceCode {
+pub(crate) fn shanghai() -> ProvinceCode {
     province(31)
 }
 
@@ -51,7 +52,7 @@ fn document() -> String {
     "鄂环发 7".to_owned()
 }
 
-fn assign(account: AccountId, province: ProvinceCode) -> Command {
+pub(crate) fn assign(account: AccountId, province: ProvinceCode) -> Command {
     let document = document();
     Command::Compliance(ComplianceCommand::AssignProvince { account, province, document })
 }
@@ -168,6 +169,7 @@ pub(crate) fn transfer(
         part: part.map(|(instrument, tonnes)| (instrument, Quantity(tonnes))),
         document: document(),
         document_sha256: [8; 32],
+        succession: Succession::default(),
     })
 }
 
@@ -531,6 +533,7 @@ fn a_freeze_stops_what_the_holder_wants_and_nothing_else() {
         part,
         document,
         document_sha256,
+        succession: Succession::default(),
     }));
     assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(1));
     world.ledger.check_invariants().unwrap();

@@ -18,7 +18,7 @@ pub(crate) fn impose(target: FreezeTarget) -> Command {
     Command::Freeze(FreezeCommand::Impose { target, court, document })
 }
 
-fn lift(freeze: u64) -> Command {
+pub(crate) fn lift(freeze: u64) -> Command {
     let document = "(2022) 3".to_owned();
     Command::Freeze(FreezeCommand::Lift { freeze: FreezeId(freeze), document })
 }

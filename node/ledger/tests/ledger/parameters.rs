@@ -162,7 +162,7 @@ fn the_defaults_are_those_published_and_values_of_their_parameter() {
         });
         assert_eq!(
             defaults.collect::<Vec<_>>().join(" "),
-            format!("10 30 100000 00:00-24:00 00:00-24:00 none 5 {by_year} 10000 150 on")
+            format!("10 30 100000 00:00-24:00 00:00-24:00 none 5 {by_year} 10000 150 on off off")
         );
     }
 }

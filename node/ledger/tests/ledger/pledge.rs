@@ -406,7 +406,7 @@ fn pledge(world: &World) -> &registry_ledger::Pledge {
 }
 
 /// In a new day that is open, with the claim of 21,000 yuan on 1,000 t.
-fn enforcing() -> World {
+pub(crate) fn enforcing() -> World {
     let mut world = after_maturity(active());
     done(&mut world, PLEDGEE, default(3));
     controlled(&mut world, enforce(4)).unwrap();

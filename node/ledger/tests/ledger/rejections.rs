@@ -11,7 +11,8 @@ use crate::world::{
     submit, to_trading, today, trade,
 };
 use crate::{
-    account, cash, compliance, control, inclusive, opening, parameters, pledge, repo, served,
+    account, cash, compliance, control, holder, inclusive, opening, parameters, pledge, repo,
+    served,
 };
 
 pub(crate) type Row = (Reason, &'static str, fn() -> (World, Command));
@@ -344,6 +345,7 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
         .chain(cash::ROWS)
         .chain(inclusive::ROWS)
         .chain(repo::ROWS)
+        .chain(holder::ROWS)
         .chain(compliance::ROWS)
         .chain(parameters::ROWS)
         .chain(served::ROWS)

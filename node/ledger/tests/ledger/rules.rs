@@ -1,6 +1,7 @@
 //! Old rules and new ones side by side: they differ where the change says and
 //! nowhere else, and a log over the activation gives one state.
 
+mod accounts;
 mod cities;
 mod market;
 mod money;

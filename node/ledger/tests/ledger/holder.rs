@@ -1,0 +1,321 @@
+//! An account's life, version 8 of the rules: a market in which firm 1 can do every deed, and
+//! the commands that the tests below share.
+
+mod closure;
+mod golden;
+mod limits;
+mod orders;
+mod persons;
+mod reorganisation;
+mod restrictions;
+
+use std::sync::LazyLock;
+
+use registry_ledger::journal::{Event, EventKind};
+use registry_ledger::{
+    ACCOUNTS_LIVE, AccountId, Allowance, Authority, Command, ComplianceCommand, Date, DayState,
+    Fen, HolderCommand, Ledger, LedgerTime, PledgeCommand, PledgeId, ProvinceCode, Quantity,
+    Reason, Receipt, Rejection, RepoTerms, Restricted, Succession, Trade, TransferCause, calendar,
+};
+
+use crate::cash::withdraw;
+use crate::compliance::{self, NOBODY, OWN, apply, assign, cancel, hubei, record, year};
+use crate::control::{approval, propose};
+use crate::parameters::under_market_rules;
+use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, controlled, done, offer, offered};
+use crate::rejections::Row;
+use crate::repo;
+use crate::rules::activate;
+use crate::world::{
+    BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, issue, open_account, open_day, today,
+    trade,
+};
+
+/// Two representatives of firm 1.
+pub(crate) const ANNA: &str = "firm/1-a";
+pub(crate) const BO: &str = "firm/1-b";
+pub(crate) const OFFICER: &str = "registry/officer-1";
+pub(crate) const CHECKER: &str = "registry/officer-2";
+/// An emitter of Hubei that has and owes nothing.
+pub(crate) const EMPTY: AccountId = AccountId(6);
+
+pub(crate) fn under_new_rules(mut world: World) -> World {
+    while world.ledger.rules_version() < ACCOUNTS_LIVE {
+        activate(&mut world);
+    }
+    world
+}
+
+/// The day that is open in [`firms`].
+pub(crate) fn monday() -> Date {
+    date("2021-12-20")
+}
+
+/// Noon of [`monday`], under version 7. Firm 1 of Hubei has tonnes and money, owes 1,000 t, has
+/// an active pledge 1 and a defaulted pledge 2, is asked for help by firm 3 and is offered repo 1
+/// by firm 2.
+pub(crate) fn firms_before() -> World {
+    static BUILT: LazyLock<World> = LazyLock::new(|| {
+        let mut world = under_market_rules(compliance::world());
+        world.ok(open_account(EMPTY.0));
+        world.ok(assign(EMPTY, hubei()));
+        world.ok(open_day(today()));
+        world.stream(&[trade(1)]);
+        world.advance(DayState::Final);
+        world.ok(issue(SELLER, Quantity(10_000)));
+        world.ok(deposit(SELLER, 10_000_000));
+        world.ok(record(SELLER, 2020, 1_000));
+        world.ok(record(POOR, 2020, 500));
+        world.ok(ask_help(POOR, SELLER));
+        pledge_twice(&mut world);
+        world.ok(open_day(monday()));
+        world.ok(repo_offer(BUYER, SELLER));
+        world
+    });
+    BUILT.clone()
+}
+
+/// The same under version 8.
+pub(crate) fn firms() -> World {
+    under_new_rules(firms_before())
+}
+
+/// The second loan is overdue by [`monday`], to which the time moves.
+fn pledge_twice(world: &mut World) {
+    let mut short = offer();
+    (short.terms.maturity, short.terms.cure_period_ms) = (date("2021-12-17"), HOUR_MS);
+    for (pledge, offer) in [(PledgeId(1), offer()), (PledgeId(2), short)] {
+        done(world, PLEDGOR, offered(offer));
+        done(world, PLEDGEE, Command::Pledge(PledgeCommand::Accept { pledge, version: 1 }));
+        let filing_reference = format!("filing {}", pledge.0);
+        let activation = PledgeCommand::Activate { pledge, version: 2, filing_reference };
+        controlled(world, Command::Pledge(activation)).unwrap();
+    }
+    world.now.0 = calendar::beijing_midnight(monday()).0 + 12 * HOUR_MS;
+    let (pledge, claim, evidence_sha256) = (PledgeId(2), Fen(2_100_000), [9; 32]);
+    let default = PledgeCommand::Default { pledge, version: 3, claim, evidence_sha256 };
+    done(world, PLEDGEE, Command::Pledge(default));
+}
+
+/// One kind of deed, as firm 1 can do it in [`firms`].
+pub(crate) struct Deed {
+    pub(crate) command: Command,
+    pub(crate) commits: Allowance,
+    /// Beside `all`, which forbids what any scope does.
+    pub(crate) forbidden_by: &'static [Restricted],
+    /// Whether two officers may order it.
+    pub(crate) of_officers: bool,
+}
+
+pub(crate) fn deeds() -> [Deed; 10] {
+    use Restricted::{Cash, Trading, Units};
+    let deed = |command, commits, forbidden_by: &'static [Restricted], of_officers| Deed {
+        command,
+        commits,
+        forbidden_by,
+        of_officers,
+    };
+    [
+        deed(apply(SELLER, 2020, cea(), 100), allowance(100, 0), &[], true),
+        deed(cancel(SELLER, cea(), 70), allowance(70, 0), &[Units], true),
+        deed(give_help(SELLER, 1), allowance(100, 0), &[Units], false),
+        deed(offered(offer()), allowance(1_000, 0), &[Units], false),
+        deed(pledge::add(3, 30), allowance(30, 0), &[Units], false),
+        deed(pledge::substitute(3, pledge::other_tonnes(990)), allowance(990, 0), &[Units], false),
+        deed(repo_offer(SELLER, BUYER), allowance(100, 0), &[Trading, Units], false),
+        deed(withdraw(SELLER, ICBC, Fen(5_000)), allowance(0, 5_000), &[Cash], true),
+        deed(pay(2, 4, 7_000), allowance(0, 7_000), &[Cash], false),
+        deed(repo::accept(1, SELLER), allowance(0, 400_000), &[Trading, Cash], false),
+    ]
+}
+
+pub(crate) fn allowance(tonnes: i64, fen: i64) -> Allowance {
+    Allowance { quantity: Quantity(tonnes), amount: Fen(fen) }
+}
+
+pub(crate) fn deposit(account: AccountId, fen: i64) -> Command {
+    Command::Deposit { account, bank: ICBC, amount: Fen(fen) }
+}
+
+/// For 100 t of 2020.
+pub(crate) fn ask_help(account: AccountId, helper: AccountId) -> Command {
+    let (year, instrument, quantity) = (year(2020), cea(), Quantity(100));
+    Command::Compliance(ComplianceCommand::AskHelp { account, helper, year, instrument, quantity })
+}
+
+pub(crate) fn give_help(helper: AccountId, surrender: u64) -> Command {
+    Command::Compliance(ComplianceCommand::GiveHelp { helper, surrender })
+}
+
+/// 100 t at 40.00, back on Friday at 41.00.
+pub(crate) fn repo_terms(seller: AccountId, buyer: AccountId) -> RepoTerms {
+    let return_date = date("2021-12-24");
+    RepoTerms { seller, buyer, seller_bank: ICBC, return_date, ..repo::terms() }
+}
+
+pub(crate) fn repo_offer(seller: AccountId, buyer: AccountId) -> Command {
+    repo::propose_for(repo_terms(seller, buyer), 2 * DAY_MS)
+}
+
+pub(crate) fn pay(pledge: u64, version: u32, fen: i64) -> Command {
+    Command::Pledge(PledgeCommand::PayClaim { pledge: PledgeId(pledge), version, amount: Fen(fen) })
+}
+
+/// Firm 1 sells 100 t to firm 2 at the time of [`firms`].
+pub(crate) fn trade_at_noon(number: u64) -> Trade {
+    let traded_at = LedgerTime(calendar::beijing_midnight(monday()).0 + 12 * HOUR_MS);
+    Trade { traded_at, ..trade(number) }
+}
+
+pub(crate) fn at_once(trade: Trade) -> Command {
+    Command::SettleTrade { date: monday(), trade }
+}
+
+pub(crate) fn first_chunk(trades: &[Trade]) -> Command {
+    let trades = trades.to_vec();
+    Command::SubmitTrades(registry_ledger::Chunk { date: monday(), number: 1, trades })
+}
+
+/// Of 10 t.
+pub(crate) fn transfer(
+    cause: TransferCause,
+    [from, to]: [AccountId; 2],
+    province: Option<ProvinceCode>,
+    liable: Option<AccountId>,
+) -> Command {
+    Command::Compliance(ComplianceCommand::Transfer {
+        cause,
+        from,
+        to,
+        part: Some((cea(), Quantity(10))),
+        document: "deed 5".to_owned(),
+        document_sha256: [8; 32],
+        succession: Succession { province, liable },
+    })
+}
+
+fn restriction(account: AccountId, by: Authority, scope: Restricted, texts: [&str; 2]) -> Command {
+    let [reason, document] = texts.map(str::to_owned);
+    Command::Holder(HolderCommand::Restrict { account, by, scope, reason, document })
+}
+
+pub(crate) fn restrict(account: AccountId, scope: Restricted) -> Command {
+    restriction(account, Authority::Registry, scope, ["fraud", "order 1"])
+}
+
+pub(crate) fn lift(account: AccountId, restriction: u64, by: Authority) -> Command {
+    Command::Holder(HolderCommand::Lift {
+        account,
+        restriction,
+        by,
+        document: "order 2".to_owned(),
+    })
+}
+
+pub(crate) fn set_limits(account: AccountId, limits: Option<Allowance>) -> Command {
+    Command::Holder(HolderCommand::SetLimits { account, limits, document: "letter".to_owned() })
+}
+
+pub(crate) fn close(account: AccountId, successor: Option<AccountId>) -> Command {
+    Command::Holder(HolderCommand::Close { account, successor, document: "request".to_owned() })
+}
+
+pub(crate) fn order(account: AccountId, command: Command) -> Command {
+    Command::Holder(HolderCommand::Order { account, command: Box::new(command) })
+}
+
+/// [`firms`] after commands of an officer.
+pub(crate) fn after(commands: impl IntoIterator<Item = Command>) -> World {
+    let mut world = firms();
+    for command in commands {
+        world.ok(command);
+    }
+    world
+}
+
+/// Applies a command that must succeed, and checks digests and invariants.
+pub(crate) fn ok_as(world: &mut World, actor: &str, command: Command) -> Receipt {
+    let shown = format!("{actor}: {command:?}");
+    let outcome = world.apply_as(actor, command).outcome;
+    world.state_digest();
+    world.ledger.check_invariants().unwrap();
+    outcome.unwrap_or_else(|rejection| panic!("{shown}: {rejection:?}"))
+}
+
+/// Proposes a command; its approval, for whoever is to send it.
+pub(crate) fn proposed_by(world: &mut World, maker: &str, command: Command) -> Command {
+    let outcome = world.apply_as(maker, propose(&command)).outcome;
+    let Ok(Receipt::Proposed { proposal, .. }) = outcome else { panic!("{outcome:?}") };
+    Command::Approve(approval(proposal, command))
+}
+
+pub(crate) fn why(refused: &Rejection) -> (Reason, &str) {
+    (refused.reason, &refused.field)
+}
+
+/// The ledger as a node has it after a restart, with the same digests.
+pub(crate) fn restarted(world: &mut World) -> World {
+    let digest = world.state_digest();
+    let ledger = Ledger::load(world.ledger.records()).unwrap();
+    assert_eq!(ledger.state_digest(), digest);
+    assert_eq!(ledger.recompute_digests(), world.ledger.recompute_digests());
+    World { ledger, now: world.now, log_index: world.log_index }
+}
+
+/// What happened since this was last asked.
+pub(crate) fn happened(world: &mut World) -> Vec<EventKind> {
+    world.ledger.seal();
+    let sealed = world.ledger.take_events();
+    sealed.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap().what).collect()
+}
+
+fn without_document(command: Command) -> Command {
+    let Command::Holder(mut command) = command else { unreachable!() };
+    match &mut command {
+        HolderCommand::Restrict { document, .. }
+        | HolderCommand::Lift { document, .. }
+        | HolderCommand::SetLimits { document, .. }
+        | HolderCommand::Close { document, .. } => document.clear(),
+        HolderCommand::Order { .. } => unreachable!(),
+    }
+    Command::Holder(command)
+}
+
+pub(crate) const ROWS: &[Row] = &[
+    (Reason::UnknownAccount, "account_id", || (firms(), restrict(NOBODY, Restricted::All))),
+    (Reason::FieldMissing, "reason", || {
+        (firms(), restriction(SELLER, Authority::Exchange, Restricted::All, ["", "order 1"]))
+    }),
+    (Reason::FieldMissing, "document", || {
+        (firms(), without_document(restrict(SELLER, Restricted::All)))
+    }),
+    (Reason::AccountRestricted, "account_id", || {
+        (after([restrict(SELLER, Restricted::Cash)]), withdraw(SELLER, ICBC, Fen(1)))
+    }),
+    (Reason::UnknownAccount, "account_id", || (firms(), lift(NOBODY, 1, Authority::Registry))),
+    (Reason::FieldMissing, "document", || {
+        (firms(), without_document(lift(SELLER, 1, Authority::Registry)))
+    }),
+    (Reason::UnknownRestriction, "restriction_id", || {
+        (firms(), lift(SELLER, 1, Authority::Registry))
+    }),
+    (Reason::UnknownAccount, "account_id", || (firms(), set_limits(NOBODY, None))),
+    (Reason::OutOfRange, "limits.daily_tco2e", || {
+        (firms(), set_limits(SELLER, Some(allowance(-1, 0))))
+    }),
+    (Reason::OutOfRange, "limits.daily_yuan", || {
+        (firms(), set_limits(SELLER, Some(allowance(0, -1))))
+    }),
+    (Reason::FieldMissing, "document", || (firms(), without_document(set_limits(SELLER, None)))),
+    (Reason::SecondPersonNeeded, "account_id", || (firms(), cancel(SELLER, cea(), 1))),
+    (Reason::UnknownAccount, "account_id", || (firms(), cancel(NOBODY, cea(), 1))),
+    (Reason::WrongDeciders, "province", || {
+        (firms(), transfer(TransferCause::Merger, [SELLER, BUYER], None, Some(BUYER)))
+    }),
+    (Reason::UnknownAccount, "account_id", || (firms(), close(NOBODY, None))),
+    (Reason::UnknownAccount, "successor_account_id", || (firms(), close(EMPTY, Some(NOBODY)))),
+    (Reason::SelfTransfer, "successor_account_id", || (firms(), close(EMPTY, Some(EMPTY)))),
+    (Reason::FieldMissing, "document", || (firms(), without_document(close(EMPTY, None)))),
+    (Reason::AccountInUse, "account_id", || (firms(), close(OWN, None))),
+    (Reason::AccountClosed, "account_id", || (after([close(EMPTY, None)]), deposit(EMPTY, 1))),
+];

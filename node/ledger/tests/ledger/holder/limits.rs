@@ -1,0 +1,185 @@
+//! What persons who act alone may commit of an account in a day.
+
+use registry_ledger::{
+    Allowance, Command, Fen, FreePosition, ParameterName, Quantity, Reason, Scope, calendar,
+};
+
+use super::{
+    ANNA, BO, Deed, OFFICER, after, allowance, at_once, deeds, firms, monday, ok_as, restarted,
+    set_limits, trade_at_noon, why,
+};
+use crate::cash::{reject, withdraw};
+use crate::compliance::{apply, cancel, decline, hubei};
+use crate::parameters::set;
+use crate::world::{BUYER, ICBC, SELLER, World, cea, to_trading};
+
+const TOO_MUCH: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
+
+fn limited(tonnes: i64, fen: i64) -> World {
+    after([set_limits(SELLER, Some(allowance(tonnes, fen)))])
+}
+
+fn used(world: &World) -> Allowance {
+    world.ledger.holder(SELLER).map(|it| it.used_on(world.ledger.today())).unwrap_or_default()
+}
+
+fn take_out(fen: i64) -> Command {
+    withdraw(SELLER, ICBC, Fen(fen))
+}
+
+fn surrender(tonnes: i64) -> Command {
+    apply(SELLER, 2020, cea(), tonnes)
+}
+
+#[test]
+fn every_deed_commits_what_the_table_says_and_may_reach_the_limit() {
+    for Deed { command, commits, .. } in deeds() {
+        let (tonnes, fen) = (commits.quantity.0, commits.amount.0);
+        let mut world = limited(tonnes, fen);
+        ok_as(&mut world, ANNA, command.clone());
+        assert_eq!(used(&world), commits, "{command:?}");
+
+        let mut world = match tonnes {
+            0 => limited(i64::MAX, fen - 1),
+            _ => limited(tonnes - 1, i64::MAX),
+        };
+        for actor in [ANNA, "firm/1"] {
+            assert_eq!(why(&world.refused_as(actor, command.clone())), TOO_MUCH, "{command:?}");
+        }
+    }
+}
+
+#[test]
+fn an_account_without_limits_has_none_and_keeps_no_count() {
+    for Deed { command, .. } in deeds() {
+        let mut world = firms();
+        ok_as(&mut world, ANNA, command);
+        assert_eq!((world.ledger.holder(SELLER), world.ledger.limits_of(SELLER)), (None, None));
+    }
+}
+
+#[test]
+fn all_who_act_alone_share_the_limits_officers_too() {
+    let mut world = limited(100, 1_000);
+    for actor in [ANNA, BO, "firm/1", OFFICER] {
+        ok_as(&mut world, actor, surrender(25));
+        ok_as(&mut world, actor, take_out(250));
+    }
+    let mut world = restarted(&mut world);
+    for actor in [ANNA, "firm/1-c", OFFICER] {
+        assert_eq!(why(&world.refused_as(actor, surrender(1))), TOO_MUCH);
+        assert_eq!(why(&world.refused_as(actor, take_out(1))), TOO_MUCH);
+    }
+    assert_eq!(
+        world.refused_as(ANNA, take_out(5)).message,
+        "one person may commit 100 t and 10.00 yuan of account 1 in a day, with this it would be \
+         100 t and 10.05 yuan; propose it as an order, for a second person to approve"
+    );
+    ok_as(&mut world, "firm/2", withdraw(BUYER, ICBC, Fen(5_000)));
+}
+
+#[test]
+fn the_count_begins_anew_at_midnight_in_beijing() {
+    let mut world = limited(100, 1_000);
+    ok_as(&mut world, ANNA, surrender(100));
+    ok_as(&mut world, ANNA, take_out(1_000));
+    world.now.0 = calendar::beijing_midnight(monday()).0 + crate::pledge::DAY_MS - 1;
+    assert_eq!(why(&world.refused_as(ANNA, take_out(1))), TOO_MUCH);
+    world.now.0 += 1;
+    ok_as(&mut world, ANNA, take_out(1_000));
+    assert_eq!(used(&world), allowance(0, 1_000));
+    // A leader whose clock is behind does not bring another day.
+    world.now.0 -= 1;
+    assert_eq!(why(&world.refused_as(ANNA, take_out(1))), TOO_MUCH);
+}
+
+#[test]
+fn what_is_declined_later_stays_counted() {
+    let mut world = limited(100, 1_000);
+    ok_as(&mut world, ANNA, surrender(100));
+    ok_as(&mut world, ANNA, take_out(1_000));
+    world.ok(decline(hubei(), 2));
+    world.ok(reject(ICBC, 1));
+    assert_eq!(used(&world), allowance(100, 1_000));
+}
+
+#[test]
+fn what_is_refused_neither_counts_nor_makes_room() {
+    let mut world = limited(5_000, i64::MAX);
+    ok_as(&mut world, ANNA, take_out(1));
+    for (command, reason) in [
+        (surrender(1_001), Reason::OverSurrender),
+        (surrender(-1), Reason::NotPositive),
+        (take_out(0), Reason::NotPositive),
+        (take_out(i64::MIN), Reason::NotPositive),
+        (take_out(i64::MAX), Reason::InsufficientCash),
+    ] {
+        assert_eq!(world.refused_as(ANNA, command).reason, reason);
+    }
+    assert_eq!(used(&world), allowance(0, 1));
+}
+
+#[test]
+fn a_repeated_request_counts_once() {
+    let mut world = limited(0, 1_000);
+    let mut entry = world.entry(ANNA, take_out(1_000));
+    entry.request = Some(registry_ledger::Request::new("once", [1; 32]));
+    let first = world.ledger.apply(&entry);
+    assert!(first.outcome.is_ok(), "{first:?}");
+    assert_eq!(world.ledger.apply(&entry), first);
+    assert_eq!(used(&world), allowance(0, 1_000));
+}
+
+#[test]
+fn deeds_count_from_when_there_are_limits_until_those_are_taken_away() {
+    let mut world = firms();
+    ok_as(&mut world, ANNA, surrender(300));
+    world.ok(set_limits(SELLER, Some(allowance(100, 0))));
+    ok_as(&mut world, ANNA, surrender(100));
+
+    // Other limits keep the count; tonnes beyond them do not stop money.
+    world.ok(set_limits(SELLER, Some(allowance(50, 10))));
+    assert_eq!(why(&world.refused_as(ANNA, surrender(1))), TOO_MUCH);
+    ok_as(&mut world, ANNA, take_out(10));
+
+    world.ok(set_limits(SELLER, None));
+    assert_eq!(world.ledger.holder(SELLER), None);
+    world.ok(set_limits(SELLER, Some(allowance(100, 0))));
+    ok_as(&mut world, ANNA, surrender(100));
+}
+
+#[test]
+fn second_person_leaves_nothing_to_one_person_unless_the_account_has_limits() {
+    let on = |from| set(ParameterName::SecondPerson, Scope::All, "on", from);
+    ok_as(&mut after([on(Some("2021-12-21"))]), ANNA, take_out(1));
+
+    let mut world = after([on(None)]);
+    assert_eq!(world.ledger.limits_of(SELLER), Some(allowance(0, 0)));
+    for Deed { command, .. } in deeds() {
+        assert_eq!(why(&world.refused_as(ANNA, command)), TOO_MUCH);
+    }
+    world.ok(set_limits(SELLER, Some(allowance(0, 1))));
+    ok_as(&mut world, ANNA, take_out(1));
+}
+
+#[test]
+fn no_officer_alone_cancels_whatever_the_limits() {
+    for mut world in [firms(), limited(i64::MAX, i64::MAX)] {
+        assert_eq!(why(&world.refused(cancel(SELLER, cea(), 1))), TOO_MUCH);
+        ok_as(&mut world, ANNA, cancel(SELLER, cea(), 1));
+    }
+}
+
+#[test]
+fn selling_and_moving_within_the_account_are_no_deeds() {
+    let mut world = limited(0, 0);
+    ok_as(&mut world, ANNA, to_trading(SELLER, Quantity(10)));
+    let (from, quantity) = (FreePosition::Trading, Quantity(10));
+    ok_as(
+        &mut world,
+        BO,
+        Command::MoveHolding { account: SELLER, instrument: cea(), from, quantity },
+    );
+    ok_as(&mut world, "exchange/sh", at_once(trade_at_noon(1)));
+    assert_eq!(used(&world), allowance(0, 0));
+}

@@ -1,0 +1,151 @@
+//! Version 8 beside version 7: what is new is refused before, and the old answers stay, word
+//! for word, for an archived log must give the same digests.
+
+use registry_ledger::{
+    Authority, Command, Fen, ParameterName, PledgeCommand, PledgeId, ProposalId, Reason,
+    Restricted, Scope, TransferCause,
+};
+
+use super::{activation, from_every_position, records};
+use crate::cash::withdraw;
+use crate::compliance::{FUND, assign, cancel, hubei};
+use crate::control::{approval, propose};
+use crate::holder::{
+    ANNA, BO, CHECKER, EMPTY, OFFICER, allowance, at_once, close, deeds, deposit, firms,
+    firms_before, lift, order, pay, proposed_by, restrict, set_limits, trade_at_noon, transfer,
+    why,
+};
+use crate::parameters::{set, under_market_rules};
+use crate::pledge::{PLEDGEE, PLEDGOR, add, enforcing, release};
+use crate::world::{BUYER, ICBC, SELLER, World, cea};
+
+fn merger() -> Command {
+    transfer(TransferCause::Merger, [SELLER, BUYER], None, None)
+}
+
+#[test]
+fn what_is_new_needs_the_eighth_version() {
+    let mut old = firms_before();
+    for command in [
+        restrict(SELLER, Restricted::All),
+        lift(SELLER, 1, Authority::Registry),
+        set_limits(SELLER, None),
+        close(EMPTY, None),
+        order(SELLER, withdraw(SELLER, ICBC, Fen(1))),
+        pay(2, 4, 1),
+        transfer(TransferCause::Merger, [SELLER, BUYER], Some(hubei()), None),
+        transfer(TransferCause::Merger, [SELLER, BUYER], None, Some(BUYER)),
+        set(ParameterName::SecondPerson, Scope::All, "on", None),
+        set(ParameterName::Persons, Scope::All, "on", None),
+    ] {
+        let refused = old.refused_as(PLEDGOR, command);
+        assert_eq!(why(&refused), (Reason::RulesVersion, "rules_version"));
+        assert!(refused.message.contains("version 8"), "{refused}");
+    }
+}
+
+#[test]
+fn a_firm_with_one_certificate_goes_on_as_before() {
+    let deeds = deeds().map(|deed| deed.command).into_iter().filter(|it| *it != pay(2, 4, 7_000));
+    let others = [at_once(trade_at_noon(1)), withdraw(SELLER, ICBC, Fen(i64::MAX)), add(2, 1)];
+    for command in deeds.chain(others) {
+        let (mut old, mut new) = (firms_before(), firms());
+        let [before, now] =
+            [&mut old, &mut new].map(|world| world.apply_as(PLEDGOR, command.clone()).outcome);
+        assert_eq!(before, now, "{command:?}");
+        assert_eq!(records(&old), records(&new), "{command:?}");
+    }
+}
+
+#[test]
+fn one_officer_cancelled_and_two_merged_firms_before_the_eighth_version() {
+    for (command, reason) in
+        [(cancel(SELLER, cea(), 1), Reason::SecondPersonNeeded), (merger(), Reason::WrongDeciders)]
+    {
+        let mut old = firms_before();
+        old.ledger.seal();
+        let events = old.ledger.journal().leaves();
+        old.ok(command.clone());
+        assert_eq!(old.ledger.journal().leaves(), events + 1);
+        assert!(old.ledger.records().iter().all(|(key, _)| ![19, 39].contains(&key[0])));
+        assert_eq!(firms().refused(command).reason, reason);
+    }
+}
+
+#[test]
+fn refusals_of_earlier_versions_keep_their_words() {
+    let (pledge, document) = (PledgeId(1), "order 6".to_owned());
+    let by_court = Command::Pledge(PledgeCommand::ReleaseByCourt { pledge, version: 5, document });
+    let for_sale_only = "pledge 1 is ENFORCING, this needs ACTIVE or MARGIN_CALL or DEFAULTED";
+    for mut world in [enforcing(), under_market_rules(enforcing())] {
+        assert_eq!(world.refused_as(PLEDGEE, release(5, None)).message, for_sale_only);
+        assert_eq!(world.refused(by_court.clone()).message, for_sale_only);
+    }
+
+    let mut old = firms_before();
+    proposed_by(&mut old, ANNA, merger());
+    let open = old.ledger.proposals_after(ProposalId(0)).next().unwrap().id;
+    let (pledge, document) = (PledgeId(2), "judgment 12".to_owned());
+    for (actor, command, message) in [
+        (ANNA, add(3, 1), "firm/1-a is not the party that may do this, which is firm/1"),
+        (
+            OFFICER,
+            Command::Pledge(PledgeCommand::Enforce { pledge, version: 3, document }),
+            "pledge 2 has version 4, this was meant for version 3; look at it again",
+        ),
+        (
+            "firm/2",
+            Command::WithdrawProposal(open),
+            "firm/1-a proposed this; decline it instead of withdrawing it",
+        ),
+        (
+            OFFICER,
+            assign(FUND, hubei()),
+            "account 5 is an institution's; only emitters and provincial authorities belong to a \
+             province",
+        ),
+    ] {
+        assert_eq!(old.refused_as(actor, command).message, message);
+    }
+
+    let refused = World::market().refused(set(ParameterName::Repos, Scope::All, "off", None));
+    assert_eq!(
+        refused.message,
+        "this needs version 7 of the rules; have two officers put it in force"
+    );
+}
+
+#[test]
+fn a_log_over_the_eighth_version_gives_one_state_wherever_a_node_begins() {
+    let mut world = firms_before();
+    let of_officers = proposed_by(&mut world, OFFICER, merger());
+    let activate = proposed_by(&mut world, OFFICER, activation(8));
+    world.ledger.seal();
+    let last = world.ledger.proposals_after(ProposalId(0)).last().unwrap().id;
+    let take_out = |fen| withdraw(SELLER, ICBC, Fen(fen));
+    let ordered = order(SELLER, take_out(500));
+    let inherited = transfer(TransferCause::Succession, [SELLER, BUYER], None, Some(BUYER));
+    let log = [
+        (OFFICER, cancel(SELLER, cea(), 1), None),
+        (CHECKER, activate, None),
+        (CHECKER, of_officers, Some(Reason::WrongDeciders)),
+        (OFFICER, set_limits(SELLER, Some(allowance(0, 100))), None),
+        (ANNA, pay(2, 4, 60), None),
+        (BO, take_out(41), Some(Reason::SecondPersonNeeded)),
+        (ANNA, propose(&ordered), None),
+        (BO, Command::Approve(approval(ProposalId(last.0 + 1), ordered)), None),
+        (OFFICER, inherited.clone(), None),
+        (OFFICER, inherited, None),
+        (OFFICER, restrict(BUYER, Restricted::Trading), None),
+        (OFFICER, at_once(trade_at_noon(1)), Some(Reason::AccountRestricted)),
+        (OFFICER, close(EMPTY, Some(BUYER)), None),
+        (OFFICER, deposit(EMPTY, 1), Some(Reason::AccountClosed)),
+    ];
+    let (entries, expected): (Vec<_>, Vec<_>) = log
+        .into_iter()
+        .map(|(actor, command, reason)| (world.entry(actor, command), reason))
+        .unzip();
+    let (live, reasons) = from_every_position(&world.ledger, &entries);
+    assert_eq!(reasons, expected);
+    live.check_invariants().unwrap();
+}
