@@ -196,6 +196,10 @@ impl Ledger {
     }
 
     /// What is another's commits nothing here: its own rule refuses it, and tells no more.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "a command is a deed only if it is named here"
+    )]
     fn deed(&self, actor: &str, command: &Command) -> Option<Deed> {
         let tonnes = |account, quantity, forbidden_by| {
             Some(Deed { account, commits: Allowance { quantity, amount: Fen(0) }, forbidden_by })

@@ -88,6 +88,7 @@ impl Ledger {
 
     /// Refuses what a restriction forbids of a command that is no deed of the account, or is
     /// another account's too.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "what is not named here goes on")]
     pub(super) fn check_bystanders(&self, command: &Command) -> Result<(), Rejection> {
         match command {
             Command::MoveHolding { account, from: FreePosition::Registered, .. } => {
