@@ -14,14 +14,14 @@ use registry_proto::registry::repo_service_client::RepoServiceClient;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     Account, Candle, ClearingReply, Consistency, DayReply, EventFilter, FindAccountsReply,
-    FindAccountsRequest, GetAccountReply, GetAccountRequest, GetBalancesAtReply,
-    GetBalancesAtRequest, GetDailyPriceReply, GetDailyPriceRequest, GetDayRequest,
-    GetInclusiveAccountReply, GetInclusiveAccountRequest, GetJournalReply, GetJournalRequest,
-    GetOverviewReply, GetOverviewRequest, GetPaymentInstructionsRequest, GetPeriodStatementReply,
-    GetPeriodStatementRequest, GetPriceBoardReply, GetPriceBoardRequest, GetReconciliationReply,
-    GetReconciliationRequest, GetStatementReply, GetStatementRequest, GetTradeHistoryReply,
-    GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest, ListBanksReply,
-    ListBanksRequest, ListCandlesReply, ListCandlesRequest, ListDailyPricesReply,
+    FindAccountsRequest, FindPledgesReply, FindPledgesRequest, GetAccountReply, GetAccountRequest,
+    GetBalancesAtReply, GetBalancesAtRequest, GetDailyPriceReply, GetDailyPriceRequest,
+    GetDayRequest, GetInclusiveAccountReply, GetInclusiveAccountRequest, GetJournalReply,
+    GetJournalRequest, GetOverviewReply, GetOverviewRequest, GetPaymentInstructionsRequest,
+    GetPeriodStatementReply, GetPeriodStatementRequest, GetPriceBoardReply, GetPriceBoardRequest,
+    GetReconciliationReply, GetReconciliationRequest, GetStatementReply, GetStatementRequest,
+    GetTradeHistoryReply, GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest,
+    ListBanksReply, ListBanksRequest, ListCandlesReply, ListCandlesRequest, ListDailyPricesReply,
     ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest,
     ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
     ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentTotalsReply,
@@ -100,6 +100,8 @@ impl ReadClient {
         verify_pledge(VerifyPledgeRequest) -> VerifyPledgeReply;
         /// One page of pledges.
         list_pledges(ListPledgesRequest) -> ListPledgesReply;
+        /// One page of the pledges with a filing reference.
+        find_pledges(FindPledgesRequest) -> FindPledgesReply;
         /// One page of freezes that stand.
         list_freezes(ListFreezesRequest) -> ListFreezesReply;
     }

@@ -65,6 +65,7 @@ const OTHER_CALLS: &[Rule] = &[
         "registry.v1.PledgeService/VerifyPledges",
         &[REGISTRY, EXCHANGE, AUDITOR, BANK, FIRM_OWN],
     ),
+    client("registry.v1.PledgeService/FindPledges", &[REGISTRY, EXCHANGE, AUDITOR, BANK, FIRM_OWN]),
     client("registry.v1.PledgeService/ListPledges", &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN]),
     client("registry.v1.PledgeService/WatchPledges", &[REGISTRY, AUDITOR, BANK_OWN]),
     client("registry.v1.PledgeService/ListFreezes", &[REGISTRY, AUDITOR, FIRM_OWN]),

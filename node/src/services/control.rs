@@ -110,7 +110,7 @@ impl ControlService for Control {
             | Receipt::Inclusive(_)) => return Err(unexpected(&other)),
         };
         let is_of_pledge = matches!(result, Approved::Pledge(_));
-        let notice = if is_of_pledge { encode_pledge::notice() } else { String::new() };
+        let notice = if is_of_pledge { encode_pledge::NOTICE } else { 0 };
         Ok(Response::new(ApproveReply { stamp: Some(stamp), result: Some(result), notice }))
     }
 

@@ -9,12 +9,7 @@ use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
 
 /// No law names this registry as the one that makes a pledge of allowances a real right.
-pub(super) fn notice() -> String {
-    "Lock and evidence of the registry; priority over other creditors is not assured, nor rank \
-     against a court's freeze or a forced surrender. The pledgee never becomes the owner, and a \
-     filing in the movable-property register is no proof of priority."
-        .to_owned()
-}
+pub(super) const NOTICE: i32 = proto::PledgeNotice::PriorityNotAssured as i32;
 
 pub(super) fn pledge(pledge: &Pledge) -> proto::Pledge {
     proto::Pledge {

@@ -21,7 +21,6 @@ mod encode_pledge;
 mod error_details;
 mod event;
 mod feed;
-mod filing;
 mod find_accounts;
 mod gate;
 mod gateway;

@@ -6,6 +6,7 @@ use std::pin::Pin;
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
     FreezeId, Ledger, PledgeFilter, PledgeId, PledgeState, PledgeView, Reason, Rejection,
+    SearchText,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -15,7 +16,6 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::decode::fields;
 use crate::security::{Caller, Role};
-use crate::services::filing::{self, Filed};
 use crate::services::gateway::{Gateway, page_size};
 use crate::services::writes::writes;
 use crate::services::{encode, encode_pledge, event, status};
@@ -104,7 +104,36 @@ impl PledgeService for Pledges {
             stamp: Some(stamp),
             pledges,
             next_after_pledge_id: if more { last } else { 0 },
-            notice: encode_pledge::notice(),
+            notice: encode_pledge::NOTICE,
+        }))
+    }
+
+    async fn find_pledges(
+        &self,
+        request: Request<proto::FindPledgesRequest>,
+    ) -> Reply<proto::FindPledgesReply> {
+        const FIELD: &str = "filing_reference";
+        let caller = Caller::of_party(request.extensions())?;
+        let message = request.into_inner();
+        let limit = page_size(message.page_size)?;
+        let found = |ledger: &Ledger| {
+            let typed = fields::line(&message.filing_reference, FIELD)?;
+            let Some(reference) = SearchText::of(&typed) else { return fields::missing(FIELD) };
+            let filed = ledger.pledges_filed_as(&reference, PledgeId(message.after_pledge_id));
+            let shown = filed.filter(|it| caller.require_account(it.pledgor.0.into()).is_ok());
+            let steps =
+                shown.map(|it| encode_pledge::step(it.id, it.state, it.version, it.quantity));
+            Ok(steps.take(limit + 1).collect::<Vec<_>>())
+        };
+        let (stamp, mut pledges) = self.0.read(message.consistency, found).await?;
+        let more = pledges.len() > limit;
+        pledges.truncate(limit);
+        let last = pledges.last().filter(|_| more);
+        Ok(Response::new(proto::FindPledgesReply {
+            stamp: Some(stamp),
+            next_after_pledge_id: last.map_or(0, |last| last.pledge_id),
+            pledges,
+            notice: encode_pledge::NOTICE,
         }))
     }
 
@@ -159,17 +188,16 @@ async fn verify(
     message: &VerifyPledgeRequest,
 ) -> Result<VerifyPledgeReply, Status> {
     let found = |ledger: &Ledger| {
-        let Filed { id, matches, others } = Filed::find(ledger, caller, message)?;
+        let id = PledgeId(message.pledge_id);
         let view = ledger.pledge_view(id).ok_or_else(|| {
             let message = format!("no pledge {}", id.0);
             Rejection::new(Reason::UnknownPledge, "pledge_id", message)
         })?;
         let pledgor = ledger.account(view.pledge.pledgor);
         let pledgee = ledger.bank_name(view.pledge.pledgee).unwrap_or_default().to_owned();
-        Ok((view, pledgor, pledgee, matches, others))
+        Ok((view, pledgor, pledgee))
     };
-    let (stamp, (view, pledgor, pledgee_name, matches, others)) =
-        gateway.read(message.consistency, found).await?;
+    let (stamp, (view, pledgor, pledgee_name)) = gateway.read(message.consistency, found).await?;
     caller.require_account(view.pledge.pledgor.0.into())?;
     let (pledgor_uscc, pledgor_name) =
         pledgor.map(|account| (account.uscc, account.name)).unwrap_or_default();
@@ -194,9 +222,7 @@ async fn verify(
         pledgor_uscc,
         pledgor_name,
         pledgee_name,
-        notice: encode_pledge::notice(),
-        filing_match: matches.into(),
-        same_filing_pledge_ids: others,
+        notice: encode_pledge::NOTICE,
     })
 }
 
@@ -213,13 +239,7 @@ fn list(
         filter.pledgee = Some(fields::bank(message.pledgee_bank, "pledgee_bank")?);
     }
     let after = PledgeId(message.after_pledge_id);
-    let mut found = match filing::reference(&message.filing_reference)? {
-        None => ledger.pledges_after(filter, after, limit + 1),
-        Some(reference) => {
-            let filed = ledger.pledges_filed_as(&reference, after);
-            filed.filter(|pledge| filter.accepts(pledge)).take(limit + 1).collect()
-        }
-    };
+    let mut found = ledger.pledges_after(filter, after, limit + 1);
     let more = found.len() > limit;
     found.truncate(limit);
     let shown = |pledge| {

@@ -67,7 +67,7 @@ replies! {
     SettleTradeReply: Receipt::Trade(result) => { result: Some(encode::trade_result(&result)) };
     PledgeReply: Receipt::Pledge { pledge, state, version, quantity } => {
         pledge: Some(encode_pledge::step(pledge, state, version, quantity)),
-        notice: encode_pledge::notice()
+        notice: encode_pledge::NOTICE
     };
     TakeProceedsReply: Receipt::Proceeds { left, .. } => { left_yuan: format_yuan(left) };
     ProposeReply: Receipt::Proposed { proposal, content_sha256, expires_at } => {

@@ -228,8 +228,7 @@ impl Pledge {
 }
 
 impl PledgeFilter {
-    #[must_use]
-    pub fn accepts(&self, pledge: &Pledge) -> bool {
+    fn accepts(&self, pledge: &Pledge) -> bool {
         self.pledgor.is_none_or(|pledgor| pledge.pledgor == pledgor)
             && self.pledgee.is_none_or(|pledgee| pledge.pledgee == pledgee)
             && (!self.open_only || pledge.state.is_open())
