@@ -367,7 +367,8 @@ async fn the_rest(of: &Parties, day: &Market) -> anyhow::Result<()> {
     }
 
     let transfer = NonTradeTransfer {
-        cause: TransferCause::Merger.into(),
+        cause: TransferCause::Succession.into(),
+        liable_account_id: 4,
         from_account_id: 2,
         to_account_id: 4,
         document: document(),

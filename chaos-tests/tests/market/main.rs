@@ -1,6 +1,7 @@
 //! The market over real connections on six nodes in two cities: settlement days, money,
 //! pledges, repos, compliance and grams of persons, what people ask, and what is refused.
 
+mod accounts;
 mod audit;
 mod bad_input;
 mod cash;
@@ -21,7 +22,18 @@ mod sample_days;
 mod served;
 mod settle_stream;
 
+use registry_chaos_tests::cluster::Cluster;
 use registry_client::ClientError;
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+/// Why the command was refused.
+async fn refused(cluster: &Cluster, user: &str, line: &str) -> String {
+    let outcome = cluster.registryctl(user, words(line)).await;
+    outcome.map_or_else(|error| error.to_string(), |said| format!("not refused: {said}"))
+}
 
 /// Why it was refused; what was answered where it was not.
 fn reason<T: std::fmt::Debug>(outcome: Result<T, ClientError>) -> String {

@@ -15,22 +15,12 @@ use registry_client::proto::{
     SettleTradeRequest, Trade,
 };
 
-use super::reason;
+use super::{reason, refused, words};
 
 const OFFICERS: [&str; 2] = ["registry-officer-1", "registry-officer-2"];
 const RTT: Duration = Duration::from_millis(2);
 const HUBEI: u32 = 42;
 const VINTAGE: &str = "CEA-2025";
-
-fn words(line: &str) -> Vec<&str> {
-    line.split(' ').collect()
-}
-
-/// Why the command was refused.
-async fn refused(cluster: &Cluster, user: &str, line: &str) -> String {
-    let outcome = cluster.registryctl(user, words(line)).await;
-    outcome.map_or_else(|error| error.to_string(), |said| format!("not refused: {said}"))
-}
 
 /// Exit code and output of a third party's check, which has no identity and asks no node.
 async fn verify(file: &Path, authority: &Path) -> anyhow::Result<(Option<i32>, String)> {

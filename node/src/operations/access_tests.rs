@@ -82,7 +82,7 @@ fn what_is_not_in_the_table_is_denied() {
 }
 
 #[test]
-fn a_display_reads_prices_and_parameters_and_nothing_else_of_the_registry() {
+fn a_display_reads_what_is_public_and_nothing_else_of_the_registry() {
     let allowed = RULES.iter().filter(|rule| rule.scope_of(Role::Display).is_some());
     let calls: Vec<&str> =
         allowed.filter_map(|rule| rule.rpc.strip_prefix("registry.v1.")).collect();
@@ -90,6 +90,7 @@ fn a_display_reads_prices_and_parameters_and_nothing_else_of_the_registry() {
         "PriceService/GetDailyPrice",
         "PriceService/ListDailyPrices",
         "PriceService/GetPriceBoard",
+        "ComplianceService/ListReorganisations",
         "ParameterService/ListParameters",
         "QueryService/ListInstrumentTotals",
         "QueryService/ListCandles",
@@ -109,7 +110,7 @@ fn separation_of_duties() {
         assert!(allowed(rpc, Role::Exchange));
         assert!(!allowed(rpc, Role::Registry), "{rpc}");
     }
-    for rpc in ["/Propose", "/Approve", "/Deposit", "/OpenDay", "/ClearDay", "/FinalizeDay"] {
+    for rpc in ["/Approve", "/Deposit", "/OpenDay", "/ClearDay", "/FinalizeDay"] {
         assert!(allowed(rpc, Role::Registry));
         assert!(!allowed(rpc, Role::Exchange), "{rpc}");
     }
@@ -200,6 +201,11 @@ fn separation_of_duties() {
             "AddToPledge",
             "OfferSubstitution",
             "DeclineSubstitution",
+            "PayClaim",
+            "Propose",
+            "Approve",
+            "Decline",
+            "Withdraw",
             "ApplySurrender",
             "CancelUnits",
             "AskHelp",

@@ -15,6 +15,7 @@ fn one_uri_names_the_caller() {
         ("spiffe://carbon-registry/registry/officer-1", Role::Registry, "registry/officer-1", None),
         ("spiffe://carbon-registry/bank/102", Role::Bank, "bank/102", Some(102)),
         ("spiffe://carbon-registry/firm/3768", Role::Firm, "firm/3768", Some(3_768)),
+        ("spiffe://carbon-registry/firm/17-a-1", Role::Firm, "firm/17-a-1", Some(17)),
         ("spiffe://carbon-registry/node/11", Role::Node, "node/11", Some(11)),
         ("spiffe://carbon-registry/operator/1", Role::Operator, "operator/1", None),
         ("spiffe://carbon-registry/auditor/1", Role::Auditor, "auditor/1", None),
@@ -28,7 +29,7 @@ fn one_uri_names_the_caller() {
 
 #[test]
 fn anything_but_one_known_uri_is_no_identity() {
-    let rows: [&[&str]; 16] = [
+    let rows: [&[&str]; 19] = [
         &[],
         &["spiffe://carbon-registry/exchange/sh", "spiffe://carbon-registry/registry/officer-1"],
         &["spiffe://carbon-registry/exchange/sh", "https://example.org/"],
@@ -43,6 +44,9 @@ fn anything_but_one_known_uri_is_no_identity() {
         &["spiffe://carbon-registry/firm/acme"],
         &["spiffe://carbon-registry/firm/0"],
         &["spiffe://carbon-registry/firm/007"],
+        &["spiffe://carbon-registry/firm/17-"],
+        &["spiffe://carbon-registry/firm/017-a"],
+        &["spiffe://carbon-registry/bank/102-a"],
         &["spiffe://carbon-registry/node/11%20"],
         &["spiffe://carbon-registry/bank/99999999999999999999"],
     ];

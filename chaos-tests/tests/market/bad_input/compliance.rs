@@ -38,7 +38,7 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
     decisions(bench, &of.province).await;
     smaller_obligation(bench, &of.province).await?;
     carry_overs(bench).await;
-    exits(bench, &of).await;
+    exits(bench, &of).await?;
     reads(bench).await;
     super::served::tables(bench, &of.province, of.own).await?;
     denied(bench).await
@@ -172,6 +172,7 @@ fn transfer() -> NonTradeTransfer {
         quantity_tco2e: 10,
         document: document(),
         document_sha256: vec![9; 32].into(),
+        ..Default::default()
     }
 }
 
@@ -504,8 +505,9 @@ async fn carry_overs(bench: &mut Bench) {
 }
 
 /// Cancellations and transfers.
-async fn exits(bench: &mut Bench, of: &Parties) {
+async fn exits(bench: &mut Bench, of: &Parties) -> anyhow::Result<()> {
     let none = String::new;
+    let firm = RegistryClient::new(bench.cluster.connect_as("firm-1")?);
     let rows: [(&str, CancelUnitsRequest, Refused); 4] = [
         (
             "of nothing",
@@ -529,7 +531,7 @@ async fn exits(bench: &mut Bench, of: &Parties) {
         ),
     ];
     for (what, request, expected) in rows {
-        let outcome = bench.registry.cancel_units(request).await;
+        let outcome = firm.cancel_units(request).await;
         bench.refusals.row(&format!("cancellation {what}"), outcome, expected).await;
     }
     let part = |instrument: &str, quantity_tco2e| NonTradeTransfer {
@@ -585,6 +587,7 @@ async fn exits(bench: &mut Bench, of: &Parties) {
         let command = Command::NonTradeTransfer(order);
         bench.controlled_row(&format!("transfer {what}"), command, expected).await;
     }
+    Ok(())
 }
 
 async fn reads(bench: &mut Bench) {

@@ -3,6 +3,7 @@
 //! says so.
 
 mod executed;
+mod paid;
 mod refused;
 
 use std::collections::BTreeMap;

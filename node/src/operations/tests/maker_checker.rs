@@ -43,9 +43,16 @@ impl Messages {
         self.named(message).field.iter().filter(fits).flat_map(|field| self.field(field)).collect()
     }
 
+    fn without_request_id(&self, message: &str) -> Vec<u8> {
+        let fields = self.named(message).field.iter().filter(|field| field.name() != "request_id");
+        fields.flat_map(|field| self.field(field)).collect()
+    }
+
     fn field(&self, field: &FieldDescriptorProto) -> Vec<u8> {
         let (tag, name, mut encoded) = (field.number().unsigned_abs(), field.name(), Vec::new());
         let content = match (field.r#type(), name) {
+            // An order has no request id.
+            (Type::Message, "claim_payment") => self.without_request_id(field.type_name()),
             (Type::Message, _) => self.full(field.type_name()),
             (Type::String, _) => text(name).into(),
             (Type::Bytes, "chunk") => self.full("registry.v1.TradeChunk"),
