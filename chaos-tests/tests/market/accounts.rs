@@ -147,7 +147,7 @@ async fn an_account_is_restricted_merged_by_its_province_and_closed() -> anyhow:
     assert_not_approved(&cluster, OFFICERS, close, "ACCOUNT_IN_USE").await;
     let merger = format!(
         "compliance transfer --cause merger --from 5 --to 1 --document decision \
-         --document-sha256 {}",
+         --sha256 {}",
         "07".repeat(32)
     );
     assert_not_approved(&cluster, OFFICERS, &merger, "WRONG_DECIDERS").await;
