@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::actors::principal;
 use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
-use super::cluster::{Cluster, DATED_PARAMETERS};
-use super::code::{Date, beijing_days};
+use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS};
+use super::code::{Date, HolderKind, ParameterName, beijing_days};
 use super::compliance::{self, Compliance, InForce};
 use super::day::{Day, State};
 use super::day_trades::hashed;
@@ -15,6 +16,7 @@ use super::dues::Dues;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Finding, Wrong, same};
 use super::freezes::Freezes;
+use super::holders::Holders;
 use super::inclusive::Persons;
 use super::kept::kept;
 use super::parameters::Parameters;
@@ -99,7 +101,7 @@ pub struct Auditor {
     ledger_time_ms: i64,
     holidays: BTreeSet<Date>,
     /// Of all days only the last can be other than final.
-    day: Option<Day>,
+    pub(crate) day: Option<Day>,
     last_date: Option<Date>,
     /// Loaded accounts and the hash of them, in the order of their numbers.
     pub(crate) loaded: Vec<Loaded>,
@@ -117,12 +119,13 @@ pub struct Auditor {
     pub(crate) repos: Repos,
     cluster: Cluster,
     parameters: Parameters,
+    pub(crate) holders: Holders,
 }
 
 kept!(
     Auditor: books, tree, log_index, ledger_time_ms, holidays, day, last_date, loaded, counts,
     proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster,
-    parameters;
+    parameters, holders;
     without checkpoint, root_then, selling, following
 );
 
@@ -272,6 +275,8 @@ impl Auditor {
         same("trades that the event names", named, trades.len() as u64)?;
         self.check_in_force(&event.what)?;
         postings::check(event)?;
+        self.holders.check_none_closed(event)?;
+        let rules_version = self.cluster.rules_version();
         let awaited = self.following.take(event, trades)?;
         let mut follows = Vec::new();
         match &event.what {
@@ -289,6 +294,11 @@ impl Auditor {
             EventKind::Deposited {} | EventKind::Issued { .. } => {}
             EventKind::HoldingMoved {} => self.books.must_be_free(&event.postings)?,
             EventKind::AccountOpened { account, uscc, name, holder } => {
+                if *holder == HolderKind::Person {
+                    let admitted =
+                        self.parameters.admits_persons(beijing_days(event.ledger_time_ms));
+                    same("whether persons are admitted", true, admitted)?;
+                }
                 let called = (uscc.clone(), name.clone());
                 let holder = Holder { called, kind: Some(*holder) };
                 self.books.open_account(*account, Some(holder))?;
@@ -296,6 +306,19 @@ impl Auditor {
             EventKind::AccountChanged { account, uscc, name, former_uscc, former_name, .. } => {
                 let former = (former_uscc.clone(), former_name.clone());
                 self.books.rename(*account, former, (uscc.clone(), name.clone()))?;
+            }
+            EventKind::AccountRestricted { account, .. }
+            | EventKind::RestrictionLifted { account, .. } => {
+                self.books.account(*account)?;
+                follows.extend(self.holders.restrict(event)?);
+            }
+            EventKind::LimitsSet { account, limits, .. } => {
+                self.books.account(*account)?;
+                self.holders.set_limits(*account, *limits)?;
+            }
+            EventKind::AccountClosed { .. } => self.close_account(event)?,
+            EventKind::Reorganised { .. } => {
+                self.compliance.publish(event, awaited.as_ref(), &self.books)?
             }
             EventKind::ParameterSet { .. } => self.parameters.take(event, self.last_date)?,
             EventKind::AccountsLoaded { first, count, accounts_sha256: sha256, .. } => {
@@ -318,9 +341,11 @@ impl Auditor {
             }
             EventKind::TradesAccepted { date, chunk, first, trades_sha256, .. } => {
                 self.day(*date)?.accept(*chunk, *first, trades_sha256, trades)?;
+                self.holders.check_trades(trades, false)?;
                 self.check_limits(trades)?;
             }
             EventKind::TradesSettled { date, first, trades_sha256, .. } => {
+                self.holders.check_trades(trades, self.selling.is_some())?;
                 if let Some((parties, tonnes)) = self.selling.take()
                     && let [trade] = trades
                 {
@@ -351,6 +376,7 @@ impl Auditor {
             }
             EventKind::TradeAmended { date, before, after, .. } => {
                 self.day(*date)?.amend(before, after.as_ref())?;
+                self.holders.check_trades(after.as_slice(), false)?;
                 self.check_limits(after.as_slice())?;
             }
             EventKind::TradesDelivered { date, first, count, held } => {
@@ -375,13 +401,23 @@ impl Auditor {
                 self.counts.final_days += 1;
             }
             EventKind::DaySuspended { date } => {
-                let topups_wait = self.cluster.rules_version() >= TOPUPS_WAIT_FOR_THE_DAY;
+                let topups_wait = rules_version >= TOPUPS_WAIT_FOR_THE_DAY;
                 self.day(*date)?.suspend(event.ledger_time_ms, topups_wait)?;
             }
             EventKind::DayResumed { date } => self.day(*date)?.resume(event.ledger_time_ms)?,
-            EventKind::Approved { .. } => self.proposals.approve(event, awaited.as_ref())?,
+            EventKind::Approved { .. } => {
+                self.proposals.approve(event, awaited.as_ref())?;
+                if let Some(Awaited::MaybeOrder(deed)) = &awaited {
+                    self.holders.uncount(deed);
+                }
+            }
+            EventKind::Declined { proposal, .. } => {
+                if rules_version >= ACCOUNTS_LIVE {
+                    self.proposals.check_decliner(*proposal, &event.actor)?;
+                }
+                self.proposals.take(event)?;
+            }
             EventKind::Proposed { .. }
-            | EventKind::Declined { .. }
             | EventKind::ProposalWithdrawn { .. }
             | EventKind::ProposalExpired { .. } => self.proposals.take(event)?,
             EventKind::WithdrawalRequested { .. } | EventKind::ReserveRepaid { .. } => {
@@ -401,7 +437,8 @@ impl Auditor {
                 day.cover(*trade, books)?;
                 self.counts.delivered += 1;
                 // Its postings are in the books.
-                self.following.add(event, approval_of(&event.what).into_iter().collect());
+                let approval = approval_of(&event.what, rules_version);
+                self.following.add(event, approval.into_iter().collect());
                 return Ok(());
             }
             EventKind::FeeCharged { .. } => self.books.must_be_free(&event.postings)?,
@@ -415,8 +452,7 @@ impl Auditor {
                     Some((*as_of, *balance_fen, event.ledger_time_ms));
             }
             EventKind::PaymentReferenced { bank, reference } => {
-                let rules = self.cluster.rules_version();
-                let known = rules >= PAYMENTS_HAVE_REFERENCES;
+                let known = rules_version >= PAYMENTS_HAVE_REFERENCES;
                 same("references of payments under these rules", true, known)?;
                 self.payments.refer(event, *bank, reference)?;
             }
@@ -435,10 +471,10 @@ impl Auditor {
             | EventKind::CarriedOver { .. }
             | EventKind::UnitsCancelled { .. }
             | EventKind::Transferred { .. } => {
-                if self.cluster.rules_version() >= FREEZE_BINDS_PROVINCES {
+                if rules_version >= FREEZE_BINDS_PROVINCES {
                     compliance::allocated_freely(event, &self.books)?;
                 }
-                if self.cluster.rules_version() >= SALES_CANNOT_CHANGE {
+                if rules_version >= SALES_CANNOT_CHANGE {
                     compliance::check_sold_days(
                         event,
                         self.last_date,
@@ -448,12 +484,13 @@ impl Auditor {
                 }
                 let open_day = self.day.as_ref().map(|day| day.date);
                 let in_force = InForce {
-                    rules_version: self.cluster.rules_version(),
+                    rules_version,
                     parameters: &self.parameters,
                     usable_until: &self.pledges.usable_until,
                     today: beijing_days(event.ledger_time_ms),
                 };
                 self.compliance.take(event, &self.books, open_day, in_force)?;
+                follows.extend(compliance::publication_of(event, rules_version));
             }
             EventKind::Frozen { .. }
             | EventKind::FreezeLifted { .. }
@@ -473,15 +510,16 @@ impl Auditor {
             | EventKind::PledgeEnforcing { .. }
             | EventKind::PledgedSold { .. }
             | EventKind::ProceedsPaid { .. }
+            | EventKind::ClaimPaid { .. }
             | EventKind::SubstitutionOffered { .. }
             | EventKind::Substituted { .. }
             | EventKind::SubstitutionEnded { .. }
             | EventKind::UsableUntilSet { .. } => {
                 self.announced(event, awaited.as_ref())?;
-                if self.cluster.rules_version() >= MATURITY_ENDS_OFFERS {
+                if rules_version >= MATURITY_ENDS_OFFERS {
                     self.pledges.check_maturity(event)?;
                 }
-                follows = self.pledges.take(event, &self.books)?;
+                follows = self.pledges.take(event, awaited.as_ref(), &self.books, rules_version)?;
             }
             EventKind::InclusiveQuotaGranted { .. }
             | EventKind::InclusiveAccountsOpened { .. }
@@ -502,11 +540,16 @@ impl Auditor {
             | EventKind::RepoExpired { .. } => {
                 self.parameters.check_repo(event)?;
                 let books = &self.books;
-                let return_ahead = self.cluster.rules_version() >= REPO_OPENS_BEFORE_ITS_RETURN;
-                self.repos.take(event, return_ahead, |leg| books.short_of(leg))?;
+                let return_ahead = rules_version >= REPO_OPENS_BEFORE_ITS_RETURN;
+                let principal = principal(event, rules_version);
+                self.repos.take(event, principal, return_ahead, |leg| books.short_of(leg))?;
             }
         }
-        follows.extend(approval_of(&event.what));
+        if rules_version >= ACCOUNTS_LIVE {
+            self.holders.check_unrestricted(event)?;
+            follows.extend(self.holders.commit(event, &self.parameters));
+        }
+        follows.extend(approval_of(&event.what, rules_version));
         if !follows.is_empty() {
             self.following.add(event, follows);
         }
@@ -520,6 +563,17 @@ impl Auditor {
     fn check_in_force(&self, what: &EventKind) -> Checked {
         let since = match what {
             EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
+            EventKind::AccountOpened { holder: HolderKind::Person, .. }
+            | EventKind::ParameterSet {
+                name: ParameterName::SecondPerson | ParameterName::Persons,
+                ..
+            }
+            | EventKind::AccountRestricted { .. }
+            | EventKind::RestrictionLifted { .. }
+            | EventKind::LimitsSet { .. }
+            | EventKind::AccountClosed { .. }
+            | EventKind::Reorganised { .. }
+            | EventKind::ClaimPaid { .. } => ACCOUNTS_LIVE,
             EventKind::ParameterSet { .. }
             | EventKind::HelpAsked { .. }
             | EventKind::HelpGiven { .. }

@@ -3,9 +3,11 @@
 use std::collections::VecDeque;
 
 use super::cluster::needed_for;
-use super::code::{AllocationKind, ClusterChange};
+use super::code::{AllocationKind, ClusterChange, TransferCause};
+use super::compliance::is_published;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
+use super::holders::Deed;
 use super::trade::TradeLine;
 
 /// An event that must follow.
@@ -23,6 +25,19 @@ pub(crate) enum Awaited {
     /// proposed itself.
     /// A decision about the cluster is one of operators.
     Approval { province: Option<u8>, by_operators: bool },
+    /// That an officer approved what the exchange or another officer proposed.
+    ApprovalForExchange,
+    /// That an officer approved what this province proposed, and nobody in its place.
+    ApprovalForProvince { province: u8 },
+    /// The approval of a deed that one person may not do.
+    SecondPerson(Deed),
+    /// That of a deed which one person may do, and which has counted against the limits.
+    /// It alone need not come.
+    MaybeOrder(Deed),
+    /// All tonnes of a pledge whose claim is paid go back.
+    Release { pledge: u64 },
+    /// A transfer enters the public register.
+    Publication { cause: TransferCause, giver: u64, receiver: u64 },
 }
 
 /// Everything that must follow, the first first, in one log entry and by one person.
@@ -43,6 +58,12 @@ impl Following {
     /// That the event is the next that must follow, if one must.
     pub(crate) fn take(&mut self, event: &Event, trades: &[TradeLine]) -> Checked<Option<Awaited>> {
         let Some(next) = self.queue.pop_front() else { return Ok(None) };
+        if matches!(next, Awaited::MaybeOrder(_))
+            && !(matches!(event.what, EventKind::Approved { .. })
+                && (self.log_index, &self.actor) == (event.log_index, &event.actor))
+        {
+            return self.take(event, trades);
+        }
         let comes = match (&next, &event.what) {
             (Awaited::Margin { pledge, called: true }, EventKind::MarginCalled { parties, .. })
             | (Awaited::Margin { pledge, called: false }, EventKind::MarginCured { parties, .. })
@@ -52,7 +73,22 @@ impl Following {
             (Awaited::Sale { trade }, EventKind::TradesSettled { .. }) => {
                 trades.len() == 1 && trades[0].number == *trade
             }
-            (Awaited::Approval { .. }, EventKind::Approved { .. })
+            (
+                Awaited::Release { pledge },
+                EventKind::PledgeReleased { parties, left, document, .. },
+            ) => parties.pledge == *pledge && *left == 0 && document.is_empty(),
+            (
+                Awaited::Publication { giver: from, receiver: to, .. },
+                EventKind::Reorganised { giver, receiver, .. },
+            ) => (from, to) == (giver, receiver),
+            (
+                Awaited::Approval { .. }
+                | Awaited::ApprovalForExchange
+                | Awaited::ApprovalForProvince { .. }
+                | Awaited::SecondPerson(_)
+                | Awaited::MaybeOrder(_),
+                EventKind::Approved { .. },
+            )
             | (
                 Awaited::Reason,
                 EventKind::PledgeDeclined { .. }
@@ -73,7 +109,7 @@ impl Following {
 
     /// That nothing is missing at the end of a log entry.
     pub(crate) fn nothing(&self) -> Checked {
-        match self.queue.front() {
+        match self.queue.iter().find(|next| !matches!(next, Awaited::MaybeOrder(_))) {
             None => Ok(()),
             Some(next) => Err(Wrong::new("what follows", format!("{next:?}"), "nothing")),
         }
@@ -83,8 +119,13 @@ impl Following {
 /// The approval that must follow when what the event says needs a checker. Each of
 /// these events comes by an approval alone; there is no other way to it, not even
 /// while a registry is being set up.
-pub(crate) fn approval_of(what: &EventKind) -> Option<Awaited> {
+pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaited> {
     match what {
+        // It follows the publication, which names the province.
+        EventKind::Transferred { cause, .. } if is_published(*cause, rules_version) => None,
+        EventKind::Reorganised { province: Some(province), .. } => {
+            Some(Awaited::ApprovalForProvince { province: *province })
+        }
         EventKind::Allocated { province, allocated, .. } => {
             let by_province = *allocated != AllocationKind::Recall;
             let province = by_province.then_some(*province);
@@ -111,6 +152,9 @@ fn needs_checker(what: &EventKind) -> bool {
     match what {
         EventKind::AccountsLoaded { .. }
         | EventKind::AccountChanged { .. }
+        | EventKind::LimitsSet { .. }
+        | EventKind::AccountClosed { .. }
+        | EventKind::Reorganised { .. }
         | EventKind::ParameterSet { .. }
         | EventKind::SurrenderEntrusted { .. }
         | EventKind::Issued { .. }
@@ -130,6 +174,9 @@ fn needs_checker(what: &EventKind) -> bool {
         EventKind::ClusterChanged { change, .. } => needed_for(*change),
         // A court orders it with a document; the pledgee alone needs none.
         EventKind::PledgeReleased { document, .. } => !document.is_empty(),
+        // Who proposes depends on whose restriction it is: `holders` awaits these approvals,
+        // and those of deeds.
+        EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,
 
         EventKind::Founded { .. }
         | EventKind::Restored { .. }
@@ -169,6 +216,7 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::PledgeDefaulted { .. }
         | EventKind::PledgedSold { .. }
         | EventKind::ProceedsPaid { .. }
+        | EventKind::ClaimPaid { .. }
         | EventKind::SubstitutionOffered { .. }
         | EventKind::Substituted { .. }
         | EventKind::SubstitutionEnded { .. }

@@ -144,6 +144,11 @@ impl Books {
         })
     }
 
+    /// No event tells that of a loaded account.
+    pub(crate) fn kind(&self, account: u64) -> Option<HolderKind> {
+        self.account(account).ok()?.holder.as_ref()?.kind
+    }
+
     fn account_mut(&mut self, account: u64) -> Checked<&mut AccountBooks> {
         self.account(account)?;
         let place = usize::try_from(account - 1).unwrap_or(usize::MAX);

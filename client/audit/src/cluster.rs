@@ -31,6 +31,10 @@ pub(crate) const RULES_KNOWN: u32 = 8;
 /// a pre-allocation has a limit, and others surrender for a firm.
 pub(crate) const DATED_PARAMETERS: u32 = 7;
 
+/// Since this version an account has representatives, limits, restrictions and an end, persons
+/// have accounts, mergers are published, and an enforcement can end without a sale.
+pub(crate) const ACCOUNTS_LIVE: u32 = 8;
+
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
 

@@ -175,6 +175,26 @@ codes! {
         Institution = 2 "institution";
         /// Provincial authority.
         Province = 3 "province";
+        /// Natural person.
+        Person = 4 "person";
+    }
+    /// Whose decision a restriction is.
+    Authority {
+        /// The registry's.
+        Registry = 1 "registry";
+        /// The exchange's.
+        Exchange = 2 "exchange";
+    }
+    /// What a restriction keeps an account from.
+    RestrictionScope {
+        /// Trades and repos.
+        Trading = 1 "trading";
+        /// Giving tonnes away.
+        Units = 2 "units";
+        /// Giving money away.
+        Cash = 3 "cash";
+        /// All of these.
+        All = 4 "all";
     }
     /// Where a repo stands.
     RepoState {
@@ -239,6 +259,10 @@ codes! {
         CarryOverShare = 13 "carry-over-share";
         /// Whether new repos are made.
         Repos = 14 "repos";
+        /// Whether an account without limits leaves nothing to one person.
+        SecondPerson = 15 "second-person";
+        /// Whether persons open accounts.
+        Persons = 16 "persons";
     }
     /// How a trade was made.
     TradeWay {

@@ -49,6 +49,7 @@ impl Comparison {
             return Err(Wrong::new(what, "one that no other account has", &found.uscc));
         }
         self.hash_loaded(auditor, found)?;
+        auditor.holders.compare(found)?;
         if auditor.compliance.allocators.contains(&id) {
             same(format!("kind of account {id}"), HolderKind::Province, kind_of(found))?;
         }
@@ -209,6 +210,7 @@ fn kind_of(found: &Account) -> HolderKind {
     match found.kind {
         2 => HolderKind::Institution,
         3 => HolderKind::Province,
+        4 => HolderKind::Person,
         _ => HolderKind::Emitter,
     }
 }

@@ -5,6 +5,8 @@ mod allocation;
 mod entrusted;
 mod help;
 mod in_force;
+mod reorganisation;
+mod standing;
 mod surrender;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,9 +14,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use registry_proto::registry::Obligation;
 
 pub(crate) use self::in_force::InForce;
+pub(crate) use self::reorganisation::{is_published, publication_of};
 use self::surrender::Application;
 use super::books::Books;
-use super::code::{AllocationKind, Date, Instrument, TransferCause};
+use super::code::{AllocationKind, Date, HolderKind, Instrument, TransferCause};
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::goods::in_account;
@@ -26,13 +29,14 @@ use super::posting::Posting;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Compliance {
     provinces: BTreeMap<u64, u8>,
-    /// Accounts that allocated: provinces' own.
+    /// Accounts that did what only provinces' own do, such as allocating.
     pub(crate) allocators: BTreeSet<u64>,
     allocations: u64,
     emissions: u64,
     surrenders: Vec<Application>,
     cancellations: u64,
     carry_overs: u64,
+    reorganisations: u64,
     /// By year and account.
     owed: BTreeMap<(u64, u64), Owed>,
     /// By account and vintage.
@@ -45,7 +49,7 @@ pub(crate) struct Compliance {
 
 kept!(
     Compliance: provinces, allocators, allocations, emissions, surrenders, cancellations,
-    carry_overs, owed, carried, pre_allocated, waiting_for_help
+    carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help
 );
 
 /// Allowances first, then reductions.
@@ -73,6 +77,10 @@ impl Compliance {
         match &event.what {
             EventKind::ProvinceAssigned { account, province, .. } => {
                 books.account(*account)?;
+                if books.kind(*account) == Some(HolderKind::Person) {
+                    let what = format!("province of account {account}");
+                    return Err(Wrong::new(what, "none", province));
+                }
                 self.provinces.insert(*account, *province);
                 Ok(())
             }

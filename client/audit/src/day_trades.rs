@@ -233,6 +233,14 @@ impl Day {
         Ok(())
     }
 
+    /// Whether a trade of the account is accepted or held.
+    pub(crate) fn has_trade_waiting(&self, account: u64) -> bool {
+        self.slots.iter().any(|Slot { trade, mark, .. }| {
+            [trade.buyer, trade.seller].contains(&account)
+                && (*mark == TradeStatus::Accepted || mark.is_held())
+        })
+    }
+
     /// A trade of the day.
     pub(crate) fn trade(&mut self, number: u64) -> Checked<TradeLine> {
         Ok(self.slot_mut(number)?.trade)

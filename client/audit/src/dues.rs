@@ -75,6 +75,10 @@ impl Dues {
         self.owe((account, bank), fen, *claim_fen)
     }
 
+    pub(crate) fn owes_reserve(&self, account: u64) -> bool {
+        self.claims.range((account, 0)..=(account, u64::MAX)).next().is_some()
+    }
+
     fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> Checked {
         let before = self.claims.remove(&who).unwrap_or_default();
         let owed = before.saturating_add(more_fen);

@@ -2,12 +2,12 @@
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
-    AllocationKind, ClusterChange, Date, FreePart, HolderKind, Instrument, ParameterName, Shortage,
-    TradeStatus, TransferCause,
+    AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, Instrument,
+    ParameterName, RestrictionScope, Shortage, TradeStatus, TransferCause,
 };
 use super::posting::Posting;
 use super::repos::RepoTerms;
-use super::terms::{FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
+use super::terms::{DailyLimits, FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
 use super::trade::TradeLine;
 
 /// Formats: without and with a salt at the end.
@@ -177,6 +177,12 @@ kinds! {
         parameter: u64, name: ParameterName, instrument: Option<Instrument>, year: Option<u64>,
         value: String, valid_from: Date, document: String,
     }
+    /// An account is kept from something; the restriction has the event's number.
+    28 AccountRestricted {
+        account: u64, by: Authority, scope: RestrictionScope, reason: String, document: String,
+    }
+    /// A restriction has ended.
+    29 RestrictionLifted { account: u64, restriction: u64, document: String, }
     /// A command waits for a checker.
     30 Proposed { proposal: u64, content_sha256: [u8; 32], expires_at_ms: i64, }
     /// It was carried out: by the events before this one.
@@ -187,6 +193,14 @@ kinds! {
     33 ProposalWithdrawn { proposal: u64, }
     /// Nobody approved it in time.
     34 ProposalExpired { proposal: u64, }
+    /// An account has these limits, or none any more.
+    35 LimitsSet { account: u64, limits: Option<DailyLimits>, document: String, }
+    /// An account has ended.
+    36 AccountClosed { account: u64, successor: Option<u64>, document: String, }
+    /// The transfer of the event before is published.
+    37 Reorganised {
+        reorganisation: u64, giver: u64, receiver: u64, province: Option<u8>, liable: Option<u64>,
+    }
     /// A pledgor offered tonnes.
     40 PledgeProposed {
         pledge: u64, pledgor: u64, pledgee: u64, instrument: Instrument, tonnes: i64,
@@ -257,6 +271,8 @@ kinds! {
     70 BalanceReported { bank: u64, as_of: Date, balance_fen: i64, }
     /// What its bank calls the payment that the event before is about.
     71 PaymentReferenced { bank: u64, reference: String, }
+    /// The pledgor paid on the pledgee's claim.
+    72 ClaimPaid { parties: PledgeParties, fen: i64, left_fen: i64, }
     /// An account came to a province.
     90 ProvinceAssigned { account: u64, province: u8, document: String, }
     /// A province's tonnes went to a firm, or some were recalled.

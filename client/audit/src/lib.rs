@@ -15,6 +15,7 @@
 
 #![warn(missing_docs)]
 
+mod actors;
 mod auditor;
 mod awaited;
 mod books;
@@ -35,6 +36,7 @@ mod feed;
 mod finding;
 mod freezes;
 mod goods;
+mod holders;
 mod inclusive;
 mod kept;
 mod live;
@@ -61,9 +63,9 @@ pub use auditor::{AuditCounts, Auditor};
 pub use bytes::{DecodeError, Reader, Wire};
 pub use checkpoint::Checkpoint;
 pub use code::{
-    AllocationKind, CashPart, CashPot, ClusterChange, Date, FreePart, GoodsPot, HolderKind,
-    Instrument, ParameterName, PositionPart, RepoState, Shortage, TradeStatus, TradeWay,
-    TransferCause, VoucherState,
+    AllocationKind, Authority, CashPart, CashPot, ClusterChange, Date, FreePart, GoodsPot,
+    HolderKind, Instrument, ParameterName, PositionPart, RepoState, RestrictionScope, Shortage,
+    TradeStatus, TradeWay, TransferCause, VoucherState,
 };
 pub use event::{Event, EventKind};
 // The names that programs know them by.
@@ -79,6 +81,6 @@ pub use posting::Posting;
 pub use registry::{Answer, Registry};
 pub use repos::RepoTerms;
 pub use state::{AuditState, StateError};
-pub use terms::{FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
+pub use terms::{DailyLimits, FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
 pub use trade::{TradeLine, TradeRange};
 pub use tree::{Tree, leaf_hash};

@@ -155,6 +155,16 @@ impl Parameters {
         same("whether repos are switched off", false, switch == Some(0))
     }
 
+    /// Whether an account without limits has 0 and 0.
+    pub(crate) fn needs_second_person(&self, today: i64) -> bool {
+        self.number(Name::SecondPerson, ALL, today) == Some(1)
+    }
+
+    /// Whether accounts are opened for persons.
+    pub(crate) fn admits_persons(&self, today: i64) -> bool {
+        self.number(Name::Persons, ALL, today) == Some(1)
+    }
+
     fn number(&self, name: Name, scope: Scope, day: i64) -> Option<i64> {
         standing(&self.numbers, name, scope, day).copied()
     }
@@ -193,7 +203,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
         Name::CcerShare | Name::PreAllocationShare | Name::CarryOverBase | Name::CarryOverShare => {
             ("a year, or all", instrument.is_none())
         }
-        Name::Repos => ("none", (instrument, year) == ALL),
+        Name::Repos | Name::SecondPerson | Name::Persons => ("none", (instrument, year) == ALL),
     };
     if fits {
         return Ok(());

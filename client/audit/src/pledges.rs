@@ -1,10 +1,14 @@
 //! Pledges: the legal order of their states, and what each step must be worth.
 
+mod payment;
+
 use std::collections::BTreeMap;
 
+use super::actors::principal;
 use super::awaited::Awaited;
 use super::books::Books;
-use super::code::{CashPart, CashPot, Date, FreePart, Instrument, PositionPart, beijing_days};
+use super::cluster::ACCOUNTS_LIVE;
+use super::code::{Date, FreePart, Instrument, PositionPart, beijing_days};
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::kept::{kept, kept_variants};
@@ -188,9 +192,16 @@ impl Pledges {
         }
     }
 
-    /// Checks an event about a pledge; says what must follow it.
-    pub(crate) fn take(&mut self, event: &Event, books: &Books) -> Checked<Vec<Awaited>> {
-        let follows = self.change(event, books)?;
+    /// Checks an event about a pledge, which another may have `awaited`; says what must
+    /// follow it.
+    pub(crate) fn take(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+        books: &Books,
+        rules_version: u32,
+    ) -> Checked<Vec<Awaited>> {
+        let follows = self.change(event, awaited, books, rules_version)?;
         // A sale is one change, which its proceeds complete.
         if let Some(parties) = changed(&event.what) {
             let pledge = self.get_mut(parties.pledge)?;
@@ -210,12 +221,19 @@ impl Pledges {
         holds("a loan not overdue", maturity.days() >= beijing_days(event.ledger_time_ms))
     }
 
-    fn change(&mut self, event: &Event, books: &Books) -> Checked<Vec<Awaited>> {
+    fn change(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+        books: &Books,
+        rules_version: u32,
+    ) -> Checked<Vec<Awaited>> {
         const RUNNING: [Stage; 2] = [Stage::Active, Stage::MarginCall];
         let now_ms = event.ledger_time_ms;
-        let by = |role: &str, id: u64| same("who does it", &format!("{role}/{id}"), &event.actor);
+        let principal = principal(event, rules_version);
+        let by = |role: &str, id: u64| same("who does it", &*format!("{role}/{id}"), principal);
         match &event.what {
-            EventKind::PledgeProposed { .. } => self.propose(event, books)?,
+            EventKind::PledgeProposed { .. } => self.propose(event, principal, books)?,
             EventKind::PledgeAccepted { parties } => {
                 by("bank", parties.pledgee)?;
                 let pledge = self.in_stage(parties, &[Stage::Proposed])?;
@@ -235,7 +253,7 @@ impl Pledges {
                 let instrument = pledge.instrument;
                 must_post(event, &back)?;
                 self.hold(parties.pledgor, instrument, -tonnes);
-                if !expired && !is_party(event, parties) {
+                if !expired && !is_party(principal, parties) {
                     return Ok(vec![Awaited::Reason]);
                 }
             }
@@ -263,10 +281,11 @@ impl Pledges {
                 return Ok(follows);
             }
             EventKind::PledgeReleased { parties, tonnes, left, document } => {
-                if document.is_empty() {
+                let is_paid_for = matches!(awaited, Some(Awaited::Release { .. }));
+                if document.is_empty() && !is_paid_for {
                     by("bank", parties.pledgee)?;
                 }
-                return self.release(event, parties, (*tonnes, *left), books);
+                return self.release(event, parties, (*tonnes, *left), books, rules_version);
             }
             EventKind::MarginCalled { parties, price_fen, date, cure_deadline_ms } => {
                 let pledge = self.in_stage(parties, &[Stage::Active])?;
@@ -316,11 +335,7 @@ impl Pledges {
             EventKind::ProceedsPaid { parties, fen, disposed } => {
                 let pledge = self.in_stage(parties, &[Stage::Enforcing])?;
                 pledge.proceeds_fen = pledge.proceeds_fen.saturating_add(*fen);
-                let (account, bank, part) = (parties.pledgor, parties.pledgee, CashPart::Available);
-                let mut paid = vec![
-                    Posting::Cash { account, bank, part, fen: -*fen },
-                    Posting::CashPot { bank, pot: CashPot::Proceeds, fen: *fen },
-                ];
+                let (account, mut paid) = (parties.pledgor, payment::to_pledgee(parties, *fen));
                 if *disposed {
                     let rest = std::mem::take(&mut pledge.tonnes);
                     pledge.stage = Stage::Disposed;
@@ -330,6 +345,10 @@ impl Pledges {
                     self.hold(account, instrument, -rest);
                 }
                 must_post(event, &paid)?;
+            }
+            EventKind::ClaimPaid { parties, fen, left_fen } => {
+                by("firm", parties.pledgor)?;
+                return self.pay_claim(event, parties, (*fen, *left_fen), books);
             }
             EventKind::SubstitutionOffered { parties, other } => {
                 by("firm", parties.pledgor)?;
@@ -346,7 +365,7 @@ impl Pledges {
                 let way = (PositionPart::Pledged, other.from.into());
                 must_post(event, &moved(parties.pledgor, other.instrument, way, other.tonnes))?;
                 self.hold(parties.pledgor, other.instrument, -other.tonnes);
-                if now_ms < other.expires_at_ms && !is_party(event, parties) {
+                if now_ms < other.expires_at_ms && !is_party(principal, parties) {
                     return Ok(vec![Awaited::Reason]);
                 }
             }
@@ -361,7 +380,7 @@ impl Pledges {
         Ok(Vec::new())
     }
 
-    fn propose(&mut self, event: &Event, books: &Books) -> Checked {
+    fn propose(&mut self, event: &Event, principal: &str, books: &Books) -> Checked {
         let EventKind::PledgeProposed {
             pledge: id,
             pledgor,
@@ -376,7 +395,7 @@ impl Pledges {
             return Ok(());
         };
         same("number of a new pledge", self.all.len() as u64 + 1, *id)?;
-        same("who does it", &format!("firm/{pledgor}"), &event.actor)?;
+        same("who does it", &*format!("firm/{pledgor}"), principal)?;
         holds("a settlement bank as pledgee", books.banks.contains_key(pledgee))?;
         unfrozen(books, *pledgor)?;
         holds("tonnes pledged", *tonnes > 0)?;
@@ -427,9 +446,11 @@ impl Pledges {
         parties: &PledgeParties,
         (tonnes, left): (i64, i64),
         books: &Books,
+        rules_version: u32,
     ) -> Checked<Vec<Awaited>> {
-        let stages = [Stage::Active, Stage::MarginCall, Stage::Defaulted];
-        let pledge = self.in_stage(parties, &stages)?;
+        let stages = [Stage::Active, Stage::MarginCall, Stage::Defaulted, Stage::Enforcing];
+        let releasable = if rules_version >= ACCOUNTS_LIVE { &stages[..] } else { &stages[..3] };
+        let pledge = self.in_stage(parties, releasable)?;
         unstayed(pledge)?;
         holds("tonnes released", tonnes > 0)?;
         same("tonnes left", pledge.tonnes.saturating_sub(tonnes), left)?;
@@ -594,6 +615,7 @@ fn changed(what: &EventKind) -> Option<&PledgeParties> {
         | EventKind::PledgeDefaulted { parties, .. }
         | EventKind::PledgeEnforcing { parties, .. }
         | EventKind::ProceedsPaid { parties, .. }
+        | EventKind::ClaimPaid { parties, .. }
         | EventKind::SubstitutionOffered { parties, .. }
         | EventKind::Substituted { parties, .. }
         | EventKind::SubstitutionEnded { parties } => Some(parties),
@@ -601,9 +623,9 @@ fn changed(what: &EventKind) -> Option<&PledgeParties> {
     }
 }
 
-fn is_party(event: &Event, parties: &PledgeParties) -> bool {
-    event.actor == format!("firm/{}", parties.pledgor)
-        || event.actor == format!("bank/{}", parties.pledgee)
+fn is_party(principal: &str, parties: &PledgeParties) -> bool {
+    principal == format!("firm/{}", parties.pledgor)
+        || principal == format!("bank/{}", parties.pledgee)
 }
 
 fn unfrozen(books: &Books, account: u64) -> Checked {

@@ -43,3 +43,19 @@ postings! {
     /// Money outside all accounts.
     4 CashPot { bank: u64, pot: CashPot, fen: i64, }
 }
+
+impl Posting {
+    /// None of a control account.
+    pub(crate) fn account(&self) -> Option<u64> {
+        match *self {
+            Self::Goods { account, .. } | Self::Cash { account, .. } => Some(account),
+            Self::GoodsPot { .. } | Self::CashPot { .. } => None,
+        }
+    }
+
+    /// The account that it takes from, if it does.
+    pub(crate) fn giver(&self) -> Option<u64> {
+        let takes = matches!(self, Self::Goods { tonnes: ..0, .. } | Self::Cash { fen: ..0, .. });
+        self.account().filter(|_| takes)
+    }
+}

@@ -73,6 +73,11 @@ fn fits(event: &Event) -> bool {
         }
         EventKind::AccountOpened { .. }
         | EventKind::AccountChanged { .. }
+        | EventKind::AccountRestricted { .. }
+        | EventKind::RestrictionLifted { .. }
+        | EventKind::LimitsSet { .. }
+        | EventKind::AccountClosed { .. }
+        | EventKind::Reorganised { .. }
         | EventKind::ParameterSet { .. }
         | EventKind::BankOpened { .. }
         | EventKind::InstrumentRegistered { .. }
@@ -128,6 +133,7 @@ fn fits(event: &Event) -> bool {
         | EventKind::PledgeEnforcing { .. }
         | EventKind::PledgedSold { .. }
         | EventKind::ProceedsPaid { .. }
+        | EventKind::ClaimPaid { .. }
         | EventKind::SubstitutionOffered { .. }
         | EventKind::Substituted { .. }
         | EventKind::SubstitutionEnded { .. }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::actors::{firm_of, is_officer};
 use super::awaited::Awaited;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
@@ -18,19 +19,54 @@ super::kept::kept!(Proposals: open, made);
 impl Proposals {
     /// Checks an approval and what it has carried out: `awaited` by it.
     pub(crate) fn approve(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
-        let Some(Awaited::Approval { province, by_operators }) = awaited else {
-            return self.approve_what_stands(event);
-        };
+        let EventKind::Approved { maker, .. } = &event.what else { return Ok(()) };
+        let Some(awaited) = awaited else { return self.approve_what_stands(event) };
         self.take(event)?;
-        let decides = if *by_operators { an_operator } else { an_officer };
-        decides("second person", &event.actor)?;
-        match (&event.what, province) {
-            (EventKind::Approved { maker, .. }, Some(province))
-                if *maker == format!("province/{province}") =>
-            {
-                Ok(())
+        let checker = &event.actor;
+        let is_province = |province: u8| *maker == format!("province/{province}");
+        match *awaited {
+            Awaited::Approval { province, by_operators } => {
+                let decides = if by_operators { an_operator } else { an_officer };
+                decides("second person", checker)?;
+                if province.is_some_and(is_province) {
+                    Ok(())
+                } else {
+                    decides("first person", maker)
+                }
             }
-            (EventKind::Approved { maker, .. }, _) => decides("first person", maker),
+            Awaited::ApprovalForExchange => {
+                an_officer("second person", checker)?;
+                if maker.starts_with("exchange/") {
+                    Ok(())
+                } else {
+                    an_officer("first person", maker)
+                }
+            }
+            Awaited::ApprovalForProvince { province } => {
+                an_officer("second person", checker)?;
+                same("first person", &format!("province/{province}"), maker)
+            }
+            Awaited::SecondPerson(deed) | Awaited::MaybeOrder(deed) => {
+                deed.check_pair(maker, checker)
+            }
+            // No approval is taken for one of these.
+            Awaited::Margin { .. }
+            | Awaited::Sale { .. }
+            | Awaited::Proceeds { .. }
+            | Awaited::Reason
+            | Awaited::Release { .. }
+            | Awaited::Publication { .. } => Ok(()),
+        }
+    }
+
+    /// A firm declines only orders of its account, which it or an officer proposed.
+    pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> Checked {
+        match (self.open.get(&proposal), firm_of(decliner)) {
+            (Some((maker, _)), Some(firm))
+                if !is_officer(maker) && firm_of(maker) != Some(firm) =>
+            {
+                Err(Wrong::new("first person", format!("{firm} or an officer"), maker))
+            }
             _ => Ok(()),
         }
     }
@@ -95,7 +131,7 @@ fn other_person(maker: &str, event: &Event) -> Checked {
 }
 
 fn an_officer(what: &str, actor: &str) -> Checked {
-    match actor.starts_with("registry/") {
+    match is_officer(actor) {
         true => Ok(()),
         false => Err(Wrong::new(what, "an officer of the registry", actor)),
     }

@@ -115,11 +115,13 @@ impl RepoTerms {
 }
 
 impl Repos {
-    /// With `return_ahead` none opens whose return fell due while it was on offer.
+    /// The actor acts in the name of `principal`. With `return_ahead` none opens whose
+    /// return fell due while it was on offer.
     /// `short_of` says what is short of a leg now, if anything.
     pub(crate) fn take(
         &mut self,
         event: &Event,
+        principal: &str,
         return_ahead: bool,
         short_of: impl Fn(&[Posting]) -> Option<Shortage>,
     ) -> Checked {
@@ -128,7 +130,7 @@ impl Repos {
             EventKind::RepoProposed { repo, terms, expires_at_ms } => {
                 same("number of a new repo", self.0.len() as u64 + 1, *repo)?;
                 check_terms(terms, now)?;
-                by_firm(event, &[terms.seller])?;
+                by_firm(principal, &[terms.seller])?;
                 same("whether the offer is good for some time", true, *expires_at_ms > now)?;
                 self.0.push(RepoBooks {
                     terms: *terms,
@@ -143,7 +145,7 @@ impl Repos {
             }
             EventKind::RepoOpened { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
-                by_firm(event, &[*buyer])?;
+                by_firm(principal, &[*buyer])?;
                 same(format!("repo {repo} accepted in time"), true, now < books.expires_at_ms)?;
                 let in_time = now < books.terms.deadline_ms();
                 same(format!("repo {repo} accepted before its return"), true, in_time)?;
@@ -159,7 +161,7 @@ impl Repos {
             }
             EventKind::RepoDeclined { repo, seller, buyer, .. } => {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
-                by_firm(event, &[*seller, *buyer])?;
+                by_firm(principal, &[*seller, *buyer])?;
                 books.close(RepoState::Declined, now);
                 Ok(())
             }
@@ -197,6 +199,14 @@ impl Repos {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Whether a repo of the account is offered or open.
+    pub(crate) fn has_running(&self, account: u64) -> bool {
+        self.0.iter().any(|RepoBooks { terms, mark, .. }| {
+            [terms.seller, terms.buyer].contains(&account)
+                && matches!(mark, RepoState::Proposed | RepoState::Open)
+        })
     }
 
     /// An open repo of these parties in a state.
@@ -282,11 +292,11 @@ fn check_terms(terms: &RepoTerms, now: i64) -> Checked {
     same("whether the return is to come", true, now < terms.deadline_ms())
 }
 
-fn by_firm(event: &Event, firms: &[u64]) -> Checked {
+fn by_firm(principal: &str, firms: &[u64]) -> Checked {
     let allowed: Vec<String> = firms.iter().map(|firm| format!("firm/{firm}")).collect();
-    match allowed.contains(&event.actor) {
+    match allowed.iter().any(|firm| firm == principal) {
         true => Ok(()),
-        false => Err(Wrong::new("actor", allowed.join(" or "), &event.actor)),
+        false => Err(Wrong::new("actor", allowed.join(" or "), principal)),
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the events of pledges and freezes are about.
+//! What the events of pledges, freezes and limits are about.
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{Date, FreePart, Instrument};
@@ -36,6 +36,8 @@ fields! {
         instrument: Instrument, tonnes: i64, from: FreePart, reference_price_fen: i64,
         reference_date: Date, warning_price_fen: i64, disposal_price_fen: i64, expires_at_ms: i64,
     }
+    /// What all who act alone may commit of an account in a day.
+    + Copy DailyLimits { tonnes: i64, fen: i64, }
 }
 
 /// What a court freezes.

@@ -2,6 +2,7 @@
 
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce};
+use crate::actors::{is_officer, principal};
 use crate::books::Books;
 use crate::code::HolderKind;
 use crate::event::{Event, EventKind};
@@ -12,6 +13,7 @@ const MAX_WAITING: u64 = 16;
 
 impl Compliance {
     pub(super) fn help(&mut self, event: &Event, books: &Books, in_force: InForce<'_>) -> Checked {
+        let principal = principal(event, in_force.rules_version);
         match event.what {
             EventKind::HelpAsked {
                 surrender,
@@ -22,7 +24,7 @@ impl Compliance {
                 instrument,
                 tonnes,
             } => {
-                by_officer_or(event, &[account])?;
+                by_officer_or(principal, &[account])?;
                 self.check_helper(helper, account, books)?;
                 same("whether any tonnes are asked for", true, tonnes > 0)?;
                 let (helper, stage) = (Some(helper), Stage::Asked);
@@ -36,7 +38,7 @@ impl Compliance {
             EventKind::HelpGiven { surrender, account } => {
                 let asked = self.advance(surrender, Stage::Asked, Stage::Pending)?;
                 let helper = helper_of(&asked, surrender, account)?;
-                same("actor", &format!("firm/{helper}"), &event.actor)?;
+                same("actor", format!("firm/{helper}").as_str(), principal)?;
                 asked.check_set_aside(event, surrender, 1)?;
                 in_force.check_serves(asked.instrument, asked.year)?;
                 self.end_waiting(account);
@@ -57,7 +59,7 @@ impl Compliance {
                 same(what, helper_of(&asked, surrender, account)?, helper)?;
                 if !was_given {
                     self.end_waiting(account);
-                    return by_officer_or(event, &[account, helper]);
+                    return by_officer_or(principal, &[account, helper]);
                 }
                 by_its_province(event, &asked)?;
                 asked.check_set_aside(event, surrender, -1)?;
@@ -102,10 +104,10 @@ fn by_its_province(event: &Event, asked: &Application) -> Checked {
     same("actor", &format!("province/{}", asked.province), &event.actor)
 }
 
-fn by_officer_or(event: &Event, firms: &[u64]) -> Checked {
+fn by_officer_or(principal: &str, firms: &[u64]) -> Checked {
     let firms: Vec<String> = firms.iter().map(|firm| format!("firm/{firm}")).collect();
-    if event.actor.starts_with("registry/") || firms.contains(&event.actor) {
+    if is_officer(principal) || firms.iter().any(|firm| firm == principal) {
         return Ok(());
     }
-    Err(Wrong::new("actor", format!("{} or an officer", firms.join(" or ")), &event.actor))
+    Err(Wrong::new("actor", format!("{} or an officer", firms.join(" or ")), principal))
 }

@@ -27,7 +27,7 @@ impl Value {
             Name::BlockThreshold => Self::Number(whole(text).filter(|tonnes| *tonnes >= 1)?),
             Name::CarryOverBase => Self::Number(whole(text)?),
             Name::SurrenderDeadline => Self::Number(Date::from_text(text)?.days()),
-            Name::Repos => Self::Number(match text {
+            Name::Repos | Name::SecondPerson | Name::Persons => Self::Number(match text {
                 "off" => 0,
                 "on" => 1,
                 _ => return None,

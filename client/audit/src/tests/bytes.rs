@@ -91,7 +91,7 @@ fn small_values_have_their_bounds() {
     refused::<CashPot>(&[8], "no CashPot");
     refused::<TradeStatus>(&[13], "no TradeStatus");
     refused::<FreePart>(&[3], "no FreePart");
-    refused::<HolderKind>(&[4], "no HolderKind");
+    refused::<HolderKind>(&[5], "no HolderKind");
     for value in [0, 1, -1, 63, -64, 64, i64::MAX, i64::MIN] {
         let mut bytes = Vec::new();
         value.put(&mut bytes);

@@ -139,7 +139,15 @@ fn account(auditor: &Auditor, id: u64) -> wire::Account {
         pending_out_yuan: "0.00".to_owned(),
     };
     let cash = vec![balance(102), balance(103)];
-    wire::Account { account_id: id, uscc, name, kind, holdings: vec![holding], cash }
+    wire::Account {
+        account_id: id,
+        uscc,
+        name,
+        kind,
+        holdings: vec![holding],
+        cash,
+        ..Default::default()
+    }
 }
 
 fn listed(event: &Event) -> wire::Event {

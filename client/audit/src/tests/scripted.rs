@@ -184,7 +184,7 @@ fn two_pledges(script: &Script, request: &ListPledgesRequest) -> ListPledgesRepl
     let last = pledges.last().map_or(0, number);
     let more = script.pledges.last().is_some_and(|listed| number(listed) > last);
     let next_after_pledge_id = if more { last } else { 0 };
-    ListPledgesReply { stamp: script.stamp, pledges, next_after_pledge_id }
+    ListPledgesReply { stamp: script.stamp, pledges, next_after_pledge_id, ..Default::default() }
 }
 
 fn one_freeze(script: &Script, request: &ListFreezesRequest) -> ListFreezesReply {

@@ -1,0 +1,27 @@
+//! Who an event's actor is.
+
+use super::cluster::ACCOUNTS_LIVE;
+use super::event::Event;
+
+pub(crate) fn is_officer(actor: &str) -> bool {
+    actor.starts_with("registry/")
+}
+
+/// `firm/17` of itself, and of a representative such as `firm/17-a`.
+pub(crate) fn firm_of(actor: &str) -> Option<&str> {
+    let firm = match actor.split_once('-') {
+        Some((firm, person)) if !person.is_empty() => firm,
+        _ => actor,
+    };
+    firm.starts_with("firm/").then_some(firm)
+}
+
+pub(crate) fn is_of_firm(actor: &str, account: u64) -> bool {
+    firm_of(actor) == Some(&format!("firm/{account}"))
+}
+
+/// In whose name the actor acts: a representative in that of its firm, once the rules
+/// know representatives.
+pub(crate) fn principal(event: &Event, rules_version: u32) -> &str {
+    firm_of(&event.actor).filter(|_| rules_version >= ACCOUNTS_LIVE).unwrap_or(&event.actor)
+}

@@ -1,0 +1,77 @@
+//! Mergers, divisions and successions: each is published, with the province that decided
+//! and who answers for what the giver still owes.
+
+use super::{Compliance, next};
+use crate::awaited::Awaited;
+use crate::books::Books;
+use crate::cluster::ACCOUNTS_LIVE;
+use crate::code::TransferCause;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same};
+
+/// The publication that must follow a transfer, whose postings have the right places already.
+pub(crate) fn publication_of(event: &Event, rules_version: u32) -> Option<Awaited> {
+    match (&event.what, &event.postings[..]) {
+        (EventKind::Transferred { cause, .. }, [gives, takes, ..])
+            if is_published(*cause, rules_version) =>
+        {
+            let (giver, receiver) = (gives.account()?, takes.account()?);
+            Some(Awaited::Publication { cause: *cause, giver, receiver })
+        }
+        _ => None,
+    }
+}
+
+pub(crate) fn is_published(cause: TransferCause, rules_version: u32) -> bool {
+    rules_version >= ACCOUNTS_LIVE && cause != TransferCause::Court
+}
+
+impl Compliance {
+    /// Checks a publication, `awaited` by its transfer.
+    pub(crate) fn publish(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+        books: &Books,
+    ) -> Checked {
+        let EventKind::Reorganised { reorganisation, giver, receiver, province, liable } =
+            event.what
+        else {
+            return Ok(());
+        };
+        let Some(Awaited::Publication { cause, .. }) = awaited else {
+            return Err(Wrong::new("reorganisation", "after a transfer", "without one"));
+        };
+        next("reorganisation", &mut self.reorganisations, reorganisation)?;
+
+        let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division);
+        let is_firm = !self.is_provinces_own(giver, books);
+        let decides = self.provinces.get(&giver).copied().filter(|_| is_reviewed && is_firm);
+        if decides.is_some() && province.is_none() && books.kind(giver).is_none() {
+            // Right only for a province's own account. The kind of a loaded one is compared
+            // with the node's word later.
+            self.allocators.insert(giver);
+        } else {
+            same(
+                format!("province of account {giver} in a {cause}"),
+                or_none(decides),
+                or_none(province),
+            )?;
+        }
+
+        let is_answered_for = match liable {
+            Some(liable) => [giver, receiver].contains(&liable),
+            None => !self.has_unmet_obligation(giver),
+        };
+        match is_answered_for {
+            true => Ok(()),
+            false => {
+                Err(Wrong::new("liable account", format!("{giver} or {receiver}"), or_none(liable)))
+            }
+        }
+    }
+}
+
+fn or_none(value: Option<impl ToString>) -> String {
+    value.map_or("none".to_owned(), |value| value.to_string())
+}

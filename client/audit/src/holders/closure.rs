@@ -1,0 +1,92 @@
+//! Closure: of an account that has and owes nothing, and for ever.
+
+use super::Holders;
+use crate::auditor::Auditor;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong};
+use crate::kept::kept;
+use crate::posting::Posting;
+
+#[derive(Clone, Debug)]
+pub(super) struct Closure {
+    pub(super) successor: Option<u64>,
+    pub(super) document: String,
+    pub(super) closed_at_ms: i64,
+}
+
+kept!(Closure: successor, document, closed_at_ms);
+
+impl Auditor {
+    pub(crate) fn close_account(&mut self, event: &Event) -> Checked {
+        let EventKind::AccountClosed { account, successor, document } = &event.what else {
+            return Ok(());
+        };
+        if let Some(successor) = *successor {
+            self.books.account(successor)?;
+            self.holders.check_open(successor)?;
+            if successor == *account {
+                return Err(Wrong::new("successor", "another one", successor));
+            }
+        }
+        if let Some(obstacle) = self.obstacle(*account)? {
+            let what = format!("what account {account} has when it is closed");
+            return Err(Wrong::new(what, "nothing", obstacle));
+        }
+        let (successor, document) = (*successor, document.clone());
+        let closure = Closure { successor, document, closed_at_ms: event.ledger_time_ms };
+        self.holders.closed.insert(*account, closure);
+        Ok(())
+    }
+
+    /// Pledges and withdrawals that wait are among its tonnes and money.
+    fn obstacle(&self, account: u64) -> Checked<Option<&'static str>> {
+        let books = self.books.account(account)?;
+        let obstacles = [
+            ("tonnes", books.holdings.values().flatten().any(|tonnes| *tonnes != 0)),
+            ("money", books.cash.values().flatten().any(|fen| *fen != 0)),
+            ("a debt to the reserve", self.dues.owes_reserve(account)),
+            ("a freeze", self.freezes.standing_after(0).any(|(_, one)| one.account == account)),
+            ("a restriction", self.holders.restrictions.contains_key(&account)),
+            ("a surrender", self.compliance.has_surrender_waiting(account)),
+            ("an obligation", self.compliance.has_unmet_obligation(account)),
+            ("a repo", self.repos.has_running(account)),
+            ("a trade", self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account))),
+            ("a province of its own", self.compliance.is_provinces_own(account, &self.books)),
+        ];
+        Ok(obstacles.into_iter().find_map(|(obstacle, stands)| stands.then_some(obstacle)))
+    }
+}
+
+impl Holders {
+    /// That the event gives a closed account nothing. Trades are looked at by themselves.
+    pub(crate) fn check_none_closed(&self, event: &Event) -> Checked {
+        if self.closed.is_empty() {
+            return Ok(());
+        }
+        let mut posted = event.postings.iter().filter_map(Posting::account);
+        posted.try_for_each(|account| self.check_open(account))?;
+        match &event.what {
+            EventKind::AccountChanged { account, .. }
+            | EventKind::AccountRestricted { account, .. }
+            | EventKind::LimitsSet { account, .. }
+            | EventKind::AccountClosed { account, .. }
+            | EventKind::Frozen { account, .. }
+            | EventKind::ProvinceAssigned { account, .. }
+            | EventKind::EmissionsRecorded { account, .. }
+            | EventKind::EmissionsCorrected { account, .. }
+            | EventKind::HelpAsked { helper: account, .. } => self.check_open(*account),
+            EventKind::RepoProposed { terms, .. } => {
+                self.check_open(terms.seller)?;
+                self.check_open(terms.buyer)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn check_open(&self, account: u64) -> Checked {
+        match self.closed.contains_key(&account) {
+            false => Ok(()),
+            true => Err(Wrong::new("account", "one that is open", account)),
+        }
+    }
+}

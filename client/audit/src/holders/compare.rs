@@ -1,0 +1,64 @@
+//! Restrictions, limits and closure of a node's account, beside what the events leave of them.
+
+use std::fmt::Debug;
+
+use registry_core::amount::format_fen;
+use registry_proto::registry as wire;
+
+use super::restrictions::Restriction;
+use super::{Holders, deeds, restrictions};
+use crate::code::{Authority, RestrictionScope};
+use crate::finding::{Checked, Wrong};
+use crate::terms::DailyLimits;
+
+impl Holders {
+    pub(crate) fn compare(&self, found: &wire::Account) -> Checked {
+        let account = found.account_id;
+        let standing = self.restrictions.get(&account).into_iter().flatten();
+        let standing: Vec<_> = standing.map(listed).collect();
+        alike(|| restrictions::of_account(account), &standing, &found.restrictions)?;
+
+        // An account without limits shows 0 and 0 under `second-person`. That goes by the
+        // node's day, which may be later than that of its last event.
+        let own = self.limited.get(&account).map(|limited| listed_limits(limited.limits));
+        let zero = || listed_limits(DailyLimits { tonnes: 0, fen: 0 });
+        let shown = found.limits.as_ref().filter(|shown| own.is_some() || **shown != zero());
+        alike(|| deeds::of_account(account), &own.as_ref(), &shown)?;
+
+        let closure = self.closed.get(&account).map(|closure| wire::Closure {
+            closed_at_ms: closure.closed_at_ms,
+            successor_account_id: closure.successor.unwrap_or(0),
+            document: closure.document.clone(),
+        });
+        alike(|| format!("closure of account {account}"), &closure, &found.closure)
+    }
+}
+
+/// Makes no text for the many accounts that are right.
+fn alike<T: PartialEq + Debug>(what: impl Fn() -> String, expected: &T, found: &T) -> Checked {
+    match expected == found {
+        true => Ok(()),
+        false => Err(Wrong::new(what(), format!("{expected:?}"), format!("{found:?}"))),
+    }
+}
+
+fn listed(restriction: &Restriction) -> wire::Restriction {
+    let scope = match restriction.scope {
+        RestrictionScope::Trading => wire::RestrictionScope::Trading,
+        RestrictionScope::Units => wire::RestrictionScope::Units,
+        RestrictionScope::Cash => wire::RestrictionScope::Cash,
+        RestrictionScope::All => wire::RestrictionScope::All,
+    };
+    wire::Restriction {
+        restriction_id: restriction.number,
+        by_exchange: restriction.by == Authority::Exchange,
+        scope: scope.into(),
+        reason: restriction.reason.clone(),
+        document: restriction.document.clone(),
+        imposed_at_ms: restriction.imposed_at_ms,
+    }
+}
+
+fn listed_limits(limits: DailyLimits) -> wire::DailyLimits {
+    wire::DailyLimits { daily_tco2e: limits.tonnes, daily_yuan: format_fen(limits.fen) }
+}

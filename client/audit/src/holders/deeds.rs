@@ -1,0 +1,144 @@
+//! Deeds: one person does them within the account's limits for a day, two as an order.
+//!
+//! Only the approval behind it tells an order from a deed done alone. So a deed that one
+//! person may do counts at once, and is taken out of the count if an approval follows.
+
+use super::Holders;
+use crate::actors::{is_of_firm, is_officer};
+use crate::awaited::Awaited;
+use crate::code::beijing_days;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong};
+use crate::kept::kept;
+use crate::parameters::Parameters;
+use crate::posting::Posting;
+use crate::terms::DailyLimits;
+
+/// What an event commits of an account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Deed {
+    account: u64,
+    tonnes: i64,
+    fen: i64,
+    open_to_officers: bool,
+}
+
+/// An account's limits, and what persons committed alone on the last day that they did.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limited {
+    pub(super) limits: DailyLimits,
+    day: i64,
+    tonnes: i128,
+    fen: i128,
+}
+
+kept!(Limited: limits, day, tonnes, fen);
+
+impl Deed {
+    /// The event's postings have the right places already.
+    fn of(event: &Event) -> Option<Self> {
+        let open_to_officers = match &event.what {
+            EventKind::SurrenderApplied { .. }
+            | EventKind::UnitsCancelled { .. }
+            | EventKind::WithdrawalRequested { .. } => true,
+            EventKind::HelpGiven { .. }
+            | EventKind::PledgeProposed { .. }
+            | EventKind::PledgeAdded { .. }
+            | EventKind::SubstitutionOffered { .. }
+            | EventKind::ClaimPaid { .. }
+            | EventKind::RepoOpened { .. } => false,
+            EventKind::RepoProposed { terms, .. } => {
+                let (account, tonnes) = (terms.seller, terms.tonnes);
+                return Some(Self { account, tonnes, fen: 0, open_to_officers: false });
+            }
+            _ => return None,
+        };
+        // The seller of a repo committed its tonnes when it offered them.
+        let tonnes_count = !matches!(event.what, EventKind::RepoOpened { .. });
+        event.postings.iter().find_map(|posting| match *posting {
+            Posting::Goods { account, tonnes, .. } if tonnes < 0 && tonnes_count => {
+                Some(Self { account, tonnes: tonnes.saturating_neg(), fen: 0, open_to_officers })
+            }
+            Posting::Cash { account, fen, .. } if fen < 0 => {
+                Some(Self { account, tonnes: 0, fen: fen.saturating_neg(), open_to_officers })
+            }
+            _ => None,
+        })
+    }
+
+    /// Two representatives, or two officers; never one of each.
+    pub(crate) fn check_pair(&self, maker: &str, checker: &str) -> Checked {
+        let by_officers = self.open_to_officers && is_officer(maker);
+        for (what, person) in [("first person", maker), ("second person", checker)] {
+            if by_officers && !is_officer(person) {
+                return Err(Wrong::new(what, "an officer of the registry", person));
+            }
+            if !by_officers && !is_of_firm(person, self.account) {
+                return Err(Wrong::new(what, format!("firm/{}", self.account), person));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Limited {
+    /// Counts the deed if the day has room for what it commits. Limits that were lowered
+    /// below the day's tonnes leave its money alone, and the other way round.
+    fn count(&mut self, deed: &Deed, today: i64) -> bool {
+        if self.day != today {
+            (self.day, self.tonnes, self.fen) = (today, 0, 0);
+        }
+        let (tonnes, fen) =
+            (self.tonnes + i128::from(deed.tonnes), self.fen + i128::from(deed.fen));
+        let has_room = (deed.tonnes == 0 || tonnes <= self.limits.tonnes.into())
+            && (deed.fen == 0 || fen <= self.limits.fen.into());
+        if has_room {
+            (self.tonnes, self.fen) = (tonnes, fen);
+        }
+        has_room
+    }
+}
+
+impl Holders {
+    /// Other limits keep the day's count; without any it is forgotten.
+    pub(crate) fn set_limits(&mut self, account: u64, limits: Option<DailyLimits>) -> Checked {
+        let Some(limits) = limits else {
+            self.limited.remove(&account);
+            return Ok(());
+        };
+        let least = limits.tonnes.min(limits.fen);
+        if least < 0 {
+            return Err(Wrong::new(of_account(account), "0 or more", least));
+        }
+        let new = Limited { limits, day: 0, tonnes: 0, fen: 0 };
+        self.limited.entry(account).or_insert(new).limits = limits;
+        Ok(())
+    }
+
+    /// If the event is a deed: whether an approval must follow it, or may.
+    pub(crate) fn commit(&mut self, event: &Event, parameters: &Parameters) -> Option<Awaited> {
+        let deed = Deed::of(event)?;
+        let cancels = matches!(event.what, EventKind::UnitsCancelled { .. });
+        if cancels && !is_of_firm(&event.actor, deed.account) {
+            return Some(Awaited::SecondPerson(deed));
+        }
+        let today = beijing_days(event.ledger_time_ms);
+        let one_may = match self.limited.get_mut(&deed.account) {
+            Some(limited) => limited.count(&deed, today),
+            None => !parameters.needs_second_person(today),
+        };
+        Some(if one_may { Awaited::MaybeOrder(deed) } else { Awaited::SecondPerson(deed) })
+    }
+
+    /// The deed that was counted last has turned out to be an order.
+    pub(crate) fn uncount(&mut self, deed: &Deed) {
+        if let Some(limited) = self.limited.get_mut(&deed.account) {
+            limited.tonnes -= i128::from(deed.tonnes);
+            limited.fen -= i128::from(deed.fen);
+        }
+    }
+}
+
+pub(super) fn of_account(account: u64) -> String {
+    format!("limits of account {account}")
+}

@@ -1,0 +1,144 @@
+//! Restrictions: who imposes and lifts them, and that nothing happens which they forbid.
+
+use super::Holders;
+use crate::awaited::Awaited;
+use crate::code::{Authority, PositionPart, RestrictionScope as Scope, TransferCause};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong};
+use crate::goods::in_account;
+use crate::kept::kept;
+use crate::posting::Posting;
+use crate::trade::TradeLine;
+
+/// On one account at a time.
+const MAX_STANDING: usize = 16;
+
+const SELLING: &[Scope] = &[Scope::Trading, Scope::Units];
+const BUYING: &[Scope] = &[Scope::Trading, Scope::Cash];
+
+#[derive(Clone, Debug)]
+pub(super) struct Restriction {
+    /// That of its event.
+    pub(super) number: u64,
+    pub(super) by: Authority,
+    pub(super) scope: Scope,
+    pub(super) reason: String,
+    pub(super) document: String,
+    pub(super) imposed_at_ms: i64,
+}
+
+kept!(Restriction: number, by, scope, reason, document, imposed_at_ms);
+
+impl Holders {
+    /// Imposes or lifts one; says whose approval must follow.
+    pub(crate) fn restrict(&mut self, event: &Event) -> Checked<Option<Awaited>> {
+        let by = match &event.what {
+            EventKind::AccountRestricted { account, by, scope, reason, document } => {
+                let standing = self.restrictions.entry(*account).or_default();
+                standing.push(Restriction {
+                    number: event.number,
+                    by: *by,
+                    scope: *scope,
+                    reason: reason.clone(),
+                    document: document.clone(),
+                    imposed_at_ms: event.ledger_time_ms,
+                });
+                if standing.len() > MAX_STANDING {
+                    let expected = format!("at most {MAX_STANDING}");
+                    return Err(Wrong::new(of_account(*account), expected, standing.len()));
+                }
+                *by
+            }
+            EventKind::RestrictionLifted { account, restriction, .. } => {
+                let mut standing = self.restrictions.remove(account).unwrap_or_default();
+                let place = standing.iter().position(|one| one.number == *restriction);
+                let none = || Wrong::new(of_account(*account), "one that stands", restriction);
+                let lifted = standing.remove(place.ok_or_else(none)?);
+                if !standing.is_empty() {
+                    self.restrictions.insert(*account, standing);
+                }
+                lifted.by
+            }
+            _ => return Ok(None),
+        };
+        Ok(Some(match by {
+            Authority::Registry => Awaited::Approval { province: None, by_operators: false },
+            Authority::Exchange => Awaited::ApprovalForExchange,
+        }))
+    }
+
+    /// That no restriction forbids the event, whose postings have the right places already.
+    pub(crate) fn check_unrestricted(&self, event: &Event) -> Checked {
+        if self.restrictions.is_empty() {
+            return Ok(());
+        }
+        let free = |account, scopes| self.check_free(account, scopes, i64::MAX);
+        let giver_free = |scopes| {
+            let Some(giver) = event.postings.iter().find_map(Posting::giver) else { return Ok(()) };
+            free(giver, scopes)
+        };
+        match &event.what {
+            EventKind::HoldingMoved {} => {
+                let to_trading = event.postings.iter().any(|posting| {
+                    matches!(
+                        posting,
+                        Posting::Goods { part: PositionPart::Trading, tonnes: 1.., .. }
+                    )
+                });
+                let moved = in_account(&event.postings).filter(|_| to_trading);
+                moved.map_or(Ok(()), |(account, ..)| free(account, SELLING))
+            }
+            EventKind::Transferred { cause: TransferCause::Court, .. } => Ok(()),
+            EventKind::Transferred { .. }
+            | EventKind::UnitsCancelled { .. }
+            | EventKind::HelpGiven { .. }
+            | EventKind::PledgeProposed { .. }
+            | EventKind::PledgeAdded { .. }
+            | EventKind::SubstitutionOffered { .. } => giver_free(&[Scope::Units]),
+            EventKind::WithdrawalRequested { .. } | EventKind::ClaimPaid { .. } => {
+                giver_free(&[Scope::Cash])
+            }
+            EventKind::RepoProposed { terms, .. } => free(terms.seller, SELLING),
+            EventKind::RepoOpened { seller, buyer, .. } => {
+                free(*seller, SELLING)?;
+                free(*buyer, BUYING)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// That both sides of trades which a day has just taken could make them. The seller of
+    /// a pledge that is `enforced` did not choose to.
+    pub(crate) fn check_trades(&self, trades: &[TradeLine], enforced: bool) -> Checked {
+        if self.restrictions.is_empty() && self.closed.is_empty() {
+            return Ok(());
+        }
+        for trade in trades {
+            for account in [trade.buyer, trade.seller] {
+                self.check_open(account)?;
+                if !(enforced && account == trade.seller) {
+                    self.check_free(account, &[Scope::Trading], trade.traded_at_ms)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// That none of these scopes stands which was imposed until then.
+    fn check_free(&self, account: u64, scopes: &[Scope], at_ms: i64) -> Checked {
+        let forbids = |one: &&Restriction| {
+            one.imposed_at_ms <= at_ms && (one.scope == Scope::All || scopes.contains(&one.scope))
+        };
+        match self.restrictions.get(&account).into_iter().flatten().find(forbids) {
+            None => Ok(()),
+            Some(one) => {
+                let found = format!("{} ({})", one.number, one.scope);
+                Err(Wrong::new(of_account(account), "none that forbids this", found))
+            }
+        }
+    }
+}
+
+pub(super) fn of_account(account: u64) -> String {
+    format!("restrictions of account {account}")
+}

@@ -1,0 +1,38 @@
+//! The pledgor pays on a claim; the last fen gives all tonnes back.
+
+use super::{Pledges, Stage, holds, must_post, unfrozen, unstayed};
+use crate::awaited::Awaited;
+use crate::books::Books;
+use crate::code::{CashPart, CashPot};
+use crate::event::Event;
+use crate::finding::{Checked, same};
+use crate::posting::Posting;
+use crate::terms::PledgeParties;
+
+impl Pledges {
+    pub(super) fn pay_claim(
+        &mut self,
+        event: &Event,
+        parties: &PledgeParties,
+        (fen, left_fen): (i64, i64),
+        books: &Books,
+    ) -> Checked<Vec<Awaited>> {
+        let pledge = self.in_stage(parties, &[Stage::Defaulted, Stage::Enforcing])?;
+        unstayed(pledge)?;
+        unfrozen(books, parties.pledgor)?;
+        holds("a payment within the claim", (1..=pledge.due_fen()).contains(&fen))?;
+        pledge.proceeds_fen += fen;
+        same("fen still claimed", pledge.due_fen(), left_fen)?;
+        must_post(event, &to_pledgee(parties, fen))?;
+        Ok(if left_fen == 0 { vec![Awaited::Release { pledge: parties.pledge }] } else { vec![] })
+    }
+}
+
+/// From the pledgor's money at the pledgee into that bank's proceeds.
+pub(super) fn to_pledgee(parties: &PledgeParties, fen: i64) -> Vec<Posting> {
+    let (account, bank) = (parties.pledgor, parties.pledgee);
+    vec![
+        Posting::Cash { account, bank, part: CashPart::Available, fen: -fen },
+        Posting::CashPot { bank, pot: CashPot::Proceeds, fen },
+    ]
+}
