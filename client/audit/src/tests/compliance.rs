@@ -136,7 +136,7 @@ pub(super) fn carried(carry_over: u64, tonnes: i64, net_sold: i64) -> Change {
     (EventKind::CarriedOver { carry_over, sold_from, sold_to, net_sold, document }, postings)
 }
 
-fn cancelled(cancellation: u64, tonnes: i64) -> Change {
+pub(super) fn cancelled(cancellation: u64, tonnes: i64) -> Change {
     let postings = vec![
         goods(SELLER, PositionPart::Registered, -tonnes),
         pot(cea(), GoodsPot::Cancelled, tonnes),

@@ -4,6 +4,7 @@ mod books;
 mod bytes;
 mod compliance;
 mod control;
+mod eighth;
 mod encumbered;
 mod entrusted;
 mod file;

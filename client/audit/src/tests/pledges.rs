@@ -135,24 +135,24 @@ impl Story {
     }
 }
 
-fn parties() -> PledgeParties {
+pub(super) fn parties() -> PledgeParties {
     PledgeParties { pledge: 1, pledgor: SELLER, pledgee: 102 }
 }
 
-fn moved(from: PositionPart, to: PositionPart, tonnes: i64) -> Vec<Posting> {
+pub(super) fn moved(from: PositionPart, to: PositionPart, tonnes: i64) -> Vec<Posting> {
     vec![goods(SELLER, from, -tonnes), goods(SELLER, to, tonnes)]
 }
 
-fn taken(tonnes: i64) -> Vec<Posting> {
+pub(super) fn taken(tonnes: i64) -> Vec<Posting> {
     moved(PositionPart::Registered, PositionPart::Pledged, tonnes)
 }
 
-fn back(tonnes: i64) -> Vec<Posting> {
+pub(super) fn back(tonnes: i64) -> Vec<Posting> {
     moved(PositionPart::Pledged, PositionPart::Registered, tonnes)
 }
 
 /// 100 t at 43.10 for a loan of 1,000 yuan at half of it.
-fn offer(change: impl FnOnce(&mut PledgeTerms)) -> EventKind {
+pub(super) fn offer(change: impl FnOnce(&mut PledgeTerms)) -> EventKind {
     let mut terms = PledgeTerms {
         contract: "ICBC-2021-77".to_owned(),
         principal_fen: 100_000,
@@ -181,7 +181,7 @@ fn offered() -> Story {
     Story::new().by(FIRM, offer(|_| {}), taken(100))
 }
 
-fn accept() -> EventKind {
+pub(super) fn accept() -> EventKind {
     EventKind::PledgeAccepted { parties: parties() }
 }
 
@@ -189,7 +189,7 @@ fn accepted() -> Story {
     offered().by(BANK, accept(), vec![])
 }
 
-fn activate() -> EventKind {
+pub(super) fn activate() -> EventKind {
     EventKind::PledgeActivated { parties: parties(), filing_reference: "filing".to_owned() }
 }
 
@@ -197,11 +197,11 @@ fn active() -> Story {
     accepted().controlled(activate(), vec![])
 }
 
-fn add(tonnes: i64) -> EventKind {
+pub(super) fn add(tonnes: i64) -> EventKind {
     EventKind::PledgeAdded { parties: parties(), tonnes }
 }
 
-fn release(tonnes: i64, left: i64, document: &str) -> EventKind {
+pub(super) fn release(tonnes: i64, left: i64, document: &str) -> EventKind {
     EventKind::PledgeReleased { parties: parties(), tonnes, left, document: document.to_owned() }
 }
 
@@ -220,11 +220,11 @@ fn margin_call() -> Story {
     story.and("exchange/sh", call, vec![])
 }
 
-fn default(claim_fen: i64) -> EventKind {
+pub(super) fn default(claim_fen: i64) -> EventKind {
     EventKind::PledgeDefaulted { parties: parties(), claim_fen, evidence_sha256: [9; 32] }
 }
 
-fn enforce() -> EventKind {
+pub(super) fn enforce() -> EventKind {
     EventKind::PledgeEnforcing { parties: parties(), document: "judgment".to_owned() }
 }
 
@@ -233,11 +233,11 @@ fn enforcing() -> Story {
 }
 
 /// 21 t at 43.10 are 905.10 yuan: just more than the claim of 900.
-fn sold(tonnes: i64) -> TradeLine {
+pub(super) fn sold(tonnes: i64) -> TradeLine {
     TradeLine { tonnes, price_fen: 4_310, seller_bank: 102, ..trade(21, BUYER) }
 }
 
-fn other(tonnes: i64) -> OtherTonnes {
+pub(super) fn other(tonnes: i64) -> OtherTonnes {
     OtherTonnes {
         instrument: cea(),
         tonnes,

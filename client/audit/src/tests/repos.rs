@@ -11,7 +11,7 @@ const DAY_MS: i64 = 86_400_000;
 type Deed = (EventKind, Vec<Posting>, &'static str, i64);
 
 /// 10 t of the buyer's own, back the next day within six hours.
-fn terms() -> RepoTerms {
+pub(super) fn terms() -> RepoTerms {
     RepoTerms {
         seller: SELLER,
         buyer: BUYER,
@@ -45,7 +45,7 @@ fn leg(giver: (u64, u64), taker: (u64, u64), fen: i64) -> Vec<Posting> {
     ]
 }
 
-fn opening() -> Vec<Posting> {
+pub(super) fn opening() -> Vec<Posting> {
     leg((SELLER, 103), (BUYER, 102), 40_000)
 }
 
