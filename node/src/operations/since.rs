@@ -12,7 +12,7 @@ use prost::Message as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorSet};
-use registry_ledger::FIRST_RULES;
+use registry_ledger::{ACCOUNTS_LIVE, FIRST_RULES};
 use registry_proto::storage::LogCommand;
 
 use super::rows::Operation;
@@ -86,6 +86,11 @@ pub(crate) enum Unready {
 /// Refuses a command with anything that a later version of the rules brings
 /// than the one in force.
 pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), Unready> {
+    // Earlier rules know a firm by one name only.
+    let firm = command.actor.strip_prefix("firm/");
+    if in_force < ACCOUNTS_LIVE && firm.is_some_and(|name| name.contains('-')) {
+        return Err(Unready::Later { name: command.actor.clone(), since: ACCOUNTS_LIVE });
+    }
     // Most commands have nothing in them that is new: those are not encoded for it.
     let newest = command.command.as_ref().map_or(0, |asked| SCHEMA.newest_in(tag(asked)));
     match newest <= in_force {

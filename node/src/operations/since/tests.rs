@@ -130,6 +130,16 @@ fn what_a_later_version_brings_waits_for_it() {
     assert_eq!(refused(&of_value, Command::MoveHolding(moved(Position::Registered))), None);
 }
 
+#[test]
+fn a_representative_waits_for_version_8() {
+    let by = |actor: &str, in_force| {
+        let command = Some(Command::MoveHolding(MoveHoldingRequest::default()));
+        super::check_in_force(&LogCommand { actor: actor.to_owned(), command }, in_force).is_ok()
+    };
+    assert_eq!([by("firm/17-a", 7), by("firm/17-a", 8)], [false, true]);
+    assert!(by("firm/17", 1) && by("registry/officer-1", 1));
+}
+
 /// Messages as bytes within others.
 #[test]
 fn contents_and_chunks_are_looked_through() {
