@@ -131,15 +131,13 @@ impl Model {
     }
 
     /// Account, bank, amount, and that so much is available.
-    fn check_available(
+    pub(super) fn check_available(
         &self,
         account: AccountId,
         bank: BankId,
         amount: Fen,
     ) -> Result<i128, Refused> {
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(account, "account_id")?;
         self.check_bank(bank)?;
         check_positive(amount.0, "amount_yuan")?;
         self.refuse_frozen(account, "account_id")?;
@@ -265,9 +263,7 @@ impl Model {
         amount: Fen,
         document: &str,
     ) -> Outcome {
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(account, "account_id")?;
         let fen = self.check_suspense(bank, amount)?;
         check_text(document, 200, "document")?;
         self.post_to(bank, ControlAccount::Suspense, -fen);

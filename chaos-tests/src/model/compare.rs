@@ -66,6 +66,7 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::payments::compare_payments(model, ledger)?;
     super::encumbered::compare_encumbered(model, ledger)?;
     super::inclusive::compare_persons(model, ledger)?;
+    super::holders::compare_holders(model, ledger)?;
     super::repo::compare_repos(model, ledger)
 }
 

@@ -6,7 +6,6 @@ use registry_ledger::{
     ComplianceCommand as Asked, ComplianceReceipt, ComplianceYear, Date, DayState, Emissions,
     EntryFilter, InstrumentCode, Ledger, Obligation, ParameterName as Name, ProvinceCode,
     ProvinceView, Quantity, Reason, Receipt, Retired, Surrender, SurrenderState, TradeStatus,
-    TransferCause,
 };
 
 use super::calendar::{beijing_day, date_of, day_number};
@@ -87,9 +86,7 @@ impl Model {
             Asked::Cancel { account, instrument, quantity, beneficiary, reason } => {
                 self.cancel(*account, *instrument, *quantity, beneficiary, reason)
             }
-            Asked::Transfer { cause, from, to, part, document, .. } => {
-                self.transfer(*cause, *from, *to, *part, document)
-            }
+            Asked::Transfer { .. } => self.transfer(command),
         }
     }
 
@@ -120,15 +117,14 @@ impl Model {
         province: ProvinceCode,
         document: &str,
     ) -> Outcome {
-        let Some(kind) = self.kind_of(account) else {
-            return refuse(Reason::UnknownAccount, "account_id");
-        };
+        self.check_open(account, "account_id")?;
+        let kind = self.kind_of(account);
         check_text(document, 200, "document")?;
-        if kind == AccountKind::Institution {
+        if matches!(kind, Some(AccountKind::Institution | AccountKind::Person)) {
             return refuse(Reason::AccountKind, "account_id");
         }
         let own = self.own_account(province);
-        if kind == AccountKind::Province && own.is_some_and(|own| own != account) {
+        if kind == Some(AccountKind::Province) && own.is_some_and(|own| own != account) {
             return refuse(Reason::ProvinceTaken, "province");
         }
         self.compliance.assigned.push((account, province));
@@ -137,13 +133,13 @@ impl Model {
 
     /// The province of an account that is an emitter's.
     pub(super) fn firm_province(&self, account: AccountId) -> Result<ProvinceCode, Refused> {
+        self.check_open(account, "account_id")?;
         match self.kind_of(account) {
-            None => refuse(Reason::UnknownAccount, "account_id"),
             Some(AccountKind::Emitter) => {
                 let province = self.province_of(account);
                 province.ok_or((Reason::ProvinceMissing, "account_id".to_owned()))
             }
-            Some(_) => refuse(Reason::AccountKind, "account_id"),
+            _ => refuse(Reason::AccountKind, "account_id"),
         }
     }
 
@@ -154,9 +150,7 @@ impl Model {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) -> Result<i128, Refused> {
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(account, "account_id")?;
         if !self.instruments.contains_key(&instrument) {
             return refuse(Reason::WrongInstrument, "instrument");
         }
@@ -241,9 +235,7 @@ impl Model {
         quantity: Quantity,
         document: &str,
     ) -> Outcome {
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(account, "account_id")?;
         let Some(province) = self.province_of(account) else {
             return refuse(Reason::ProvinceMissing, "account_id");
         };
@@ -325,6 +317,7 @@ impl Model {
         if self.compliance.emissions.iter().any(|entry| entry.corrects == Some(corrects)) {
             return refuse(Reason::EmissionsSuperseded, FIELD);
         }
+        self.check_open(before.account, FIELD)?;
         if verified.0 < 0 {
             return refuse(Reason::OutOfRange, "verified_tco2e");
         }
@@ -406,9 +399,7 @@ impl Model {
         else {
             unreachable!("a carry-over")
         };
-        if !self.has_account(*account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(*account, "account_id")?;
         self.check_own_will(*account, "account_id")?;
         for (instrument, field) in [(from, "from_instrument"), (to, "to_instrument")] {
             if !self.instruments.contains_key(instrument) {
@@ -493,52 +484,6 @@ impl Model {
         self.compliance.cancellations.push(cancellation.clone());
         let holding = self.positions.holding(account, instrument);
         Ok(ComplianceReceipt::Cancelled { cancellation, holding }.into())
-    }
-
-    fn transfer(
-        &mut self,
-        cause: TransferCause,
-        from: AccountId,
-        to: AccountId,
-        part: Option<(InstrumentCode, Quantity)>,
-        document: &str,
-    ) -> Outcome {
-        if !self.has_account(from) {
-            return refuse(Reason::UnknownAccount, "from_account_id");
-        }
-        if !self.has_account(to) {
-            return refuse(Reason::UnknownAccount, "to_account_id");
-        }
-        if from == to {
-            return refuse(Reason::SelfTransfer, "to_account_id");
-        }
-        match cause {
-            TransferCause::Merger | TransferCause::Division | TransferCause::Succession => {
-                self.check_own_will(from, "from_account_id")?;
-            }
-            TransferCause::Court => {}
-        }
-        let moved = match part {
-            Some((instrument, quantity)) => {
-                self.check_registered(from, instrument, quantity)?;
-                vec![(instrument, quantity)]
-            }
-            None => {
-                let all = self.positions.instruments_of(from).into_iter();
-                let holding = all.map(|code| (code, self.positions.holding(from, code).registered));
-                holding.filter(|(_, quantity)| quantity.0 > 0).collect()
-            }
-        };
-        if moved.is_empty() {
-            return refuse(Reason::InsufficientHolding, "from_account_id");
-        }
-        check_text(document, 200, "document")?;
-        for (instrument, quantity) in &moved {
-            let tonnes = i128::from(quantity.0);
-            self.post(from, *instrument, Position::Registered, -tonnes);
-            self.post(to, *instrument, Position::Registered, tonnes);
-        }
-        Ok(ComplianceReceipt::Transferred { from, to, moved }.into())
     }
 
     /// Where an instrument's tonnes went.

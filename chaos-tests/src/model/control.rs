@@ -99,6 +99,7 @@ impl Model {
                         | ComplianceCommand::Transfer { .. }
                 )
                 | Command::Freeze(_)
+                | Command::Holder(_)
                 | Command::Pledge(
                     PledgeCommand::Activate { .. }
                         | PledgeCommand::ReleaseByCourt { .. }
@@ -110,6 +111,7 @@ impl Model {
         if !needs_two {
             return refuse(Reason::Malformed, "content");
         }
+        self.check_deciders(&waiting.maker, checker, command)?;
         let receipt = self.decide(checker, command)?;
         self.forget(approval.proposal)?;
         Ok(receipt)

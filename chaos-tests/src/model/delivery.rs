@@ -7,6 +7,7 @@ use registry_ledger::{
 
 use super::day::{Day, Deal, amount};
 use super::positions::Position;
+use super::restrictions::Sale;
 use super::{Model, Outcome, Planted, Refused, refuse};
 
 impl Model {
@@ -157,12 +158,12 @@ impl Model {
         self.results(date, &places)
     }
 
-    pub(super) fn settle_trade(&mut self, date: Date, trade: &Trade) -> Outcome {
+    pub(super) fn settle_trade(&mut self, date: Date, trade: &Trade, sale: Sale) -> Outcome {
         let day = self.live_day(date, "date")?;
         if day.state != DayState::Open {
             return refuse(Reason::DayClosed, "date");
         }
-        self.check_trade(day, &day.before, trade, "trade")?;
+        self.check_trade(day, &day.before, trade, sale, "trade")?;
         if let Err(short) = self.deliver(trade) {
             let buyers = match short {
                 HeldReason::CashShort => true,

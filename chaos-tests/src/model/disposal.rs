@@ -6,6 +6,7 @@ use super::day::amount;
 use super::pledges::Contract;
 use super::positions::{Position, fits};
 use super::registration::check_positive;
+use super::restrictions::Sale;
 use super::{Model, Outcome, Planted, Refused, refuse};
 
 impl Model {
@@ -18,7 +19,7 @@ impl Model {
         let before = self.positions.clone();
         let sold = i128::from(trade.quantity.0);
         self.free_pledged(id, sold, Position::Trading);
-        let receipt = match self.settle_trade(date, trade) {
+        let receipt = match self.settle_trade(date, trade, Sale::Enforced) {
             Ok(receipt) => receipt,
             Err(refused) => {
                 self.positions = before;
@@ -35,7 +36,7 @@ impl Model {
             self.free_pledged(id, left, Position::Registered);
         }
         let contract = self.change(id);
-        contract.sales.push(share);
+        contract.brought.push(share);
         contract.tonnes = if done { 0 } else { left };
         if done {
             contract.state = PledgeState::Disposed;

@@ -68,9 +68,7 @@ impl Model {
                 contract.pledgor
             }
         };
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(account, "account_id")?;
         if let FreezeTarget::Tonnes { instrument, quantity, .. } = target {
             if !self.instruments.contains_key(&instrument) {
                 return refuse(Reason::WrongInstrument, "instrument");
@@ -169,9 +167,7 @@ impl Model {
         let Some(order) = self.standing().into_iter().find(|order| order.id == id).cloned() else {
             return refuse(Reason::UnknownFreeze, "freeze_id");
         };
-        if !self.has_account(to) {
-            return refuse(Reason::UnknownAccount, "to_account_id");
-        }
+        self.check_open(to, "to_account_id")?;
         if order.account == to {
             return refuse(Reason::SelfTransfer, "to_account_id");
         }

@@ -37,11 +37,12 @@ impl Model {
     ) -> Outcome {
         self.check_seventh_rules()?;
         let province = self.firm_province(account)?;
-        match self.kind_of(helper) {
-            None => return refuse(Reason::UnknownAccount, HELPER),
-            Some(AccountKind::Province) => return refuse(Reason::AccountKind, HELPER),
-            Some(_) if helper == account => return refuse(Reason::SelfTransfer, HELPER),
-            Some(_) => {}
+        self.check_open(helper, HELPER)?;
+        if self.kind_of(helper) == Some(AccountKind::Province) {
+            return refuse(Reason::AccountKind, HELPER);
+        }
+        if helper == account {
+            return refuse(Reason::SelfTransfer, HELPER);
         }
         if !self.instruments.contains_key(&instrument) {
             return refuse(Reason::WrongInstrument, "instrument");

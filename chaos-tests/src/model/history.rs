@@ -98,6 +98,7 @@ impl Played {
             open = Some(entry.log_index);
             model.apply(&entry);
             played.ledger.apply(&entry);
+            model.learn_numbers(&played.ledger);
         }
         played.end_entry(&model, open.unwrap_or_default());
         played

@@ -10,12 +10,17 @@
 //! [`Model::apply`] foretells the whole [`Answer`] but for the sentence of a
 //! rejection; [`Workload`] makes commands; [`Run`] plays them to both.
 
+mod actors;
 mod calendar;
+mod cases;
 mod cash;
+mod claims;
+mod closure;
 mod compare;
 mod compliance;
 mod control;
 mod day;
+mod deeds;
 mod delivery;
 mod disposal;
 mod encumbered;
@@ -23,6 +28,7 @@ mod entrusted;
 mod freezes;
 mod help;
 mod history;
+mod holders;
 mod inclusive;
 mod officers;
 mod parameters;
@@ -33,10 +39,12 @@ mod pledges;
 mod positions;
 mod registration;
 mod repo;
+mod restrictions;
 mod rng;
 mod run;
 mod stream;
 mod surrender;
+mod transfers;
 mod views;
 mod workload;
 mod written;
@@ -44,19 +52,22 @@ mod written;
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountKind, Answer, BankId, ClusterCommand, Command, Date, DayState, Entry, Fen,
-    InstrumentCode, LedgerTime, ParameterRow, Price, Reason, Receipt, Rejection, Repo,
+    AccountId, AccountKind, Answer, BankId, Closure, ClusterCommand, Command, Date, DayState,
+    Entry, Fen, InstrumentCode, LedgerTime, ParameterRow, Price, Reason, Receipt, Rejection,
+    Reorganisation, Repo, Restriction,
 };
 
 use cash::CashBook;
 use compliance::ComplianceBook;
 use control::Waiting;
 use day::Day;
+use deeds::LimitBook;
 use freezes::Order;
 use inclusive::PersonsBook;
 use payments::Paid;
 use pledges::PledgeBook;
 use positions::Positions;
+use restrictions::Sale;
 
 pub use compare::{Difference, compare_state, without_sentence};
 pub use history::Played;
@@ -111,6 +122,11 @@ pub struct Model {
     persons: PersonsBook,
     /// A repo's number is its place, from 1.
     repos: Vec<Repo>,
+    limits: LimitBook,
+    /// Those that stand, the oldest first.
+    restrictions: Vec<(AccountId, Restriction)>,
+    closures: BTreeMap<AccountId, Closure>,
+    reorganisations: Vec<Reorganisation>,
 }
 
 /// An account without its positions; its number is its place, from 1.
@@ -199,6 +215,15 @@ impl Model {
         if !self.bootstrapped {
             return refuse(Reason::NotBootstrapped, "");
         }
+        match self.deed_by(actor, command).filter(|_| self.has_eighth_rules()) {
+            Some(deed) => self.do_alone(actor, deed, command),
+            None => self.carry_out(actor, command),
+        }
+    }
+
+    /// The rule of each command, whatever the limits.
+    fn carry_out(&mut self, actor: &str, command: &Command) -> Outcome {
+        self.check_move_allowed(command)?;
         match command {
             // The cluster is no part of the market: the ledger's own tests have its rules.
             Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }) => {
@@ -251,7 +276,9 @@ impl Model {
             Command::FinalizeDay(date) => self.finalize_day(*date),
             Command::SuspendDay(date) => self.suspend_day(*date),
             Command::ResumeDay(date) => self.resume_day(*date),
-            Command::SettleTrade { date, trade } => self.settle_trade(*date, trade),
+            Command::SettleTrade { date, trade } => {
+                self.settle_trade(*date, trade, Sale::Voluntary)
+            }
             Command::Propose { content, time_to_live_ms } => {
                 self.propose(actor, content, *time_to_live_ms)
             }
@@ -300,6 +327,7 @@ impl Model {
             }
             Command::Inclusive(command) => self.inclusive(command),
             Command::Repo(command) => self.repo(command),
+            Command::Holder(command) => self.decide_holder(actor, command),
         }
     }
 

@@ -44,6 +44,7 @@ fn default_of(name: Name, scope: Scope) -> String {
         (Name::CarryOverBase, _) => "10000".to_owned(),
         (Name::CarryOverShare, _) => "150".to_owned(),
         (Name::Repos, _) => "on".to_owned(),
+        (Name::SecondPerson | Name::Persons, _) => "off".to_owned(),
     }
 }
 
@@ -80,6 +81,9 @@ impl Model {
         document: &str,
     ) -> Outcome {
         self.check_seventh_rules()?;
+        if matches!(setting.name(), Name::SecondPerson | Name::Persons) {
+            self.check_eighth_rules()?;
+        }
         if let Scope::Instrument(instrument) = setting.scope()
             && !self.instruments.contains_key(&instrument)
         {
@@ -123,6 +127,10 @@ impl Model {
 
     pub(super) fn parameter_today(&self, name: Name, scope: Scope) -> String {
         self.parameter(name, scope, beijing_day(self.now))
+    }
+
+    pub(super) fn is_on(&self, switch: Name) -> bool {
+        self.parameter_today(switch, Scope::All) == "on"
     }
 
     /// A share of some tonnes as it stands today, rounded down.
@@ -180,7 +188,7 @@ impl Model {
 /// Scopes that a parameter is asked for.
 fn scopes(model: &Model, name: Name) -> Vec<Scope> {
     match name {
-        Name::Repos => vec![Scope::All],
+        Name::Repos | Name::SecondPerson | Name::Persons => vec![Scope::All],
         _ if name != Name::ClosedDays && BY_TRADE_DATE.contains(&name) => {
             model.instruments.keys().copied().map(Scope::Instrument).chain([Scope::All]).collect()
         }

@@ -107,6 +107,22 @@ pub enum Planted {
     DeclinedHelpGoesToFirm,
     /// An entrusted surrender also meets what the firm has applied for.
     EntrustedBesideApplications,
+    /// A limit holds for each deed, not for all of a day together.
+    LimitForEachDeed,
+    /// What two people ordered uses up what one may do alone.
+    OrderCountsAgainstLimit,
+    /// Under the eighth version of the rules, too, one officer cancels a firm's units.
+    OfficerCancelsAlone,
+    /// A representative and an officer are a pair for an order.
+    OfficerPairsWithFirm,
+    /// Officers propose an emitter's merger in the place of its province.
+    OfficersMergeEmitters,
+    /// Trades pass over a restriction.
+    RestrictedAccountTrades,
+    /// A closed account takes a deposit.
+    ClosedAccountTakesDeposit,
+    /// A pledgor pays more than is still claimed.
+    ClaimOverpaid,
 }
 
 impl Planted {
@@ -164,5 +180,13 @@ impl Planted {
         Self::RowForAllBeatsOwn,
         Self::DeclinedHelpGoesToFirm,
         Self::EntrustedBesideApplications,
+        Self::LimitForEachDeed,
+        Self::OrderCountsAgainstLimit,
+        Self::OfficerCancelsAlone,
+        Self::OfficerPairsWithFirm,
+        Self::OfficersMergeEmitters,
+        Self::RestrictedAccountTrades,
+        Self::ClosedAccountTakesDeposit,
+        Self::ClaimOverpaid,
     ];
 }

@@ -6,18 +6,24 @@ use registry_ledger::{
 };
 
 use super::calendar::{DAY_MS, beijing_midnight_ms};
-use super::pledges::{Contract, check_offer_life, covered, free, only, pledgee_of, pledgor_of};
+use super::pledges::{Contract, check_offer_life, covered, free, only, pledgee_of};
 use super::positions::Position;
 use super::registration::check_positive;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 /// Where more, less or other tonnes can be pledged.
 const RUNNING: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];
-/// Where all can be given back.
-const RELEASABLE: [PledgeState; 3] =
-    [PledgeState::Active, PledgeState::MarginCall, PledgeState::Defaulted];
 
 impl Model {
+    /// Where all can be given back.
+    fn releasable(&self) -> Vec<PledgeState> {
+        let mut states = vec![PledgeState::Active, PledgeState::MarginCall, PledgeState::Defaulted];
+        if self.has_eighth_rules() {
+            states.push(PledgeState::Enforcing);
+        }
+        states
+    }
+
     pub(super) fn refuse_stay(&self, contract: &Contract) -> Result<(), Refused> {
         match self.stays(contract.id) == 0 || self.plants(Planted::StayForgotten) {
             true => Ok(()),
@@ -52,7 +58,7 @@ impl Model {
         from: FreePosition,
         quantity: Quantity,
     ) -> Outcome {
-        only(actor, &pledgor_of(self.contract(id)?))?;
+        self.only_pledgor(actor, self.contract(id)?.pledgor)?;
         let contract = self.seen_in(id, version, &RUNNING)?;
         check_positive(quantity.0, "quantity_tco2e")?;
         let (pledgor, instrument) = (contract.pledgor, contract.instrument);
@@ -73,7 +79,7 @@ impl Model {
         part: Option<Quantity>,
     ) -> Outcome {
         only(actor, &pledgee_of(self.contract(id)?))?;
-        let contract = self.seen_in(id, version, &RELEASABLE)?;
+        let contract = self.seen_in(id, version, &self.releasable())?;
         self.refuse_stay(contract)?;
         let tonnes = part.map_or(contract.tonnes, |part| part.0.into());
         if tonnes <= 0 {
@@ -100,7 +106,7 @@ impl Model {
         version: u32,
         document: &str,
     ) -> Outcome {
-        let contract = self.seen_before(id, version, &RELEASABLE)?;
+        let contract = self.seen_before(id, version, &self.releasable())?;
         self.refuse_stay(contract)?;
         check_text(document, 200, "document")?;
         let tonnes = contract.tonnes;
@@ -109,7 +115,7 @@ impl Model {
     }
 
     /// To the registered position, wherever the tonnes came from.
-    fn give_back(&mut self, id: PledgeId, tonnes: i128) {
+    pub(super) fn give_back(&mut self, id: PledgeId, tonnes: i128) {
         let all = self.contract(id).is_ok_and(|contract| contract.tonnes == tonnes);
         if all {
             self.give_up_other(id);
@@ -132,7 +138,7 @@ impl Model {
         version: u32,
         offer: &SubstitutionOffer,
     ) -> Outcome {
-        only(actor, &pledgor_of(self.contract(id)?))?;
+        self.only_pledgor(actor, self.contract(id)?.pledgor)?;
         let contract = self.seen_in(id, version, &RUNNING)?;
         if contract.other.is_some() {
             return refuse(Reason::SubstitutionOpen, "pledge_id");
@@ -210,7 +216,8 @@ impl Model {
 
     pub(super) fn decline_other(&mut self, actor: &str, id: PledgeId, version: u32) -> Outcome {
         let contract = self.contract(id)?;
-        only(actor, &pledgor_of(contract)).or_else(|_| only(actor, &pledgee_of(contract)))?;
+        self.only_pledgor(actor, contract.pledgor)
+            .or_else(|_| only(actor, &pledgee_of(contract)))?;
         if self.seen_in(id, version, &RUNNING)?.other.is_none() {
             return refuse(Reason::NoSubstitution, "pledge_id");
         }

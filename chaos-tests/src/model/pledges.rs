@@ -45,8 +45,8 @@ pub(super) struct Contract {
     pub(super) activated_at: u64,
     pub(super) cure_deadline: Option<LedgerTime>,
     pub(super) claim: i128,
-    /// What each sale has brought the pledgee.
-    pub(super) sales: Vec<i128>,
+    /// What each sale and payment has brought the pledgee.
+    pub(super) brought: Vec<i128>,
     pub(super) other: Option<Substitution>,
 }
 
@@ -66,7 +66,7 @@ impl Contract {
     }
 
     pub(super) fn due(&self) -> i128 {
-        self.claim - self.sales.iter().sum::<i128>()
+        self.claim - self.brought.iter().sum::<i128>()
     }
 
     /// When an offer ends that nobody accepts.
@@ -141,7 +141,18 @@ impl Model {
                 self.enforce(*pledge, *version, document)
             }
             PledgeCommand::Sell { pledge, date, trade } => self.sell_pledged(*pledge, *date, trade),
+            PledgeCommand::PayClaim { pledge, version, amount } => {
+                self.pay_claim(actor, *pledge, *version, *amount)
+            }
             PledgeCommand::TakeProceeds { bank, amount } => self.take_proceeds(*bank, *amount),
+        }
+    }
+
+    pub(super) fn only_pledgor(&self, actor: &str, pledgor: AccountId) -> Result<(), Refused> {
+        if self.acts_for(actor, pledgor) {
+            Ok(())
+        } else {
+            refuse(Reason::NotCounterparty, "pledge_id")
         }
     }
 
@@ -321,10 +332,8 @@ impl Model {
 
     fn propose_pledge(&mut self, actor: &str, offer: &PledgeOffer) -> Outcome {
         let PledgeOffer { pledgor, pledgee, instrument, quantity, from, .. } = *offer;
-        if !self.has_account(pledgor) {
-            return refuse(Reason::UnknownAccount, "pledgor_account");
-        }
-        only(actor, &format!("firm/{}", pledgor.0))?;
+        self.check_open(pledgor, "pledgor_account")?;
+        self.only_pledgor(actor, pledgor)?;
         self.refuse_frozen(pledgor, "pledgor_account")?;
         if !self.banks.contains_key(&pledgee) {
             return refuse(Reason::UnknownBank, "pledgee_bank");
@@ -355,7 +364,7 @@ impl Model {
             activated_at: 0,
             cure_deadline: None,
             claim: 0,
-            sales: Vec::new(),
+            brought: Vec::new(),
             other: None,
         });
         self.step(id)
@@ -384,7 +393,8 @@ impl Model {
 
     fn decline_pledge(&mut self, actor: &str, id: PledgeId, version: u32) -> Outcome {
         let contract = self.contract(id)?;
-        only(actor, &pledgor_of(contract)).or_else(|_| only(actor, &pledgee_of(contract)))?;
+        self.only_pledgor(actor, contract.pledgor)
+            .or_else(|_| only(actor, &pledgee_of(contract)))?;
         self.seen_in(id, version, &[PledgeState::Proposed, PledgeState::Accepted])?;
         self.give_up(id, PledgeState::Declined);
         self.step(id)
@@ -486,7 +496,7 @@ impl Model {
             cure_deadline: contract.cure_deadline,
             stays: self.stays(contract.id),
             claim: Fen(fits(contract.claim)),
-            proceeds: Fen(fits(contract.sales.iter().sum())),
+            proceeds: Fen(fits(contract.brought.iter().sum())),
             substitution: contract.other,
         }
     }

@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, InstrumentCode,
-    OpeningBooks, OpeningHolding, Price, Quantity, Reason, Receipt,
+    OpeningBooks, OpeningHolding, ParameterName, Price, Quantity, Reason, Receipt,
 };
 
 use super::planted::Planted;
@@ -49,6 +49,9 @@ impl Model {
     pub(super) fn open_account(&mut self, uscc: &str, name: &str, kind: AccountKind) -> Outcome {
         check_uscc(uscc)?;
         check_text(name, 200, "name")?;
+        if kind == AccountKind::Person && !self.is_on(ParameterName::Persons) {
+            return refuse(Reason::SwitchedOff, "kind");
+        }
         if self.accounts.iter().any(|account| account.uscc == uscc) {
             return refuse(Reason::AccountExists, "uscc");
         }
@@ -67,9 +70,7 @@ impl Model {
         if self.later_rules < 5 {
             return refuse(Reason::RulesVersion, "rules_version");
         }
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(account, "account_id")?;
         if let Some(name) = name {
             check_text(name, 200, "name")?;
         }
@@ -220,8 +221,8 @@ impl Model {
     }
 
     pub(super) fn deposit(&mut self, account: AccountId, bank: BankId, amount: Fen) -> Outcome {
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
+        if !(self.is_closed(account) && self.plants(Planted::ClosedAccountTakesDeposit)) {
+            self.check_open(account, "account_id")?;
         }
         if !self.banks.contains_key(&bank) {
             return refuse(Reason::UnknownBank, "bank_id");
@@ -301,9 +302,7 @@ impl Model {
         account: AccountId,
         instrument: InstrumentCode,
     ) -> Result<(), Refused> {
-        if !self.has_account(account) {
-            return refuse(Reason::UnknownAccount, "account_id");
-        }
+        self.check_open(account, "account_id")?;
         if !self.instruments.contains_key(&instrument) {
             return refuse(Reason::WrongInstrument, "instrument");
         }

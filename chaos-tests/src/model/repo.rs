@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, BankId, Ledger, LedgerTime, ParameterName, Reason, Receipt, Repo, RepoCommand,
-    RepoId, RepoShortage, RepoState, RepoTerms, Scope,
+    RepoId, RepoShortage, RepoState, RepoTerms,
 };
 
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, day_number};
@@ -34,9 +34,7 @@ impl Model {
         self.check_repos_on()?;
         let sides = [(terms.seller, "seller_account"), (terms.buyer, "buyer_account")];
         for (account, field) in sides {
-            if !self.has_account(account) {
-                return refuse(Reason::UnknownAccount, field);
-            }
+            self.check_open(account, field)?;
         }
         for (bank, field) in [(terms.seller_bank, "seller_bank"), (terms.buyer_bank, "buyer_bank")]
         {
@@ -91,10 +89,7 @@ impl Model {
     }
 
     fn check_repos_on(&self) -> Result<(), Refused> {
-        match self.parameter_today(ParameterName::Repos, Scope::All).as_str() {
-            "off" => refuse(Reason::SwitchedOff, ""),
-            _ => Ok(()),
-        }
+        if self.is_on(ParameterName::Repos) { Ok(()) } else { refuse(Reason::SwitchedOff, "") }
     }
 
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Refused> {
@@ -105,7 +100,7 @@ impl Model {
         Ok(())
     }
 
-    fn known_repo(&self, id: RepoId) -> Result<Repo, Refused> {
+    pub(super) fn known_repo(&self, id: RepoId) -> Result<Repo, Refused> {
         match self.repos.iter().find(|repo| repo.id == id) {
             Some(repo) => Ok(*repo),
             None => refuse(Reason::UnknownRepo, "repo_id"),

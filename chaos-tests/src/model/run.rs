@@ -129,9 +129,11 @@ impl Run {
             self.seal().map_err(|difference| self.failure(None, difference))?;
             self.unsealed = Some(entry.log_index);
         }
+        let case = self.model.case(&entry.command);
         let expected = self.model.apply(&entry);
         let found = without_sentence(self.ledger.apply(&entry));
-        self.note(&found);
+        self.model.learn_numbers(&self.ledger);
+        self.note(&found, case);
         self.accepted |= found.outcome.is_ok();
         same(|| "the answer".to_owned(), &expected, &found)
             .map_err(|difference| self.failure(Some(entry), difference))?;
@@ -141,7 +143,7 @@ impl Run {
         Ok(())
     }
 
-    fn note(&mut self, answer: &Answer) {
+    fn note(&mut self, answer: &Answer, case: Option<String>) {
         let name = match &answer.outcome {
             Ok(receipt) => {
                 let debug = format!("{receipt:?}");
@@ -149,6 +151,10 @@ impl Run {
             }
             Err(rejection) => rejection.reason.code().to_owned(),
         };
+        if let Some(case) = case {
+            let how = if answer.outcome.is_ok() { "done" } else { &name };
+            *self.seen.entry(format!("{case}: {how}")).or_default() += 1;
+        }
         *self.seen.entry(name).or_default() += 1;
     }
 

@@ -8,6 +8,7 @@ use registry_ledger::{
 use sha2::{Digest as _, Sha256};
 
 use super::day::{Day, Deal, amount};
+use super::restrictions::Sale;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 /// What a new trade has to get along with.
@@ -92,7 +93,7 @@ impl Model {
         }
         let mut before = day.before.clone();
         for (i, trade) in chunk.trades.iter().enumerate() {
-            self.check_trade(day, &before, trade, &format!("chunk.trades[{i}]"))?;
+            self.check_trade(day, &before, trade, Sale::Voluntary, &format!("chunk.trades[{i}]"))?;
             before.add(trade);
         }
         let day = self.day_mut(chunk.date);
@@ -111,6 +112,7 @@ impl Model {
         day: &Day,
         before: &Before,
         trade: &Trade,
+        sale: Sale,
         at: &str,
     ) -> Result<(), Refused> {
         let bad = |reason, name: &str| refuse(reason, format!("{at}.{name}"));
@@ -125,12 +127,7 @@ impl Model {
         if !day.instruments.contains(&trade.instrument) {
             return bad(Reason::WrongInstrument, "instrument");
         }
-        if !self.has_account(trade.buyer) {
-            return bad(Reason::UnknownAccount, "buyer_account");
-        }
-        if !self.has_account(trade.seller) {
-            return bad(Reason::UnknownAccount, "seller_account");
-        }
+        self.check_traders(trade, sale).or_else(|(reason, side)| bad(reason, &side))?;
         if !self.banks.contains_key(&trade.buyer_bank) {
             return bad(Reason::UnknownBank, "buyer_bank");
         }
@@ -240,7 +237,7 @@ impl Model {
                 return refuse(Reason::TradeDuplicate, "replacement.trade_number");
             }
             let before = Before::of(day, Some(number));
-            self.check_trade(day, &before, trade, "replacement")?;
+            self.check_trade(day, &before, trade, Sale::Voluntary, "replacement")?;
         }
         let day = self.day_mut(date);
         match replacement {

@@ -27,6 +27,7 @@ fn needs_checker(command: &Command) -> bool {
         | Command::UseReserve { .. }
         | Command::SuspendDay(_)
         | Command::ResumeDay(_)
+        | Command::Holder(_)
         | Command::Freeze(_) => true,
         Command::Pledge(command) => matches!(
             command,
@@ -80,6 +81,7 @@ impl Audited {
     fn apply(&mut self, entry: &Entry) -> Option<Receipt> {
         self.model.apply(entry);
         let outcome = self.ledger.apply(entry).outcome;
+        self.model.learn_numbers(&self.ledger);
         self.ledger.seal();
         for event in self.ledger.take_events() {
             let read = self
@@ -183,6 +185,12 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "HelpApproved",
         "HelpDeclined",
         "SurrenderEntrusted",
+        "AccountRestricted",
+        "RestrictionLifted",
+        "LimitsSet",
+        "AccountClosed",
+        "Reorganised",
+        "ClaimPaid",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

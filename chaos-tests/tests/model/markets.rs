@@ -3,6 +3,8 @@
 //! `REGISTRY_MODEL_SEED` and `REGISTRY_MODEL_COMMANDS` choose the first seed
 //! and the number of commands; a failure prints the values that repeat it.
 
+use std::collections::BTreeSet;
+
 use registry_chaos_tests::model::{
     Failure, Model, Planted, Rng, Run, Seen, Workload, hostile_command,
 };
@@ -58,6 +60,50 @@ fn add(seen: &mut Seen, more: &Seen) {
         *seen.entry(name.clone()).or_default() += count;
     }
 }
+
+/// Cases of an account's life, and how each has to end at least once.
+const CASES: &[&str] = &[
+    "limits: done",
+    "deed under limits: done",
+    "deed under limits: SECOND_PERSON_NEEDED",
+    "order Surrender: done",
+    "order Cancellation: done",
+    "order Help: done",
+    "order Pledge: done",
+    "order Addition: done",
+    "order Substitution: done",
+    "order RepoOffer: done",
+    "order Withdrawal: done",
+    "order ClaimPayment: done",
+    "order RepoAcceptance: done",
+    "order Cancellation: WRONG_DECIDERS",
+    "order Pledge: WRONG_DECIDERS",
+    "order Withdrawal: ACCOUNT_RESTRICTED",
+    "restriction: done",
+    "restriction: TOO_LONG",
+    "lifting: done",
+    "closure with nothing: done",
+    "closure with tonnes: ACCOUNT_IN_USE",
+    "closure with money: ACCOUNT_IN_USE",
+    "closure with a freeze: ACCOUNT_IN_USE",
+    "closure with a restriction: ACCOUNT_IN_USE",
+    "closure with a surrender: ACCOUNT_IN_USE",
+    "closure with an obligation: ACCOUNT_IN_USE",
+    "closure with a repo: ACCOUNT_IN_USE",
+    "closure with a trade: ACCOUNT_IN_USE",
+    "closure with a province: ACCOUNT_IN_USE",
+    "transfer by a province: done",
+    "transfer by a province: WRONG_DECIDERS",
+    "transfer by a province: OTHER_PROVINCE",
+    "transfer with a liable account: done",
+    "person: done",
+    "person: SWITCHED_OFF",
+    "claim paid in part: done",
+    "claim paid in part: CLAIM_EXCEEDED",
+    "claim paid in full: done",
+    "release while enforcing: done",
+    "release while enforcing: PLEDGE_NOT_ACTIVE",
+];
 
 /// Comparing says something only about answers that were given.
 fn assert_everything_was_seen(seen: &Seen) {
@@ -136,11 +182,12 @@ fn assert_everything_was_seen(seen: &Seen) {
         "entrusted",
         "day put away",
     ];
-    let wanted = reasons.map(|reason| reason.code()).chain(receipts);
+    let wanted = reasons.map(|reason| reason.code()).chain(receipts).chain(CASES.iter().copied());
     let missing: Vec<_> = wanted.filter(|name| !seen.contains_key(*name)).collect();
     assert!(missing.is_empty(), "never seen: {missing:?}; seen: {seen:#?}");
     let refused: u64 = Reason::ALL.iter().filter_map(|reason| seen.get(reason.code())).sum();
-    let all: u64 = seen.values().sum();
+    let answers = seen.iter().filter(|(name, _)| !name.contains(':'));
+    let all: u64 = answers.map(|(_, count)| count).sum();
     let percent = refused * 100 / all;
     assert!((10..45).contains(&percent), "{percent} % of the commands were refused: {seen:#?}");
 }
@@ -154,9 +201,13 @@ fn notice(planted: Planted) -> Option<Box<Failure>> {
 
 #[test]
 fn a_model_with_one_wrong_rule_is_noticed() {
+    let mut seeds = BTreeSet::new();
     for planted in Planted::ALL {
         let Some(failure) = notice(*planted) else { panic!("{planted:?} was not noticed") };
-        let sound = Run::new(failure.seed, Model::new(), CHECK_EVERY).play(COMMANDS_PER_SEED).err();
+        seeds.insert(failure.seed);
+    }
+    for seed in seeds {
+        let sound = Run::new(seed, Model::new(), CHECK_EVERY).play(COMMANDS_PER_SEED).err();
         assert!(sound.is_none(), "the sound model differs, too: {}", sound.unwrap());
     }
 }
@@ -186,6 +237,7 @@ fn hostile_commands_break_nothing() {
             let entry = workload.next_entry(&model);
             model.apply(&entry);
             ledger.apply(&entry);
+            model.learn_numbers(&ledger);
         }
         let mut digest = ledger.seal().state_digest;
         for step in 0..600_u64 {

@@ -13,9 +13,15 @@ impl Workload {
         format!("registry/officer-{number}")
     }
 
+    /// Seldom a closed one.
     pub(super) fn some_account(&mut self, model: &Model) -> Option<AccountId> {
+        if self.favourite.is_some() && self.rng.chance(70) {
+            return self.favourite;
+        }
         let last = model.last_account().0;
-        (last > 0).then(|| AccountId(1 + self.rng.below(u64::from(last)) as u32))
+        let mut any = || AccountId(1 + self.rng.below(u64::from(last)) as u32);
+        let first = (last > 0).then(&mut any)?;
+        Some(if model.is_closed(first) { any() } else { first })
     }
 
     pub(super) fn some_bank(&mut self, model: &Model) -> Option<BankId> {

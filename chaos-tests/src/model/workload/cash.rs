@@ -78,7 +78,7 @@ impl Workload {
     }
 
     /// Some of an account's available money.
-    fn some_money(&mut self, model: &Model) -> Option<(AccountId, BankId, Fen)> {
+    pub(super) fn some_money(&mut self, model: &Model) -> Option<(AccountId, BankId, Fen)> {
         for _ in 0..8 {
             let (account, bank) = (self.some_account(model)?, self.some_bank(model)?);
             let all = i64::try_from(model.positions.cash(account, bank)).ok()?;

@@ -3,7 +3,7 @@
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand as Asking, ComplianceYear,
     Date, DayState, InstrumentCode, Obligation, ParameterName, ProvinceCode, Quantity, Scope,
-    Surrender, SurrenderState, TransferCause,
+    Succession, Surrender, SurrenderState, TransferCause,
 };
 
 use super::{Asked, Workload};
@@ -204,7 +204,7 @@ impl Workload {
         None
     }
 
-    fn apply_surrender(&mut self, model: &Model) -> Option<Asking> {
+    pub(super) fn apply_surrender(&mut self, model: &Model) -> Option<Asking> {
         let (line, instrument, most) = self.some_means(model)?;
         let part = self.rng.between(1, most);
         let quantity = Quantity(if self.rng.chance(50) { most } else { part });
@@ -306,7 +306,9 @@ impl Workload {
         ];
         let cause = *self.rng.pick(&causes)?;
         let (document, document_sha256) = (self.text(200), self.hash());
-        let command = Asking::Transfer { cause, from, to, part, document, document_sha256 };
+        let succession = Succession::default();
+        let command =
+            Asking::Transfer { cause, from, to, part, document, document_sha256, succession };
         (from != to).then_some(command)
     }
 }

@@ -58,14 +58,14 @@ impl Workload {
     /// The next version of the rules; the last one again when all are in force.
     fn activation(&mut self, model: &Model) -> Command {
         let rules_version = (model.later_rules + 2).min(RULES_KNOWN);
-        // Never blank: a market that begins by the newest rules waits for this approval.
+        // Never blank: a market that begins by later rules waits for this approval.
         let document = format!("notice {}", self.text(190));
         Command::Cluster(ClusterCommand::ActivateRules { rules_version, document })
     }
 
-    /// Puts the newest rules in force, step by step; none when they are.
-    pub(super) fn newest_rules(&mut self, model: &Model) -> Option<Asked> {
-        if model.later_rules + 1 >= RULES_KNOWN {
+    /// Puts the rules by which the market begins in force, step by step; none when they are.
+    pub(super) fn first_rules(&mut self, model: &Model) -> Option<Asked> {
+        if model.later_rules + 1 >= self.first_rules {
             return None;
         }
         if let Some(waiting) = model.waiting.first().filter(|open| open.expires_at > model.now) {

@@ -30,7 +30,7 @@ impl Workload {
     }
 
     /// Some of what a freeze holds, or all of it.
-    fn execution(&mut self, model: &Model) -> Option<Command> {
+    pub(super) fn execution(&mut self, model: &Model) -> Option<Command> {
         let holding: Vec<_> = model
             .standing()
             .iter()

@@ -12,7 +12,7 @@ use crate::model::compliance::vintage;
 use crate::model::help::helper_of;
 
 /// The party that the command names asks.
-fn by_party(command: Asking) -> Asked {
+pub(super) fn by_party(command: Asking) -> Asked {
     let actor = match &command {
         Asking::AskHelp { account, .. }
         | Asking::GiveHelp { helper: account, .. }
@@ -55,7 +55,7 @@ impl Workload {
     }
 
     /// Now and then for more than the helper has: that shows only when it gives.
-    fn ask_help(&mut self, model: &Model) -> Option<Asking> {
+    pub(super) fn ask_help(&mut self, model: &Model) -> Option<Asking> {
         let (line, instrument) = self.some_debt(model)?;
         let (account, year) = (line.account, line.year);
         let mut helpers: Vec<_> = (1..=model.last_account().0).map(AccountId).collect();
@@ -80,7 +80,7 @@ impl Workload {
         Some(request)
     }
 
-    fn give_help(&mut self, model: &Model) -> Option<Asking> {
+    pub(super) fn give_help(&mut self, model: &Model) -> Option<Asking> {
         let asked = self.some_surrender(model, |state| state == SurrenderState::Asked)?;
         Some(Asking::GiveHelp { helper: helper_of(&asked)?, surrender: asked.number })
     }

@@ -1,11 +1,11 @@
 //! Commands at the ends of every range, with as many faults as come along.
 
 use registry_ledger::{
-    AccountId, AccountKind, AllocationKind, BankId, BankReference, Chunk, Command,
-    ComplianceCommand, ComplianceYear, Date, Fen, FreePosition, FreezeCommand, FreezeId,
-    FreezeTarget, InstrumentCode, LedgerTime, Manifest, OpeningBooks, OpeningHolding,
-    PledgeCommand, PledgeId, Price, ProvinceCode, Quantity, Trade, TradeKind, TradeNumber,
-    TransferCause,
+    AccountId, AccountKind, AllocationKind, Allowance, Authority, BankId, BankReference, Chunk,
+    Command, ComplianceCommand, ComplianceYear, Date, Fen, FreePosition, FreezeCommand, FreezeId,
+    FreezeTarget, HolderCommand, InstrumentCode, LedgerTime, Manifest, OpeningBooks,
+    OpeningHolding, PledgeCommand, PledgeId, Price, ProvinceCode, Quantity, Restricted, Succession,
+    Trade, TradeKind, TradeNumber, TransferCause,
 };
 
 use crate::model::registration::uscc_check_character;
@@ -29,7 +29,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         some.extend(some.clone());
         some
     };
-    match rng.below(46) {
+    match rng.below(50) {
         0 => Command::MoveHolding {
             account: account(rng, model),
             instrument: instrument(rng),
@@ -99,7 +99,29 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
             super::repo::hostile(rng, model, extreme)
         }
         37 => super::parameters::hostile(rng, date),
+        38..42 => Command::Holder(hostile_holder(rng, model, date)),
         _ => Command::Compliance(hostile_compliance(rng, model, date)),
+    }
+}
+
+fn hostile_holder(rng: &mut Rng, model: &Model, date: Date) -> HolderCommand {
+    let (account, by) = (account(rng, model), Authority::Registry);
+    let document = if rng.chance(80) { "x" } else { "" }.to_owned();
+    match rng.below(6) {
+        0 => {
+            let (scope, reason) = (Restricted::All, document.clone());
+            HolderCommand::Restrict { account, by, scope, reason, document }
+        }
+        1 => HolderCommand::Lift { account, restriction: extreme(rng) as u64, by, document },
+        2 | 3 => {
+            let limits = Allowance { quantity: Quantity(extreme(rng)), amount: Fen(extreme(rng)) };
+            HolderCommand::SetLimits { account, limits: Some(limits), document }
+        }
+        4 => {
+            let successor = Some(self::account(rng, model));
+            HolderCommand::Close { account, successor, document }
+        }
+        _ => HolderCommand::Order { account, command: Box::new(hostile_cash(rng, model, date)) },
     }
 }
 
@@ -187,6 +209,10 @@ fn hostile_compliance(rng: &mut Rng, model: &Model, date: Date) -> ComplianceCom
             part: rng.chance(80).then_some((instrument, quantity)),
             document,
             document_sha256: [0; 32],
+            succession: Succession {
+                province: rng.chance(20).then_some(province),
+                liable: rng.chance(50).then(|| self::account(rng, model)),
+            },
         },
     }
 }

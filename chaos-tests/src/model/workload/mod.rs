@@ -5,29 +5,36 @@
 mod books;
 mod calls;
 mod cash;
+mod closure;
 mod compliance;
 mod compliance_faults;
 mod control;
 mod day_faults;
 mod day_steps;
+mod deciders;
 mod entrusted;
 mod faults;
 mod freezes;
 mod help;
+mod holders;
 mod hostile;
 mod inclusive;
+mod limits;
 mod market;
 mod market_faults;
 mod parameters;
 mod pledge_faults;
 mod pledges;
 mod repo;
+mod restrictions;
 mod trade_faults;
 mod trades;
 
 use std::collections::BTreeMap;
 
-use registry_ledger::{Command, Date, Entry, Genesis, LedgerTime, Member, Request};
+use registry_ledger::{
+    AccountId, Command, Date, Entry, Genesis, LedgerTime, Member, RULES_KNOWN, Request,
+};
 use sha2::{Digest as _, Sha256};
 
 use super::calendar::{DAY_MS, beijing_midnight_ms};
@@ -55,12 +62,16 @@ pub struct Workload {
     sent: Vec<Entry>,
     /// Until so many requests were made, expired answers may not be forgotten yet.
     forgetting_until: u64,
-    /// Whether the market begins by the newest rules.
-    begins_new: bool,
+    /// The version of the rules by which the market begins.
+    first_rules: u32,
     /// What each content proposed so far stands for.
     proposed: BTreeMap<Vec<u8>, Command>,
     /// What is asked next, whatever happens.
     queued: Vec<Asked>,
+    /// The account that the call being made is likely to be about.
+    favourite: Option<AccountId>,
+    /// Set when an account was opened in order to be closed next.
+    closing: bool,
 }
 
 impl Workload {
@@ -69,7 +80,11 @@ impl Workload {
     pub fn new(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let clock_ms = 1_626_397_200_000 + DAY_MS * rng.between(0, 1_000);
-        let begins_new = rng.chance(50);
+        let first_rules = match rng.below(10) {
+            0..4 => 1,
+            4 => RULES_KNOWN - 1,
+            _ => RULES_KNOWN,
+        };
         Self {
             rng,
             term: 1,
@@ -82,9 +97,11 @@ impl Workload {
             chunks_wanted: 3,
             sent: Vec::new(),
             forgetting_until: 0,
-            begins_new,
+            first_rules,
             proposed: BTreeMap::new(),
             queued: Vec::new(),
+            favourite: None,
+            closing: false,
         }
     }
 
@@ -114,12 +131,16 @@ impl Workload {
     }
 
     fn ask(&mut self, model: &Model) -> Asked {
+        let asked = self.choose(model);
+        self.handed_in(model, asked)
+    }
+
+    fn choose(&mut self, model: &Model) -> Asked {
         if !model.bootstrapped {
             return if self.rng.chance(50) { self.genesis() } else { self.market_call(model) };
         }
-        if self.begins_new
-            && model.days.is_empty()
-            && let Some(asked) = self.newest_rules(model)
+        if model.days.is_empty()
+            && let Some(asked) = self.first_rules(model)
         {
             return asked;
         }
@@ -127,6 +148,9 @@ impl Workload {
             return self.market_call(model);
         }
         if let Some(asked) = self.queued.pop() {
+            return asked;
+        }
+        if let Some(asked) = self.eighth_rules_call(model) {
             return asked;
         }
         let roll = self.rng.below(114);

@@ -19,12 +19,20 @@ fn setting(name: Name, scope: Scope, text: &str) -> Setting {
     setting
 }
 
+/// From today on.
+pub(super) fn switch(name: Name, text: &str) -> Command {
+    let setting = setting(name, Scope::All, text);
+    Command::SetParameter { setting, valid_from: None, document: "notice".to_owned() }
+}
+
 impl Workload {
     pub(super) fn parameter_call(&mut self, model: &Model) -> Option<Asked> {
-        let off = model.parameter_today(Name::Repos, Scope::All) == "off";
-        let mut setting = match off && self.rng.chance(60) {
-            true => setting(Name::Repos, Scope::All, "on"),
-            false => self.some_setting(model)?,
+        let mut setting = if !model.is_on(Name::Repos) && self.rng.chance(60) {
+            setting(Name::Repos, Scope::All, "on")
+        } else if model.is_on(Name::SecondPerson) && self.rng.chance(60) {
+            setting(Name::SecondPerson, Scope::All, "off")
+        } else {
+            self.some_setting(model)?
         };
         let free = model.first_free_day(setting.name()).unwrap_or(beijing_day(model.now));
         let mut valid_from = match self.rng.below(10) {
@@ -73,6 +81,7 @@ impl Workload {
             Name::CarryOverBase => (or_all(year), &["0", "777", "10000", "25000"]),
             Name::CarryOverShare => (or_all(year), &["0", "33.33", "150", "1000"]),
             Name::Repos => (Scope::All, &["off", "off", "on"]),
+            Name::SecondPerson | Name::Persons => (Scope::All, &["on", "on", "off"]),
         };
         Some(setting(name, scope, self.rng.pick(values)?))
     }

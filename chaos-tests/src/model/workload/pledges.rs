@@ -146,7 +146,11 @@ impl Workload {
             (PledgeState::Defaulted, 0) => {
                 (pledgee, PledgeCommand::Release { pledge, version, quantity: None })
             }
-            (PledgeState::Defaulted, 1) => {
+            (PledgeState::Enforcing, 0) if self.rng.chance(50) => {
+                let quantity = self.rng.chance(50).then_some(Quantity(1));
+                (pledgee, PledgeCommand::Release { pledge, version, quantity })
+            }
+            (PledgeState::Defaulted, 1) | (PledgeState::Enforcing, 0) => {
                 let document = self.text(200);
                 (self.officer(), PledgeCommand::ReleaseByCourt { pledge, version, document })
             }

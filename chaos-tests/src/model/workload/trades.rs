@@ -6,10 +6,17 @@ use super::Workload;
 use crate::model::Model;
 use crate::model::day::{Day, amount};
 use crate::model::positions::Position;
+use crate::model::restrictions::Sale;
 
 impl Workload {
     /// A valid trade of the day; most can deliver.
     pub(super) fn trade(&mut self, model: &Model, day: &Day) -> Option<Trade> {
+        let allowed = |trade: &Trade| model.check_traders(trade, Sale::Voluntary).is_ok();
+        (0..8).find_map(|_| self.any_trade(model, day).filter(allowed))
+    }
+
+    /// The same, whether or not its sides are restricted or closed.
+    pub(super) fn any_trade(&mut self, model: &Model, day: &Day) -> Option<Trade> {
         let instruments: Vec<_> = day.instruments.iter().copied().collect();
         let instrument = *self.rng.pick(&instruments)?;
         let block = self.rng.chance(8);

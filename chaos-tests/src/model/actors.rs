@@ -1,0 +1,61 @@
+//! Who somebody is, by the name in the certificate, and which two may decide together.
+
+use registry_ledger::{AccountId, Command, ComplianceCommand, HolderCommand, Reason};
+
+use super::{Model, Planted, Refused, refuse};
+
+pub(super) fn is_officer(actor: &str) -> bool {
+    actor.starts_with("registry/")
+}
+
+/// What two officers may order on a firm's written request.
+pub(super) fn is_open_to_officers(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::RequestWithdrawal { .. }
+            | Command::Compliance(
+                ComplianceCommand::ApplySurrender { .. } | ComplianceCommand::Cancel { .. }
+            )
+    )
+}
+
+impl Model {
+    /// `firm/17`, and since the eighth version of the rules `firm/17-a`.
+    pub(super) fn acts_for(&self, actor: &str, account: AccountId) -> bool {
+        let firm = match actor.split_once('-') {
+            Some((firm, _)) if self.has_eighth_rules() => firm,
+            _ => actor,
+        };
+        firm == format!("firm/{}", account.0)
+    }
+
+    /// Of all other commands the client port knows who may propose and approve them.
+    pub(super) fn check_deciders(
+        &self,
+        maker: &str,
+        checker: &str,
+        command: &Command,
+    ) -> Result<(), Refused> {
+        let right = match command {
+            Command::Holder(HolderCommand::Order { account, command }) => {
+                self.may_order([maker, checker], *account, command)
+            }
+            Command::Compliance(ComplianceCommand::Transfer { succession, .. }) => {
+                let proposes = |province| maker == format!("province/{province}");
+                succession.province.is_none_or(proposes)
+                    || self.plants(Planted::OfficersMergeEmitters)
+            }
+            _ => true,
+        };
+        if right { Ok(()) } else { refuse(Reason::WrongDeciders, "proposal_id") }
+    }
+
+    fn may_order(&self, both: [&str; 2], account: AccountId, command: &Command) -> bool {
+        let officers = match self.plants(Planted::OfficerPairsWithFirm) {
+            true => both.into_iter().any(is_officer),
+            false => both.into_iter().all(is_officer),
+        };
+        both.iter().all(|actor| self.acts_for(actor, account))
+            || (officers && is_open_to_officers(command))
+    }
+}

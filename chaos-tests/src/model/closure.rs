@@ -1,0 +1,107 @@
+//! The end of an account, and all that stands in its way.
+
+use registry_ledger::{
+    AccountId, CashBalance, Closure, Holding, Reason, Receipt, RepoState, SurrenderState,
+    TradeStatus,
+};
+
+use super::help::helper_of;
+use super::{Model, Outcome, Refused, check_text, refuse};
+
+type Has = fn(&Model, AccountId) -> bool;
+
+/// What keeps an account from being closed.
+const OBSTACLES: [(&str, Has); 10] = [
+    ("tonnes", Model::has_tonnes),
+    ("money", Model::has_money),
+    ("a debt", |model, id| model.debtors().iter().any(|(debtor, ..)| *debtor == id)),
+    ("a freeze", |model, id| model.standing().iter().any(|order| order.account == id)),
+    ("a restriction", |model, id| model.restrictions_of(id).next().is_some()),
+    ("a surrender", Model::has_waiting_surrender),
+    ("an obligation", Model::has_open_obligation),
+    ("a repo", Model::has_running_repo),
+    ("a trade", Model::has_unsettled_trade),
+    ("a province", |model, id| {
+        model.province_of(id).is_some_and(|province| model.own_account(province) == Some(id))
+    }),
+];
+
+impl Model {
+    pub(super) fn is_closed(&self, account: AccountId) -> bool {
+        self.closures.contains_key(&account)
+    }
+
+    /// An account that a command may name.
+    pub(super) fn check_open(&self, account: AccountId, field: &str) -> Result<(), Refused> {
+        if !self.has_account(account) {
+            return refuse(Reason::UnknownAccount, field);
+        }
+        if self.is_closed(account) { refuse(Reason::AccountClosed, field) } else { Ok(()) }
+    }
+
+    /// The first that there is.
+    pub(super) fn obstacle(&self, account: AccountId) -> Option<&'static str> {
+        OBSTACLES.iter().find(|(_, has)| has(self, account)).map(|(name, _)| *name)
+    }
+
+    fn has_tonnes(&self, account: AccountId) -> bool {
+        let mut all = self.positions.instruments_of(account).into_iter();
+        all.any(|code| self.positions.holding(account, code) != Holding::default())
+    }
+
+    fn has_money(&self, account: AccountId) -> bool {
+        let mut all = self.positions.banks_of(account).into_iter();
+        all.any(|bank| self.cash_balance(account, bank) != CashBalance::default())
+    }
+
+    fn has_waiting_surrender(&self, account: AccountId) -> bool {
+        self.surrenders().iter().any(|entry| {
+            [SurrenderState::Asked, SurrenderState::Pending].contains(&entry.state)
+                && (entry.account == account || helper_of(entry) == Some(account))
+        })
+    }
+
+    pub(super) fn has_open_obligation(&self, account: AccountId) -> bool {
+        self.emissions().iter().filter(|entry| entry.account == account).any(|entry| {
+            let approved = self.means(account, entry.year, SurrenderState::Approved).total();
+            self.owed(account, entry.year).is_ok_and(|owed| owed > approved)
+        })
+    }
+
+    fn has_running_repo(&self, account: AccountId) -> bool {
+        self.repos.iter().any(|repo| {
+            [RepoState::Proposed, RepoState::Open].contains(&repo.state)
+                && [repo.terms.seller, repo.terms.buyer].contains(&account)
+        })
+    }
+
+    fn has_unsettled_trade(&self, account: AccountId) -> bool {
+        self.days.values().flat_map(|day| &day.deals).any(|deal| {
+            matches!(deal.status, TradeStatus::Accepted | TradeStatus::Held(_))
+                && [deal.trade.seller, deal.trade.buyer].contains(&account)
+        })
+    }
+
+    pub(super) fn close_account(
+        &mut self,
+        account: AccountId,
+        successor: Option<AccountId>,
+        document: &str,
+    ) -> Outcome {
+        const SUCCESSOR: &str = "successor_account_id";
+        self.check_open(account, "account_id")?;
+        if let Some(successor) = successor {
+            self.check_open(successor, SUCCESSOR)?;
+            if successor == account {
+                return refuse(Reason::SelfTransfer, SUCCESSOR);
+            }
+        }
+        check_text(document, 200, "document")?;
+        if self.obstacle(account).is_some() {
+            return refuse(Reason::AccountInUse, "account_id");
+        }
+        let closure = Closure { successor, document: document.to_owned(), closed_at: self.now };
+        self.closures.insert(account, closure);
+        Ok(Receipt::Account(account))
+    }
+}

@@ -1,0 +1,209 @@
+//! Deeds: by one person within the account's limits, or ordered by two.
+
+use registry_ledger::{
+    AccountId, Allowance, Command, ComplianceCommand, Fen, ParameterName, PledgeCommand, PledgeId,
+    Quantity, Reason, Receipt, RepoCommand,
+};
+
+use super::actors::is_officer;
+use super::calendar::beijing_day;
+use super::help::helper_of;
+use super::positions::fits;
+use super::{Model, Outcome, Planted, check_text, refuse};
+
+/// The rows of the table of deeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DeedKind {
+    Surrender,
+    Cancellation,
+    Help,
+    Pledge,
+    Addition,
+    Substitution,
+    RepoOffer,
+    Withdrawal,
+    ClaimPayment,
+    RepoAcceptance,
+}
+
+/// What a command commits of an account.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Deed {
+    pub(super) kind: DeedKind,
+    pub(super) account: AccountId,
+    pub(super) tonnes: i128,
+    pub(super) fen: i128,
+}
+
+impl Deed {
+    fn of_tonnes(kind: DeedKind, account: AccountId, quantity: Quantity) -> Self {
+        Self { kind, account, tonnes: quantity.0.into(), fen: 0 }
+    }
+
+    fn of_money(kind: DeedKind, account: AccountId, fen: i128) -> Self {
+        Self { kind, account, tonnes: 0, fen }
+    }
+}
+
+/// Every limit ever set or taken away, and the deeds that count against one.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LimitBook {
+    set: Vec<(AccountId, Option<Allowance>)>,
+    /// With the number of their day in Beijing.
+    done_alone: Vec<(i64, Deed)>,
+}
+
+impl Model {
+    /// None for another command, and for one about something that there is not.
+    pub(super) fn deed(&self, command: &Command) -> Option<Deed> {
+        match command {
+            Command::RequestWithdrawal { account, amount, .. } => {
+                Some(Deed::of_money(DeedKind::Withdrawal, *account, amount.0.into()))
+            }
+            Command::Compliance(command) => self.compliance_deed(command),
+            Command::Pledge(command) => self.pledge_deed(command),
+            Command::Repo(RepoCommand::Propose { terms, .. }) => {
+                Some(Deed::of_tonnes(DeedKind::RepoOffer, terms.seller, terms.quantity))
+            }
+            Command::Repo(RepoCommand::Accept { repo, account }) => {
+                let terms = self.known_repo(*repo).ok()?.terms;
+                let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
+                let deed = Deed::of_money(DeedKind::RepoAcceptance, *account, fen);
+                (terms.buyer == *account).then_some(deed)
+            }
+            _ => None,
+        }
+    }
+
+    /// Who is not the pledgor commits nothing by a pledge, and is told so by its own rule.
+    pub(super) fn deed_by(&self, actor: &str, command: &Command) -> Option<Deed> {
+        let of_pledge = matches!(command, Command::Pledge(_));
+        self.deed(command).filter(|deed| !of_pledge || self.acts_for(actor, deed.account))
+    }
+
+    fn compliance_deed(&self, command: &ComplianceCommand) -> Option<Deed> {
+        match *command {
+            ComplianceCommand::ApplySurrender { account, quantity, .. } => {
+                Some(Deed::of_tonnes(DeedKind::Surrender, account, quantity))
+            }
+            ComplianceCommand::Cancel { account, quantity, .. } => {
+                Some(Deed::of_tonnes(DeedKind::Cancellation, account, quantity))
+            }
+            ComplianceCommand::GiveHelp { helper, surrender } => {
+                let asked = self.surrenders().iter().find(|entry| entry.number == surrender)?;
+                let deed = Deed::of_tonnes(DeedKind::Help, helper, asked.quantity);
+                (helper_of(asked) == Some(helper)).then_some(deed)
+            }
+            _ => None,
+        }
+    }
+
+    fn pledge_deed(&self, command: &PledgeCommand) -> Option<Deed> {
+        let pledgor = |id: &PledgeId| self.contract(*id).ok().map(|contract| contract.pledgor);
+        Some(match command {
+            PledgeCommand::Propose(offer) => {
+                Deed::of_tonnes(DeedKind::Pledge, offer.pledgor, offer.quantity)
+            }
+            PledgeCommand::Add { pledge, quantity, .. } => {
+                Deed::of_tonnes(DeedKind::Addition, pledgor(pledge)?, *quantity)
+            }
+            PledgeCommand::Substitute { pledge, offer, .. } => {
+                Deed::of_tonnes(DeedKind::Substitution, pledgor(pledge)?, offer.quantity)
+            }
+            PledgeCommand::PayClaim { pledge, amount, .. } => {
+                Deed::of_money(DeedKind::ClaimPayment, pledgor(pledge)?, amount.0.into())
+            }
+            _ => return None,
+        })
+    }
+
+    pub(super) fn own_limits(&self, account: AccountId) -> Option<Allowance> {
+        self.limits.set.iter().rfind(|(of, _)| *of == account).and_then(|(_, limits)| *limits)
+    }
+
+    /// None where one person may commit anything.
+    pub(super) fn limits_of(&self, account: AccountId) -> Option<Allowance> {
+        let nothing = Allowance { quantity: Quantity(0), amount: Fen(0) };
+        let by_parameter = || self.is_on(ParameterName::SecondPerson).then_some(nothing);
+        self.own_limits(account).or_else(by_parameter)
+    }
+
+    pub(super) fn used_today(&self, account: AccountId) -> Allowance {
+        let today = beijing_day(self.now);
+        let all = self.limits.done_alone.iter();
+        let own = all.filter(|(day, deed)| *day == today && deed.account == account);
+        let sum = |of: fn(&Deed) -> i128| fits(own.clone().map(|(_, deed)| of(deed)).sum());
+        Allowance { quantity: Quantity(sum(|deed| deed.tonnes)), amount: Fen(sum(|deed| deed.fen)) }
+    }
+
+    pub(super) fn is_beyond_limits(&self, deed: &Deed) -> bool {
+        let Some(limits) = self.limits_of(deed.account) else { return false };
+        let used = match self.plants(Planted::LimitForEachDeed) {
+            true => Allowance::default(),
+            false => self.used_today(deed.account),
+        };
+        let beyond =
+            |more: i128, used: i64, limit: i64| more > 0 && i128::from(used) + more > limit.into();
+        beyond(deed.tonnes, used.quantity.0, limits.quantity.0)
+            || beyond(deed.fen, used.amount.0, limits.amount.0)
+    }
+
+    /// A deed of one person.
+    pub(super) fn do_alone(&mut self, actor: &str, deed: Deed, command: &Command) -> Outcome {
+        self.check_deed_allowed(&deed, command)?;
+        let officer_cancels = deed.kind == DeedKind::Cancellation
+            && is_officer(actor)
+            && !self.plants(Planted::OfficerCancelsAlone);
+        if officer_cancels || self.is_beyond_limits(&deed) {
+            return refuse(Reason::SecondPersonNeeded, "account_id");
+        }
+        let receipt = self.carry_out(actor, command)?;
+        self.count(deed);
+        Ok(receipt)
+    }
+
+    fn count(&mut self, deed: Deed) {
+        if self.own_limits(deed.account).is_some() {
+            self.limits.done_alone.push((beijing_day(self.now), deed));
+        }
+    }
+
+    /// A deed of two.
+    pub(super) fn order(
+        &mut self,
+        checker: &str,
+        account: AccountId,
+        command: &Command,
+    ) -> Outcome {
+        let Some(deed) = self.deed(command).filter(|deed| deed.account == account) else {
+            return refuse(Reason::NotCounterparty, "account_id");
+        };
+        self.check_deed_allowed(&deed, command)?;
+        let receipt = self.carry_out(checker, command)?;
+        if self.plants(Planted::OrderCountsAgainstLimit) {
+            self.count(deed);
+        }
+        Ok(receipt)
+    }
+
+    pub(super) fn set_limits(
+        &mut self,
+        account: AccountId,
+        limits: Option<Allowance>,
+        document: &str,
+    ) -> Outcome {
+        self.check_open(account, "account_id")?;
+        if limits.is_some_and(|limits| limits.quantity.0 < 0) {
+            return refuse(Reason::OutOfRange, "limits.daily_tco2e");
+        }
+        if limits.is_some_and(|limits| limits.amount.0 < 0) {
+            return refuse(Reason::OutOfRange, "limits.daily_yuan");
+        }
+        check_text(document, 200, "document")?;
+        self.limits.set.push((account, limits));
+        if limits.is_none() {
+            self.limits.done_alone.retain(|(_, deed)| deed.account != account);
+        }
+        Ok(Receipt::Account(account))
+    }
+}

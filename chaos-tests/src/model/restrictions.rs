@@ -1,0 +1,156 @@
+//! Restrictions as one list of those that stand, and what each scope forbids.
+
+use registry_ledger::{
+    AccountId, Authority, Command, ComplianceCommand, FreePosition, Ledger, Reason, Receipt,
+    RepoCommand, Restricted, Restriction, Trade, TransferCause,
+};
+
+use super::deeds::{Deed, DeedKind};
+use super::{Model, Outcome, Planted, Refused, check_text, refuse};
+
+/// No event has this number.
+const UNNUMBERED: u64 = 0;
+
+/// What some scope forbids.
+#[derive(Clone, Copy, Debug)]
+enum Act {
+    Trade,
+    MoveToTrading,
+    /// Cancel, give help, pledge, or give by merger, division or succession.
+    GiveUnits,
+    /// Withdraw, or pay on a pledge's claim.
+    PayOut,
+    SellInRepo,
+    BuyInRepo,
+}
+
+/// Whether the seller of a trade wants to sell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Sale {
+    Voluntary,
+    Enforced,
+}
+
+fn forbids(scope: Restricted, act: Act) -> bool {
+    match scope {
+        Restricted::Trading => {
+            matches!(act, Act::Trade | Act::MoveToTrading | Act::SellInRepo | Act::BuyInRepo)
+        }
+        Restricted::Units => matches!(act, Act::MoveToTrading | Act::GiveUnits | Act::SellInRepo),
+        Restricted::Cash => matches!(act, Act::PayOut | Act::BuyInRepo),
+        Restricted::All => true,
+    }
+}
+
+impl Model {
+    pub(super) fn restrictions_of(&self, account: AccountId) -> impl Iterator<Item = &Restriction> {
+        self.restrictions.iter().filter(move |(of, _)| *of == account).map(|(_, it)| it)
+    }
+
+    fn check_allowed(&self, account: AccountId, act: Act, field: &str) -> Result<(), Refused> {
+        if self.restrictions_of(account).any(|it| forbids(it.scope, act)) {
+            return refuse(Reason::AccountRestricted, field);
+        }
+        Ok(())
+    }
+
+    /// A deed, by one person or by two.
+    pub(super) fn check_deed_allowed(&self, deed: &Deed, command: &Command) -> Result<(), Refused> {
+        if let Command::Repo(RepoCommand::Accept { repo, .. }) = command {
+            self.check_allowed(self.known_repo(*repo)?.terms.seller, Act::SellInRepo, "repo_id")?;
+        }
+        let act = match deed.kind {
+            DeedKind::Surrender => return Ok(()),
+            DeedKind::Cancellation
+            | DeedKind::Help
+            | DeedKind::Pledge
+            | DeedKind::Addition
+            | DeedKind::Substitution => Act::GiveUnits,
+            DeedKind::Withdrawal | DeedKind::ClaimPayment => Act::PayOut,
+            DeedKind::RepoOffer => Act::SellInRepo,
+            DeedKind::RepoAcceptance => Act::BuyInRepo,
+        };
+        self.check_allowed(deed.account, act, "account_id")
+    }
+
+    /// What is neither a deed nor a trade.
+    pub(super) fn check_move_allowed(&self, command: &Command) -> Result<(), Refused> {
+        match *command {
+            Command::MoveHolding { account, from: FreePosition::Registered, .. } => {
+                self.check_allowed(account, Act::MoveToTrading, "account_id")
+            }
+            Command::Compliance(ComplianceCommand::Transfer { cause, from, .. })
+                if cause != TransferCause::Court =>
+            {
+                self.check_allowed(from, Act::GiveUnits, "from_account_id")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Both sides of a trade are open, and were not restricted when it was made.
+    pub(super) fn check_traders(&self, trade: &Trade, sale: Sale) -> Result<(), Refused> {
+        let heeded = !self.plants(Planted::RestrictedAccountTrades);
+        let bars = |it: &Restriction| {
+            heeded && forbids(it.scope, Act::Trade) && it.imposed_at <= trade.traded_at
+        };
+        for (account, field) in [(trade.buyer, "buyer_account"), (trade.seller, "seller_account")] {
+            self.check_open(account, field)?;
+            let enforced = sale == Sale::Enforced && account == trade.seller;
+            if !enforced && self.restrictions_of(account).any(bars) {
+                return refuse(Reason::AccountRestricted, field);
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn restrict(
+        &mut self,
+        account: AccountId,
+        by: Authority,
+        scope: Restricted,
+        reason: &str,
+        document: &str,
+    ) -> Outcome {
+        self.check_open(account, "account_id")?;
+        check_text(reason, 200, "reason")?;
+        check_text(document, 200, "document")?;
+        if self.restrictions_of(account).count() >= 16 {
+            return refuse(Reason::TooLong, "account_id");
+        }
+        let (reason, document, imposed_at) = (reason.to_owned(), document.to_owned(), self.now);
+        let imposed = Restriction { number: UNNUMBERED, by, scope, reason, document, imposed_at };
+        self.restrictions.push((account, imposed));
+        Ok(Receipt::Account(account))
+    }
+
+    /// A restriction has the number of its event, and the model writes no events: it has to
+    /// be told after every command. That it is the event's is for the auditor to see.
+    pub fn learn_numbers(&mut self, ledger: &Ledger) {
+        if let Some((account, newest)) = self.restrictions.last_mut()
+            && newest.number == UNNUMBERED
+            && let Some(found) = ledger.holder(*account).and_then(|it| it.restrictions.last())
+        {
+            newest.number = found.number;
+        }
+    }
+
+    pub(super) fn lift_restriction(
+        &mut self,
+        account: AccountId,
+        number: u64,
+        by: Authority,
+        document: &str,
+    ) -> Outcome {
+        self.check_open(account, "account_id")?;
+        check_text(document, 200, "document")?;
+        let is_it = |(of, it): &(AccountId, Restriction)| {
+            (*of, it.number, it.by) == (account, number, by) && number != UNNUMBERED
+        };
+        let Some(place) = self.restrictions.iter().position(is_it) else {
+            return refuse(Reason::UnknownRestriction, "restriction_id");
+        };
+        self.restrictions.remove(place);
+        Ok(Receipt::Account(account))
+    }
+}
