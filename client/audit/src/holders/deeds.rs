@@ -49,7 +49,9 @@ impl Deed {
             | EventKind::RepoOpened { .. } => false,
             EventKind::RepoProposed { terms, .. } => {
                 let (account, tonnes) = (terms.seller, terms.tonnes);
-                return Some(Self { account, tonnes, fen: 0, open_to_officers: false });
+                let interest = terms.return_price_fen.saturating_sub(terms.opening_price_fen);
+                let fen = interest.max(0).saturating_mul(tonnes);
+                return Some(Self { account, tonnes, fen, open_to_officers: false });
             }
             _ => return None,
         };

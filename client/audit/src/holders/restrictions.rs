@@ -98,7 +98,12 @@ impl Holders {
             EventKind::WithdrawalRequested { .. } | EventKind::ClaimPaid { .. } => {
                 giver_free(&[Scope::Cash])
             }
-            EventKind::RepoProposed { terms, .. } => free(terms.seller, SELLING),
+            EventKind::RepoProposed { terms, .. } => {
+                if terms.return_price_fen > terms.opening_price_fen {
+                    free(terms.seller, &[Scope::Cash])?;
+                }
+                free(terms.seller, SELLING)
+            }
             EventKind::RepoOpened { seller, buyer, .. } => {
                 free(*seller, SELLING)?;
                 free(*buyer, BUYING)

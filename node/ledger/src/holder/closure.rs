@@ -27,7 +27,7 @@ impl Ledger {
             }
         }
         text::check_line(document, "document")?;
-        if let Some(message) = self.what_keeps_open(account) {
+        if let Some(message) = self.what_keeps_open(account).or_else(|| self.waits_for(account)) {
             return Err(Rejection::new(Reason::AccountInUse, ACCOUNT, message));
         }
 
@@ -84,6 +84,20 @@ impl Ledger {
         let own_of = |province| self.province(province).account == Some(account);
         if self.province_of(account).is_some_and(own_of) {
             return Some(format!("account {id} is a province's own"));
+        }
+        None
+    }
+
+    /// The same of what takes long to find.
+    fn waits_for(&self, account: AccountId) -> Option<String> {
+        let id = account.0;
+        let mut givers =
+            self.reorganisations_after(0).filter(|it| it.succession.liable == Some(account));
+        if let Some(owing) = givers.find(|it| self.first_unmet_year(it.from).is_some()) {
+            return Some(format!(
+                "account {id} answers for what account {} still owes",
+                owing.from.0
+            ));
         }
         let mut unfinished = self.days.values().filter(|day| day.state != DayState::Final);
         let waiting = unfinished.find(|day| {

@@ -21,6 +21,7 @@ const ACCOUNT: &str = "account_id";
 const UNITS: &[Restricted] = &[Restricted::Units];
 const CASH: &[Restricted] = &[Restricted::Cash];
 const BUYING: &[Restricted] = &[Restricted::Trading, Restricted::Cash];
+const BORROWING: &[Restricted] = &[Restricted::Trading, Restricted::Units, Restricted::Cash];
 
 /// What a command would commit of an account.
 struct Deed {
@@ -235,7 +236,12 @@ impl Ledger {
                 money(pledgor(pledge)?, *amount, CASH)
             }
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
-                tonnes(terms.seller, terms.quantity, SELLING)
+                // The return takes its price by itself, and nothing bounds that price.
+                let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
+                let amount = Fen(more.saturating_mul(terms.quantity.0));
+                let commits = Allowance { quantity: terms.quantity, amount };
+                let forbidden_by = if more > 0 { BORROWING } else { SELLING };
+                Some(Deed { account: terms.seller, commits, forbidden_by })
             }
             Command::Repo(RepoCommand::Accept { repo, account }) => {
                 let repo = self.repos.get(*repo).filter(|repo| repo.terms.buyer == *account)?;

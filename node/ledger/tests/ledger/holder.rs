@@ -122,7 +122,7 @@ pub(crate) fn deeds() -> [Deed; 10] {
         deed(offered(offer()), allowance(1_000, 0), &[Units], false),
         deed(pledge::add(3, 30), allowance(30, 0), &[Units], false),
         deed(pledge::substitute(3, pledge::other_tonnes(990)), allowance(990, 0), &[Units], false),
-        deed(repo_offer(SELLER, BUYER), allowance(100, 0), &[Trading, Units], false),
+        deed(repo_offer(SELLER, BUYER), allowance(100, 10_000), &[Trading, Units, Cash], false),
         deed(withdraw(SELLER, ICBC, Fen(5_000)), allowance(0, 5_000), &[Cash], true),
         deed(pay(2, 4, 7_000), allowance(0, 7_000), &[Cash], false),
         deed(repo::accept(1, SELLER), allowance(0, 400_000), &[Trading, Cash], false),

@@ -113,6 +113,15 @@ fn an_open_repo_keeps_an_account_open_that_has_nothing_else() {
 }
 
 #[test]
+fn who_is_liable_stays_open_while_the_giver_owes() {
+    let mut world = after([
+        transfer(TransferCause::Succession, [SELLER, EMPTY], None, Some(EMPTY)),
+        transfer(TransferCause::Court, [EMPTY, SELLER], None, None),
+    ]);
+    assert_in_use(&mut world, EMPTY, "answers for what account 1 still owes");
+}
+
+#[test]
 fn a_provinces_own_account_is_never_closed() {
     let (uscc, name) = (credit_code(7), "广东省生态环境厅".to_owned());
     let open = Command::OpenAccount { uscc, name, kind: AccountKind::Province };

@@ -5,8 +5,8 @@ use registry_ledger::{
 };
 
 use super::{
-    ANNA, BO, Deed, OFFICER, after, allowance, at_once, deeds, firms, monday, ok_as, restarted,
-    set_limits, trade_at_noon, why,
+    ANNA, BO, Deed, OFFICER, after, allowance, at_once, deeds, firms, monday, ok_as, repo_offer,
+    restarted, set_limits, trade_at_noon, why,
 };
 use crate::cash::{reject, withdraw};
 use crate::compliance::{apply, cancel, decline, hubei};
@@ -47,6 +47,12 @@ fn every_deed_commits_what_the_table_says_and_may_reach_the_limit() {
             assert_eq!(why(&world.refused_as(actor, command.clone())), TOO_MUCH, "{command:?}");
         }
     }
+}
+
+#[test]
+fn a_repo_takes_no_money_by_its_return_price_that_the_limits_keep() {
+    let mut world = limited(100, 9_999);
+    assert_eq!(why(&world.refused_as(ANNA, repo_offer(SELLER, BUYER))), TOO_MUCH);
 }
 
 #[test]
