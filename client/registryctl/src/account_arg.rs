@@ -7,7 +7,7 @@ use std::str::FromStr;
 use anyhow::{Result, bail};
 use registry_client::proto::{Account, FindAccountsReply, FindAccountsRequest};
 use registry_client::sample::uscc::{self, UsccError};
-use registry_client::{ClientError, ReadClient, RejectedError};
+use registry_client::{ClientError, Holder, ReadClient, RejectedError};
 
 use crate::args::Global;
 use crate::date::narrow;
@@ -93,6 +93,12 @@ impl AccountArg {
             Self::Name(name) => Box::pin(of_name(global, name)).await,
         }
     }
+}
+
+/// The account of a firm's certificate: 17 of `firm/17`, and of its representative `firm/17-a`.
+pub(crate) fn own_account(holder: &Holder) -> Option<u64> {
+    let number = holder.name.split('-').next().filter(|_| holder.role == "firm")?;
+    number.parse().ok()
 }
 
 async fn of_code(global: &Global, code: &str) -> Result<Account> {

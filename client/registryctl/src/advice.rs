@@ -186,6 +186,9 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
             "nothing to do if it is the same payment: the message says as what it was booked"
         }
         "UNKNOWN_PAYMENT" => "see what came in: `events list --bank`",
+        "CLAIM_EXCEEDED" if asked.role == "firm" => {
+            "see what is still claimed: `pledge verify`, or of the reserve `query overview`"
+        }
         "SUSPENSE_SHORT" | "UNKNOWN_CLAIM" | "CLAIM_EXCEEDED" | "REPORT_OLDER" => asked.either(
             &["registry", "auditor", "bank"],
             "see what stands: `cash reconciliation`",
@@ -273,8 +276,36 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
         "UNKNOWN_VOUCHER" | "VOUCHER_REDEEMED" | "VOUCHER_EXPIRED" => {
             "see where it stands: `inclusive vouchers`"
         }
-        _ => reasons::remedy(reason).unwrap_or("`registryctl explain` has the reason codes"),
+        _ => about_accounts(reason, asked)
+            .or_else(|| reasons::remedy(reason))
+            .unwrap_or("`registryctl explain` has the reason codes"),
     }
+}
+
+/// Of an account's limits, restrictions and end.
+fn about_accounts(reason: &str, asked: &Asked) -> Option<&'static str> {
+    let of_account = |advice| asked.either(&["registry", "auditor", "firm"], advice, ASK_REGISTRY);
+    Some(match reason {
+        // An earlier attempt may be the very thing that has used the limit up.
+        "SECOND_PERSON_NEEDED" => {
+            "see first that it is neither done nor proposed already (`events list`, `control \
+             list`); then add --propose, under a new request id, for a second person to approve"
+        }
+        "WRONG_DECIDERS" => {
+            "let those decide whom the message names; before it is proposed anew, its maker takes \
+             this proposal back: `control withdraw`"
+        }
+        "ACCOUNT_RESTRICTED" => {
+            of_account("see who restricted the account, and why: `account get`")
+        }
+        "UNKNOWN_RESTRICTION" => of_account(
+            "see which restrictions stand: `account get`; one of the exchange is lifted with \
+             --by-exchange",
+        ),
+        "ACCOUNT_IN_USE" => of_account("see what the account still has and owes: `query overview`"),
+        "ACCOUNT_CLOSED" => of_account("see whether the account has a successor: `account get`"),
+        _ => return None,
+    })
 }
 
 fn malformed(task: Task, refused: Refused) -> &'static str {
@@ -377,6 +408,9 @@ mod tests {
     #[test]
     fn hints_fit_the_job() {
         let cases = [
+            ("SECOND_PERSON_NEEDED", Task::Write, "firm", "add --propose", "ask the registry"),
+            ("CLAIM_EXCEEDED", Task::Write, "firm", "`pledge verify`", "reconciliation"),
+            ("ACCOUNT_RESTRICTED", Task::Submit, "exchange", "registry", "account get"),
             ("CASH_SHORT", Task::SettleTrade, "exchange", "new request id", "retry-held"),
             ("CASH_SHORT", Task::Write, "registry", "retry-held", "new request id"),
             ("UNKNOWN_TRADE", Task::Write, "exchange", "`day trades`", "day held"),

@@ -78,13 +78,13 @@ const USAGE: u8 = 2;
 /// The rules said no.
 pub(crate) const REJECTED: u8 = 3;
 /// Deadline passed, nothing applied.
-const UNAVAILABLE: u8 = 4;
+pub(crate) const UNAVAILABLE: u8 = 4;
 /// Deadline passed, maybe applied.
 const UNKNOWN: u8 = 5;
 /// The certificate does not allow it.
 const DENIED: u8 = 6;
-/// An audit found what cannot be.
-const BROKEN: u8 = 7;
+/// An audit found what cannot be, or a verification failed.
+pub(crate) const BROKEN: u8 = 7;
 
 const OTHER_ROOT_HINT: &str = "compare --checkpoint with its source digit by digit; if it is \
     certain, the journal was changed as a whole: let nothing more be settled, keep the disks of all \

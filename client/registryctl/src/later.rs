@@ -14,8 +14,8 @@ pub(crate) const ACCOUNTS: &[&str] = &["registry", "auditor", "bank", "firm", "p
 pub(crate) const DAYS: &[&str] = &["registry", "exchange", "auditor", "bank", "firm"];
 /// Who may read the price board.
 pub(crate) const PRICES: &[&str] = &["registry", "exchange", "auditor", "bank", "firm", "province"];
-/// Who may read the parameters.
-pub(crate) const PARAMETERS: &[&str] = &[
+/// Who may read what is public.
+pub(crate) const PUBLIC: &[&str] = &[
     "registry", "exchange", "operator", "auditor", "bank", "firm", "province", "platform",
     "display",
 ];

@@ -73,7 +73,10 @@ impl Task {
             | Command::Audit(_)
             | Command::Query(_)
             | Command::Account(
-                AccountCommand::Get(_) | AccountCommand::List(_) | AccountCommand::Find(_),
+                AccountCommand::Get(_)
+                | AccountCommand::List(_)
+                | AccountCommand::Find(_)
+                | AccountCommand::Reorganisations(_),
             )
             | Command::Bank(BankCommand::List)
             | Command::Cash(

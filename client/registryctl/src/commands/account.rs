@@ -1,6 +1,7 @@
 //! `account`: holding accounts.
 
 mod find;
+mod life;
 
 use anyhow::Result;
 use clap::builder::NonEmptyStringValueParser;
@@ -15,7 +16,7 @@ use super::{books, control};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::output::{Page, Record};
-use crate::views::{self, account, stamp};
+use crate::views::{self, account, holder, stamp};
 
 /// Holding accounts.
 #[derive(Debug, Subcommand)]
@@ -35,6 +36,35 @@ pub(crate) enum AccountCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     Change(Change),
+    /// Propose to keep an account from something (registry, exchange).
+    ///
+    /// What comes in, surrender and trades made before go on (限制使用).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Restrict(life::Restrict),
+    /// Propose to end a restriction (registry, the exchange its own).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Lift(life::Lift),
+    /// Propose what one person may commit of an account in a day (registry).
+    ///
+    /// The limits are for all who act alone together. Beyond them a surrender, cancellation, help,
+    /// pledge, repo, withdrawal or payment needs --propose and a second person.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Limits(life::Limits),
+    /// Propose to end an account that has and owes nothing (registry).
+    ///
+    /// It is never opened again, and its credit code gets no other account.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Close(life::Close),
+    /// List mergers, divisions and successions (everybody).
+    Reorganisations(life::Reorganisations),
     /// Find an account by a part of its holder's name, or by a credit code.
     ///
     /// Registry and auditors find all, a bank its customers, a firm itself, a province its firms.
@@ -76,6 +106,8 @@ enum Kind {
     Institution,
     /// Province that allocates allowances to its firms.
     Province,
+    /// Person, if `parameter list` admits them; --uscc is a number that the registry gives.
+    Person,
 }
 
 /// What is not given stays as it is.
@@ -147,6 +179,11 @@ impl AccountCommand {
             Self::Open(open) => open.run(global).await,
             Self::Load(load) => load.run(global).await,
             Self::Change(change) => change.run(global).await,
+            Self::Restrict(order) => control::propose(global, order.command(global).await?).await,
+            Self::Lift(order) => control::propose(global, order.command(global).await?).await,
+            Self::Limits(order) => control::propose(global, order.command(global).await?).await,
+            Self::Close(order) => control::propose(global, order.command(global).await?).await,
+            Self::Reorganisations(list) => list.run(global).await,
             Self::Find(find) => find.run(global).await,
             Self::Get(get) => get.run(global).await,
             Self::List(list) => list.run(global).await,
@@ -161,6 +198,7 @@ impl Open {
             Kind::Emitter => AccountKind::Emitter,
             Kind::Institution => AccountKind::Institution,
             Kind::Province => AccountKind::Province,
+            Kind::Person => AccountKind::Person,
         };
         let request = OpenAccountRequest {
             request_id: global.write_id(),
@@ -192,8 +230,8 @@ impl Get {
         let request = GetAccountRequest { account_id, consistency: global.consistency() };
         let reply = global.reads()?.get_account(request).await?;
         let found = reply.account.unwrap_or_default();
-        Ok(holdings(Page::default().one(account::account(&found)), &found)
-            .stamp(stamp(reply.stamp)))
+        let page = holdings(Page::default().one(account::account(&found)), &found);
+        Ok(holder::with_standing(page, &found).stamp(stamp(reply.stamp)))
     }
 }
 

@@ -6,7 +6,7 @@ use registry_client::ClientError;
 use registry_client::proto::{DepositRequest, ListBanksRequest, OpenBankRequest};
 
 use super::cash_flow::{
-    AccountMoney, Answer, Fee, Reconciliation, Reject, Report, ReserveCommand, SuspenseCommand,
+    Answer, Fee, Reconciliation, Reject, Report, ReserveCommand, SuspenseCommand, Withdraw,
     Withdrawals, note_missing,
 };
 use super::instructions::Instructions;
@@ -50,7 +50,7 @@ pub(crate) enum CashCommand {
     ///
     /// The money is set aside at once. Then the bank pays it and says so with `cash
     /// confirm-withdrawal`, or refuses with `cash reject-withdrawal`.
-    Withdraw(AccountMoney),
+    Withdraw(Withdraw),
     /// Confirm that your bank has paid a withdrawal out (bank).
     ConfirmWithdrawal(Answer),
     /// Refuse to pay a withdrawal out: the account has its money back (bank).
@@ -110,7 +110,7 @@ impl CashCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Deposit(deposit) => deposit.run(global).await,
-            Self::Withdraw(money) => money.withdraw(global).await,
+            Self::Withdraw(withdraw) => withdraw.run(global).await,
             Self::ConfirmWithdrawal(answer) => answer.confirm(global).await,
             Self::RejectWithdrawal(reject) => reject.run(global).await,
             Self::Withdrawals(list) => list.run(global).await,

@@ -5,6 +5,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AllocateSuspenseRequest, ChargeFeeRequest, ConfirmWithdrawalRequest, DepositToSuspenseRequest,
     FundReserveRequest, GetReconciliationRequest, ListWithdrawalsRequest, PotsReply,
@@ -14,6 +15,7 @@ use registry_client::proto::{
 
 use super::bank::in_yuan;
 use super::control;
+use super::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
@@ -29,6 +31,14 @@ pub(crate) struct AccountMoney {
     account: AccountArg,
     #[command(flatten)]
     money: BankMoney,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Withdraw {
+    #[command(flatten)]
+    from: AccountMoney,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 /// Money at a bank.
@@ -235,18 +245,24 @@ pub(crate) struct Reconciliation {
     bank: u32,
 }
 
-impl AccountMoney {
-    pub(super) async fn withdraw(&self, global: &Global) -> Result<Page> {
+impl Withdraw {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let AccountMoney { account, money } = &self.from;
         let request = RequestWithdrawalRequest {
-            request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
-            bank_id: self.money.bank,
-            amount_yuan: self.money.amount.clone(),
+            request_id: self.second.request_id(global),
+            account_id: account.number(global).await?,
+            bank_id: money.bank,
+            amount_yuan: money.amount.clone(),
         };
+        if self.second.propose {
+            return order::propose(global, request.account_id, Order::Withdrawal(request)).await;
+        }
         let reply = global.registry()?.request_withdrawal(request).await;
-        Ok(withdrawal_page(&reply.map_err(|error| self.money.told(error))?, "ASKED"))
+        Ok(withdrawal_page(&reply.map_err(|error| money.told(error))?, "ASKED"))
     }
+}
 
+impl AccountMoney {
     async fn repay(&self, global: &Global) -> Result<Page> {
         let account_id = self.account.number(global).await?;
         let request = RepayReserveRequest {
@@ -305,10 +321,7 @@ fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
         .with("pending_out_yuan", balance.pending_out_yuan);
     let page = Page::default().one(record).stamp(stamp(reply.stamp));
     match status {
-        "ASKED" => page.with_headline(format!(
-            "set aside, and not paid out yet: bank {} says so with `cash confirm-withdrawal`",
-            withdrawal.bank_id
-        )),
+        "ASKED" => page.with_headline(cash::set_aside(withdrawal.bank_id)),
         _ => page,
     }
 }

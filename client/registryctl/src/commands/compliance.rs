@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand, ValueEnum};
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AllocationKind, AllocationOrder, AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder,
     EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest, TransferCause,
@@ -19,6 +20,7 @@ use super::compliance_lists::{
 };
 use super::compliance_surrender::{Apply, Decision, Decline, Entrust};
 use super::control;
+use super::order::{self, SecondPerson};
 use super::{consent, effect};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
@@ -88,10 +90,12 @@ pub(crate) enum ComplianceCommand {
     CarryOver(CarryOver),
     /// Give tonnes up for good, of one's own will (registry, firm).
     ///
-    /// Nobody approves it, nobody can undo it, and everybody can see it in `compliance
-    /// cancellations`.
+    /// Nobody can undo it, and everybody can see it in `compliance cancellations`. Since version 8
+    /// of the rules an officer of the registry needs --propose.
     Cancel(Cancel),
-    /// Propose to move tonnes to another holder without a trade (registry).
+    /// Propose to move tonnes to another holder without a trade (registry, province).
+    ///
+    /// The merger or division of an emitter is proposed by its province.
     ///
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
@@ -287,6 +291,8 @@ pub(crate) struct Cancel {
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     reason: String,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -331,6 +337,14 @@ pub(crate) struct Transfer {
     document: String,
     #[command(flatten)]
     hashed: Hashed,
+    /// Province that decided an emitter's merger or division; left out, a province names itself.
+    ///
+    /// Only what that province has proposed itself can be approved.
+    #[arg(long)]
+    province: Option<u32>,
+    /// Giver or receiver: the account that answers for what the giver has still to surrender.
+    #[arg(long, default_value_t, hide_default_value = true)]
+    liable: AccountArg,
 }
 
 impl ComplianceCommand {
@@ -484,19 +498,22 @@ impl CarryOver {
 impl Cancel {
     async fn run(&self, global: &Global) -> Result<Page> {
         let account_id = self.account.number(global).await?;
-        if consent::is_asked(global) {
-            let Tonnes { instrument, quantity } = &self.tonnes;
-            let effects = effect::cancelled(global, account_id, instrument, *quantity).await?;
-            consent::ask(&effects, &quantity.to_string())?;
-        }
         let request = CancelUnitsRequest {
-            request_id: global.write_id(),
+            request_id: self.second.request_id(global),
             account_id,
             instrument: self.tonnes.instrument.clone(),
             quantity_tco2e: self.tonnes.quantity,
             beneficiary: self.beneficiary.clone(),
             reason: self.reason.clone(),
         };
+        if self.second.propose {
+            return order::propose(global, account_id, Order::Cancellation(request)).await;
+        }
+        if consent::is_asked(global) {
+            let Tonnes { instrument, quantity } = &self.tonnes;
+            let effects = effect::cancelled(global, account_id, instrument, *quantity).await?;
+            consent::ask(&effects, &quantity.to_string())?;
+        }
         let reply = global.registry()?.cancel_units(request).await?;
         let entry = compliance::cancellation(&reply.cancellation.unwrap_or_default());
         let holding = account::holding(&reply.holding.unwrap_or_default());
@@ -512,6 +529,8 @@ impl Transfer {
             Cause::Succession => TransferCause::Succession,
             Cause::Court => TransferCause::Court,
         };
+        let own = global.holder()?.filter(|holder| holder.role == "province");
+        let province = self.province.or_else(|| own?.name.parse().ok());
         Ok(Command::NonTradeTransfer(NonTradeTransfer {
             cause: cause.into(),
             from_account_id: self.from.number(global).await?,
@@ -520,6 +539,8 @@ impl Transfer {
             quantity_tco2e: self.quantity,
             document: self.document.clone(),
             document_sha256: self.hashed.bytes()?.into(),
+            province: province.unwrap_or_default(),
+            liable_account_id: self.liable.number(global).await?,
         }))
     }
 }

@@ -3,10 +3,12 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::ClientError;
+use registry_client::proto::firm_order::Order;
 use registry_client::proto::{AskHelpRequest, DeclineHelpRequest, GiveHelpRequest, Surrender};
 
 use super::compliance::Tonnes;
 use super::compliance_surrender::surrender_page;
+use super::order::{self, SecondPerson};
 use super::{consent, effect};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
@@ -36,6 +38,8 @@ pub(crate) struct GiveHelp {
     /// Number of the request, as `compliance surrenders` shows it.
     #[arg(long)]
     surrender: u64,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 #[derive(Debug, Args)]
@@ -76,13 +80,16 @@ impl AskHelp {
 impl GiveHelp {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let (account_id, id) = (self.account.number(global).await?, self.surrender);
+        let request_id = self.second.request_id(global);
+        let request = GiveHelpRequest { request_id, account_id, surrender_id: id };
+        if self.second.propose {
+            return order::propose(global, account_id, Order::Help(request)).await;
+        }
         if consent::is_asked(global)
             && let Some((effects, quantity)) = effect::helped(global, account_id, id).await?
         {
             consent::ask(&effects, &quantity.to_string())?;
         }
-        let request =
-            GiveHelpRequest { request_id: global.write_id(), account_id, surrender_id: id };
         let reply =
             global.firm()?.give_help(request).await.map_err(explained(global, &["firm"]))?;
         let province = reply.surrender.as_ref().map_or(0, |given| given.province);

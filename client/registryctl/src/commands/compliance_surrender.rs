@@ -5,12 +5,14 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::ProvinceClient;
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     ApplySurrenderRequest, ApproveSurrenderRequest, DeclineSurrenderRequest, EntrustedSurrender,
     SurrenderReply,
 };
 
 use super::compliance::Tonnes;
+use super::order::{self, SecondPerson};
 use super::{consent, effect};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
@@ -27,6 +29,8 @@ pub(crate) struct Apply {
     year: u32,
     #[command(flatten)]
     tonnes: Tonnes,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 #[derive(Debug, Args)]
@@ -73,16 +77,17 @@ pub(crate) struct Entrust {
 impl Apply {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ApplySurrenderRequest {
-            request_id: global.write_id(),
+            request_id: self.second.request_id(global),
             account_id: self.account.number(global).await?,
             year: self.year,
             instrument: self.tonnes.instrument.clone(),
             quantity_tco2e: self.tonnes.quantity,
         };
-        let headline = "asked: nothing is surrendered before the province approves it, \
-                        `compliance approve`";
+        if self.second.propose {
+            return order::propose(global, request.account_id, Order::Surrender(request)).await;
+        }
         let reply = global.registry()?.apply_surrender(request).await?;
-        Ok(surrender_page(&reply).with_headline(headline.to_owned()))
+        Ok(surrender_page(&reply).with_headline(compliance::APPLIED.to_owned()))
     }
 }
 

@@ -4,23 +4,22 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
+use futures::future::join_all;
 use prost::Message as _;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    ApproveReply, ApproveRequest, ControlledCommand, DeclineRequest, ListProposalsRequest,
-    Proposal, ProposeRequest, WithdrawRequest, approve_reply,
+    ApproveRequest, ControlledCommand, DeclineRequest, FirmOrder, ListProposalsRequest, Proposal,
+    ProposeRequest, WithdrawRequest,
 };
 use registry_client::{ClientError, RegistryClient, RejectedError, TwoOfficers, hex, unhex};
 use sha2::{Digest as _, Sha256};
 
-use super::effect::with_effects;
+use super::effect::{present_name, with_effects};
 use crate::args::Global;
 use crate::exit::Usage;
 use crate::output::{Page, Record};
-use crate::views::{
-    account, cluster, compliance, day, inclusive, parameter, pledge, proposal, proposal_words,
-    stamp,
-};
+use crate::views::approval::approved;
+use crate::views::{order, pledge, proposal, proposal_words, stamp};
 
 /// Fewest hexadecimal digits of a hash that say which content was looked at.
 const FEWEST_DIGITS: usize = 16;
@@ -30,7 +29,10 @@ const PAGE_SIZE: u32 = 100;
 /// What waits for a checker.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ControlCommand {
-    /// List what waits for approval, oldest first (registry, operator, auditor, province).
+    /// List what waits for approval, oldest first.
+    ///
+    /// Registry, operators and auditors see what is theirs to decide or to check, a province and the
+    /// exchange their own proposals, a firm the orders of its account.
     ///
     /// What nobody approves in time expires: after a day, if its maker did not choose another time.
     List(List),
@@ -38,8 +40,9 @@ pub(crate) enum ControlCommand {
     Show(Which),
     /// Approve what another person proposed: it is carried out at once.
     ///
-    /// Look at it with `control show` first. Officers of the registry approve what one of them or a
-    /// province proposed, operators what another operator did.
+    /// Look at it with `control show` first. Officers of the registry approve what one of them, a
+    /// province or the exchange proposed, operators what another operator did, a representative of
+    /// a firm what another one did.
     Approve(Approve),
     /// Decline what another person proposed: it can no longer be approved.
     Decline(Decline),
@@ -121,7 +124,9 @@ impl Checker {
 
 /// Proposes a command; prints what the checker needs.
 pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
-    let does = proposal_words::does(&command);
+    let name = present_name(global, &command).await;
+    let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
+    let does = proposal_words::does_to(&command, name.as_deref());
     let command = ControlledCommand { command: Some(command) };
     let content = command.encode_to_vec();
     let request = ProposeRequest {
@@ -134,17 +139,28 @@ pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
         .with("proposal_id", reply.proposal_id)
         .with("content_sha256", hex(&reply.content_sha256))
         .with("expires_at_ms", reply.expires_at_ms);
-    let headline =
-        format!("proposal {} waits for another officer; it would {does}", reply.proposal_id);
+    let headline = match is_firm {
+        true => format!(
+            "proposal {} waits for another representative; it would {does}",
+            reply.proposal_id
+        ),
+        false => {
+            format!("proposal {} waits for another officer; it would {does}", reply.proposal_id)
+        }
+    };
     let page = Page::default().with_headline(headline).one(record);
     Ok(with_effects_of(page, global, &command).await.stamp(stamp(reply.stamp)))
 }
 
 async fn with_effects_of(page: Page, global: &Global, command: &ControlledCommand) -> Page {
     match &command.command {
-        Some(command) => with_effects(page, global, command).await,
+        Some(command) => with_notice(with_effects(page, global, command).await, command),
         None => page,
     }
+}
+
+fn with_notice(page: Page, command: &Command) -> Page {
+    if pledge::is_about_one(command) { page.with_notice(pledge::NOTICE) } else { page }
 }
 
 impl ControlCommand {
@@ -154,6 +170,13 @@ impl ControlCommand {
             Self::Show(which) => {
                 let found = find(global, which.proposal).await?;
                 let page = Page::default().one(proposal::line(&found));
+                let page = match proposal::command(&found) {
+                    Some(order @ Command::FirmOrder(_)) => page.with_headline(format!(
+                        "this order would {}",
+                        proposal_words::does(&order)
+                    )),
+                    _ => page,
+                };
                 let page = page.one(proposal::content(&found)?);
                 let command = ControlledCommand::decode(&found.content[..])?;
                 Ok(with_effects_of(page, global, &command).await)
@@ -186,10 +209,13 @@ impl List {
             consistency: global.consistency(),
         };
         let reply = global.reads()?.list_proposals(request).await?;
-        // A certificate without a role is the node's to refuse.
-        let caller = global.own_identity()?.holder();
+        let caller = global.holder()?;
         let caller = caller.map(|of| format!("{}/{}", of.role, of.name)).unwrap_or_default();
-        let waiting = reply.proposals.iter().map(|open| proposal::waiting(open, &caller));
+        let commands: Vec<_> = reply.proposals.iter().map(proposal::command).collect();
+        let names =
+            commands.iter().map(async |command| present_name(global, command.as_ref()?).await);
+        let waiting = reply.proposals.iter().zip(join_all(names).await);
+        let waiting = waiting.map(|(open, name)| proposal::waiting(open, &caller, name.as_deref()));
         let page = Page::default();
         let page = match reply.proposals.is_empty() {
             true => page.note("nothing waits for an approval".to_owned()),
@@ -199,6 +225,7 @@ impl List {
         let page = page
             .told("proposals", waiting.collect())
             .one(Record::default().with_detail("next_after", next));
+        let page = commands.iter().flatten().fold(page, with_notice);
         let page = match next {
             0 => page,
             next => page.note(format!("more wait: registryctl control list --after {next}")),
@@ -244,6 +271,11 @@ impl Approve {
             reply => reply?,
         };
         let done = Page::default().note(format!("proposal {} is approved", self.proposal));
+        let waits_for = match proposal::command(&found) {
+            Some(Command::FirmOrder(FirmOrder { order: Some(of), .. })) => order::waits_for(&of),
+            _ => None,
+        };
+        let done = waits_for.into_iter().fold(done, Page::with_headline);
         Ok(approved(done.one(proposal::line(&found)), &reply))
     }
 
@@ -259,47 +291,6 @@ impl Approve {
         };
         Ok(approved(Page::default(), &global.registry()?.approve(request).await?))
     }
-}
-
-/// What an approval did.
-fn approved(page: Page, reply: &ApproveReply) -> Page {
-    let page = match &reply.result {
-        Some(approve_reply::Result::Holding(holding)) => page.one(account::holding(holding)),
-        Some(approve_reply::Result::Accounts(opened)) => page.one(
-            Record::default()
-                .with("first_account_id", opened.first_account_id)
-                .with("accounts", opened.account_count),
-        ),
-        Some(approve_reply::Result::Day(settled)) => page.one(day::day(settled)),
-        Some(approve_reply::Result::Covered(covered)) => page.one(
-            Record::default()
-                .with("trade_number", covered.trade_number)
-                .with("shortfall_yuan", covered.shortfall_yuan.as_str())
-                .with("claim_yuan", covered.claim_yuan.as_str()),
-        ),
-        Some(approve_reply::Result::Allocation(entry)) => page.one(compliance::allocation(entry)),
-        Some(approve_reply::Result::Emissions(entry)) => page.one(compliance::emissions(entry)),
-        Some(approve_reply::Result::CarryOver(entry)) => page.one(compliance::carry_over(entry)),
-        Some(approve_reply::Result::Transfer(done)) => page.one(compliance::transfer(done)),
-        Some(approve_reply::Result::Entrusted(done)) => page.one(compliance::entrusted(done)),
-        Some(approve_reply::Result::Parameter(row)) => page.one(parameter::parameter(row)),
-        Some(approve_reply::Result::Pledge(step)) => page.one(pledge::step(step)),
-        Some(approve_reply::Result::Freeze(step)) => page.one(
-            Record::default()
-                .with("freeze_id", step.freeze_id)
-                .with("account_id", step.account_id)
-                .with("frozen_tco2e", step.frozen_tco2e.to_string())
-                .with("stayed_pledge_ids", step.stayed_pledge_ids.clone()),
-        ),
-        Some(approve_reply::Result::Platform(platform)) => page.one(inclusive::platform(platform)),
-        Some(approve_reply::Result::Topology(topology)) => {
-            let next = cluster::next_step(topology);
-            let page = if next.is_empty() { page } else { page.with_headline(next) };
-            page.one(cluster::topology(topology))
-        }
-        None => page,
-    };
-    page.stamp(stamp(reply.stamp))
 }
 
 /// The open proposal of this number.

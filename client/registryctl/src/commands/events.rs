@@ -86,6 +86,9 @@ impl AboutWhat {
             Some(account) => Some(account.number(global).await?),
             None => None,
         };
+        if self.pledge.is_some() {
+            super::notes::tell(crate::views::pledge::NOTICE);
+        }
         let about = (account.map(About::AccountId))
             .or_else(|| self.instrument.clone().map(About::Instrument))
             .or_else(|| self.bank.map(About::BankId))

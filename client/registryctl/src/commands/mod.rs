@@ -37,6 +37,7 @@ pub(crate) mod load;
 pub(crate) mod man;
 pub(crate) mod node;
 mod notes;
+mod order;
 pub(crate) mod parameter;
 pub(crate) mod pki;
 pub(crate) mod pledge;

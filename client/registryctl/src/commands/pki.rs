@@ -50,6 +50,8 @@ pub(crate) struct Holder {
     role: IssueRole,
     /// Name of the holder: a bank's code, a firm's account number, a province's code, or any name
     /// of letters, digits and hyphens.
+    ///
+    /// A firm has a certificate for each representative: 17-a and 17-b both act for account 17.
     #[arg(long)]
     name: String,
 }

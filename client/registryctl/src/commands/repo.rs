@@ -2,11 +2,13 @@
 
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
+use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AcceptRepoRequest, DeclineRepoRequest, ListReposRequest, ProposeRepoRequest, RepoReply,
     RepoState, RepoTerms, ReturnRepoRequest,
 };
 
+use super::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
@@ -23,7 +25,7 @@ pub(crate) enum RepoCommand {
     /// Accept an offer: tonnes and money change hands at once (the buying firm).
     ///
     /// On the return date they go back by themselves, if both sides have what they owe.
-    Accept(Party),
+    Accept(Accept),
     /// Decline an offer that is not accepted yet, or take it back (either firm).
     Decline(Decline),
     /// Try the way back again, once it is due (either firm, exchange, registry).
@@ -68,6 +70,16 @@ pub(crate) struct Propose {
     /// Time for the buyer to accept, in milliseconds, at most 30 days; left out, it is one day.
     #[arg(long, default_value_t = 0, hide_default_value = true, allow_hyphen_values = true)]
     time_to_live_ms: i64,
+    #[command(flatten)]
+    second: SecondPerson,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Accept {
+    #[command(flatten)]
+    party: Party,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 #[derive(Debug, Args)]
@@ -137,14 +149,7 @@ impl RepoCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Propose(propose) => propose.run(global).await,
-            Self::Accept(party) => {
-                let request = AcceptRepoRequest {
-                    request_id: global.write_id(),
-                    repo_id: party.repo,
-                    account_id: party.account.number(global).await?,
-                };
-                Ok(page(&global.repos()?.accept_repo(request).await?))
-            }
+            Self::Accept(accept) => accept.run(global).await,
             Self::Decline(decline) => {
                 let request = DeclineRepoRequest {
                     request_id: global.write_id(),
@@ -181,12 +186,31 @@ impl Propose {
             return_date: self.return_date.to_string(),
             grace_ms: self.grace_ms,
         };
+        let seller = terms.seller_account;
         let request = ProposeRepoRequest {
-            request_id: global.write_id(),
+            request_id: self.second.request_id(global),
             terms: Some(terms),
             time_to_live_ms: self.time_to_live_ms,
         };
+        if self.second.propose {
+            return order::propose(global, seller, Order::Repo(request)).await;
+        }
         Ok(page(&global.repos()?.propose_repo(request).await?))
+    }
+}
+
+impl Accept {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = AcceptRepoRequest {
+            request_id: self.second.request_id(global),
+            repo_id: self.party.repo,
+            account_id: self.party.account.number(global).await?,
+        };
+        if self.second.propose {
+            return order::propose(global, request.account_id, Order::RepoAcceptance(request))
+                .await;
+        }
+        Ok(page(&global.repos()?.accept_repo(request).await?))
     }
 }
 
@@ -221,9 +245,7 @@ fn page(reply: &RepoReply) -> Page {
     let step = reply.repo.clone().unwrap_or_default();
     let page = Page::default().one(repo::repo(&step)).stamp(stamp(reply.stamp));
     match step.state() {
-        RepoState::Proposed => page.with_headline(
-            "offered: nothing changes hands before the buyer accepts, `repo accept`".to_owned(),
-        ),
+        RepoState::Proposed => page.with_headline(repo::OFFERED.to_owned()),
         _ => page,
     }
 }

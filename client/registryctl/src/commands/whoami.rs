@@ -6,6 +6,7 @@ use anyhow::Result;
 use registry_client::Identity;
 use serde_json::Value;
 
+use crate::account_arg::own_account;
 use crate::args::Global;
 use crate::context::{Caller, Source};
 use crate::output::{Page, Record};
@@ -13,7 +14,12 @@ use crate::output::{Page, Record};
 pub(crate) fn run(global: &Global) -> Result<Page> {
     let connection = &global.connection;
     let (source, caller) = connection.caller()?;
-    let record = whose(&caller.identity()?)?;
+    let identity = caller.identity()?;
+    let record = whose(&identity)?;
+    let record = match own_account(&identity.holder()?) {
+        Some(account) => record.followed_by(Record::default().with("account_id", account)),
+        None => record,
+    };
     let endpoints = connection.endpoints();
     let endpoints = endpoints.map(|found| found.map(|(source, all)| (source, all.into())));
     let cluster_id = connection.cluster_id();
@@ -60,4 +66,28 @@ fn said(
         Err(error) => (Value::Null, Value::Null, format!("{error:#}")),
     };
     record.with(key, value).with_words(source_key, source, words)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+    use registry_client::pki::{self, Layout};
+
+    use super::*;
+    use crate::args::{Cli, Command};
+
+    #[test]
+    fn a_representative_is_issued_a_certificate_and_finds_its_account() {
+        let dir = tempfile::tempdir().expect("a folder");
+        pki::init(dir.path(), &Layout::default()).expect("authorities");
+        let (folder, cli) = (dir.path().display(), |line: String| Cli::parse_from(line.split(' ')));
+        for verb in ["issue", "renew"] {
+            let line = format!("registryctl pki {verb} --dir {folder} --role firm --name 17-a");
+            let Command::Pki(command) = cli(line).command else { panic!("no pki") };
+            command.run().expect(verb);
+        }
+        let global = cli(format!("registryctl whoami --identity {folder}/firm-17-a")).global;
+        let told = run(&global).expect("an answer").json();
+        assert_eq!((&told["name"], &told["account_id"]), (&"17-a".into(), &17.into()));
+    }
 }

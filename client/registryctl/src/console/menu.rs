@@ -55,7 +55,7 @@ pub(super) const PAGES: &[Entry] = &[
     },
     Entry {
         name: "approvals",
-        roles: &["registry", "auditor", "operator", "province"],
+        roles: &["registry", "auditor", "operator", "province", "firm", "exchange"],
         views: &["proposals"],
     },
     Entry { name: "events", roles: HOLDERS, views: &["events"] },

@@ -16,6 +16,7 @@ use tokio::sync::Semaphore;
 use super::guard::{self, Guard};
 use super::views::{Asked, VIEWS, View};
 use super::{Site, assets, told};
+use crate::account_arg::own_account;
 use crate::language::{self, Language};
 
 /// Views that are read at once; others wait.
@@ -46,6 +47,7 @@ async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<Asked>) -> R
         json(json!({
             "role": site.holder.role,
             "name": site.holder.name,
+            "account": own_account(&site.holder).map(|account| account.to_string()),
             "pages": site.menu.names(),
             "expires_at_ms": site.pulse.expires_at_ms(),
             "is_current": beat.is_current(),

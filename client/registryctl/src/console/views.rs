@@ -13,6 +13,7 @@ use registry_client::{ClientError, Holder, sample};
 use serde_json::{Value, json};
 
 use super::{Site, told};
+use crate::account_arg::own_account;
 use crate::args::{Cli, Command, Global};
 use crate::commands::{self, drill, files};
 use crate::exit::{Usage, client_error};
@@ -166,9 +167,12 @@ impl View {
     /// A value is a part of its flag's word, or stands behind `--`: it cannot be another flag.
     fn parsed(&self, words: &[&str], holder: &Holder, asked: &Asked) -> Result<Command> {
         let mut flags = asked.clone();
-        let own = if holder.role == "firm" { "account" } else { holder.role.as_str() };
+        let (own, name) = match own_account(holder) {
+            Some(account) => ("account", account.to_string()),
+            None => (holder.role.as_str(), holder.name.clone()),
+        };
         if self.own.contains(&own) {
-            flags.insert(own.to_owned(), holder.name.clone());
+            flags.insert(own.to_owned(), name);
         }
         let text = flags.remove("text");
         let mut line: Vec<String> = words.iter().map(ToString::to_string).collect();
@@ -195,9 +199,8 @@ fn no_quorum(call: &'static str) -> anyhow::Error {
 /// One page of the events that the caller may see.
 async fn events(global: &Global, holder: &Holder, asked: &Asked) -> Result<Page> {
     let about = match holder.role.as_str() {
-        "firm" => Some(About::AccountId(holder.name.parse()?)),
         "bank" => Some(About::BankId(holder.name.parse()?)),
-        _ => None,
+        _ => own_account(holder).map(About::AccountId),
     };
     let request = ListEventsRequest {
         after_event: asked.get("after").map_or(Ok(0), |after| after.parse())?,

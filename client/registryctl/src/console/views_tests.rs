@@ -50,9 +50,12 @@ fn a_page_gives_no_flag_that_its_view_does_not_name() {
 #[test]
 fn a_firm_names_itself_whatever_its_page_says() {
     let (overview, words) = view("overview");
-    let command = overview.parsed(words, &holder("firm"), &asked(&[("account", "7")]));
-    let command = format!("{:?}", command.expect("its own"));
-    assert!(command.contains("Number(42)"), "{command}");
+    for name in ["42", "42-a", "42-li-na"] {
+        let firm = Holder { name: name.to_owned(), ..holder("firm") };
+        let command = overview.parsed(words, &firm, &asked(&[("account", "7")]));
+        let command = format!("{:?}", command.expect("its own"));
+        assert!(command.contains("Number(42)"), "{command}");
+    }
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use registry_client::proto::Consistency;
 use registry_client::{
-    BankClient, ClientError, Cluster, Connector, ExchangeClient, FirmClient, Identity,
+    BankClient, ClientError, Cluster, Connector, ExchangeClient, FirmClient, Holder, Identity,
     OperatorClient, PlatformClient, ReadClient, RegistryClient, RepoClient,
 };
 
@@ -129,6 +129,11 @@ impl Global {
     pub(crate) fn own_identity(&self) -> Result<Identity> {
         let (_, caller) = self.connection.caller()?;
         caller.identity()
+    }
+
+    /// Whose the caller's certificate is; one without a role is the node's to refuse.
+    pub(crate) fn holder(&self) -> Result<Option<Holder>> {
+        Ok(self.own_identity()?.holder().ok())
     }
 
     /// The identity DIR/USER, or USER alone in the folder of the context's identity.

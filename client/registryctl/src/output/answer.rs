@@ -9,6 +9,7 @@ use super::record::Record;
 use super::{Format, json, notes, stdout, tables, words};
 use crate::args::Cli;
 use crate::exit::Coded;
+use crate::language::say;
 use crate::task;
 
 /// Prints the answer of a command that came to its end. An error is an alarm, or an answer that
@@ -59,5 +60,6 @@ fn beside(page: &Page, format: Format) -> Vec<String> {
     let stamp = stamp.map(|stamp| tables::stamped(stamp, is_stale, notes::look()));
     let stamp = stamp.map(|lines| lines.trim_end().to_owned());
     let next = page.next().flatten().map(|next| next.told());
-    [headline, stamp, next].into_iter().flatten().collect()
+    let notice = page.notice.map(|notice| say(notice).into_owned());
+    [headline, notice, stamp, next].into_iter().flatten().collect()
 }

@@ -33,6 +33,9 @@ impl Page {
         if let Some(headline) = self.headline {
             object.insert("verdict".to_owned(), headline.into());
         }
+        if let Some(notice) = self.notice {
+            object.insert("notice".to_owned(), notice.into());
+        }
         for section in self.sections {
             match section {
                 Section::One(record) => object.extend(record.into_json()),

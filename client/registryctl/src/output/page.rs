@@ -14,6 +14,7 @@ pub(crate) struct Page {
     pub(super) alarms: Vec<Alarm>,
     /// What people get instead of tables.
     pub(super) verbatim: Option<String>,
+    pub(super) notice: Option<&'static str>,
 }
 
 #[derive(Clone, Debug)]
@@ -56,6 +57,16 @@ impl Page {
     /// A sentence for people, which programs find in other fields.
     pub(crate) fn note(mut self, text: String) -> Self {
         self.sections.push(Section::Note(text));
+        self
+    }
+
+    /// What nobody may get the answer without, in whichever format; it stands before the stamp.
+    pub(crate) fn with_notice(mut self, notice: &'static str) -> Self {
+        if self.notice.replace(notice).is_none() {
+            let stamp = self.sections.iter().position(|of| matches!(of, Section::Stamp(_)));
+            let place = stamp.unwrap_or(self.sections.len());
+            self.sections.insert(place, Section::Note(notice.to_owned()));
+        }
         self
     }
 

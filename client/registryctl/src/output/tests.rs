@@ -19,6 +19,14 @@ fn table(page: &Page, room: usize) -> String {
 }
 
 #[test]
+fn a_notice_is_told_once_and_programs_get_it_too() {
+    let page =
+        Page::default().stamp(Record::default()).with_notice("mind this").with_notice("mind this");
+    assert!(matches!(page.sections[..], [page::Section::Note(_), page::Section::Stamp(_)]));
+    assert_eq!(page.json()["notice"], "mind this");
+}
+
+#[test]
 fn json_is_one_object_with_snake_case_keys() {
     let expected = json!({
         "date": "2021-12-16",

@@ -12,6 +12,11 @@ pub(crate) fn withdrawal(withdrawal: &Withdrawal) -> Record {
     )
 }
 
+/// Whom a withdrawal waits for.
+pub(crate) fn set_aside(bank: u32) -> String {
+    format!("set aside, and not paid out yet: bank {bank} says so with `cash confirm-withdrawal`")
+}
+
 pub(crate) fn pots(pots: &BankPots) -> Record {
     columns(pots, &["bank_id", "fees_yuan", "reserve_yuan", "suspense_yuan", "withdrawn_yuan"])
 }

@@ -52,6 +52,9 @@ pub(crate) fn emissions(entry: &Emissions) -> Record {
     .narrowed_to(&["emissions_id", "account_id", "year", "verified_tco2e", "recorded_at_ms"])
 }
 
+pub(crate) const APPLIED: &str =
+    "asked: nothing is surrendered before the province approves it, `compliance approve`";
+
 pub(crate) fn surrender(entry: &Surrender) -> Record {
     let record = columns(
         entry,
@@ -191,6 +194,8 @@ pub(crate) fn transfer_order(order: &NonTradeTransfer) -> Record {
         .with("quantity_tco2e", order.quantity_tco2e.to_string())
         .with("document", order.document.as_str())
         .with("document_sha256", hex(&order.document_sha256))
+        .with("province", order.province)
+        .with("liable_account_id", order.liable_account_id)
 }
 
 #[cfg(test)]

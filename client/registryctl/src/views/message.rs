@@ -16,7 +16,7 @@ use crate::language;
 use crate::output::Record;
 
 /// Messages whose fields stand among those of the message that has them.
-const AMONG_OTHERS: [&str; 2] = ["PledgeParties", "RepoTerms"];
+const AMONG_OTHERS: [&str; 3] = ["PledgeParties", "RepoTerms", "DailyLimits"];
 /// Numbers that may exceed what readers of JSON take for one.
 const LARGE: [&str; 2] = ["_tco2e", "_grams"];
 
@@ -86,6 +86,9 @@ fn fields(message: &DynamicMessage) -> Vec<(String, Value)> {
             (Kind::Message(kind), Some(inside)) if AMONG_OTHERS.contains(&kind.name()) => {
                 if message.has_field(&field) || kind.name() == "RepoTerms" {
                     all.extend(fields(inside));
+                } else if kind.name() == "DailyLimits" {
+                    // No limits are not limits of nought.
+                    all.extend(kind.fields().map(|of| (of.name().to_owned(), Value::Null)));
                 }
             }
             _ => all.push((field.name().to_owned(), shown(message, &field))),

@@ -1,15 +1,18 @@
 //! Messages as records: the same keys in tables and JSON.
 
 pub(crate) mod account;
+pub(crate) mod approval;
 pub(crate) mod cash;
 pub(crate) mod certificates;
 pub(crate) mod cluster;
 pub(crate) mod compliance;
 pub(crate) mod day;
 pub(crate) mod event;
+pub(crate) mod holder;
 pub(crate) mod inclusive;
 pub(crate) mod market;
 pub(crate) mod message;
+pub(crate) mod order;
 pub(crate) mod parameter;
 pub(crate) mod pledge;
 pub(crate) mod pledge_story;

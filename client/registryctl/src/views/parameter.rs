@@ -38,6 +38,8 @@ fn described(name: Name) -> (Form, &'static str) {
         Name::CarryOverBase => (Form::Tonnes, "the base of carry-over"),
         Name::CarryOverShare => (Form::Percent, "the share of net sales in carry-over"),
         Name::Repos => (Form::Switch, "the making of repos"),
+        Name::SecondPerson => (Form::Switch, "the need for a second person"),
+        Name::Persons => (Form::Switch, "the admission of persons"),
         Name::Unspecified => (Form::Unknown, "a parameter that this version does not know"),
     }
 }

@@ -1,5 +1,7 @@
 //! Pledges and freezes.
 
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::firm_order::Order;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
     Freeze, Pledge, PledgeStatus, PledgeStep, PledgeTerms, PledgeValue, Substitution,
@@ -11,6 +13,38 @@ use super::message::columns;
 use super::message::is_absent;
 use super::word;
 use crate::output::Record;
+
+/// What a pledge is in law. Nodes of earlier releases do not send it, and the same holds.
+pub(crate) const NOTICE: &str =
+    "Lock and evidence of the registry; priority over other creditors is not assured.";
+
+pub(crate) const OTHER_TONNES_OFFERED: &str =
+    "offered: other tonnes are pledged once the bank takes them with `pledge accept-substitution`";
+
+/// Whether an answer about a proposed command needs the notice.
+pub(crate) fn is_about_one(command: &Command) -> bool {
+    match command {
+        Command::PledgeActivation(_) | Command::PledgeEnforcement(_) | Command::CourtRelease(_) => {
+            true
+        }
+        Command::FreezeOrder(order) => {
+            matches!(
+                order.target.as_ref().and_then(|of| of.target.as_ref()),
+                Some(Target::PledgeId(_))
+            )
+        }
+        Command::FirmOrder(of) => matches!(
+            of.order,
+            Some(
+                Order::Pledge(_)
+                    | Order::PledgeAddition(_)
+                    | Order::Substitution(_)
+                    | Order::ClaimPayment(_)
+            )
+        ),
+        _ => false,
+    }
+}
 
 pub(crate) fn step(step: &PledgeStep) -> Record {
     columns(step, &["pledge_id", "status", "version", "quantity_tco2e"])

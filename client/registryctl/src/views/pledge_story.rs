@@ -79,6 +79,10 @@ fn sentence(what: &What) -> String {
             ),
             false => format!("{} yuan went to the bank", grouped(&of.amount_yuan)),
         },
+        What::ClaimPaid(of) => {
+            let (yuan, left) = (grouped(&of.amount_yuan), grouped(&of.left_yuan));
+            format!("the firm paid {yuan} yuan on the claim; {left} yuan are still claimed")
+        }
         What::SubstitutionOffered(offer) => other_offered(offer),
         What::Substituted(of) => format!(
             "the bank took the other tonnes; {} t of {} went back",

@@ -8,7 +8,7 @@ use registry_client::proto::{ControlledCommand, Proposal};
 use sha2::{Digest as _, Sha256};
 
 use super::message::{self, columns};
-use super::{compliance, parameter, pledge, proposal_words, word};
+use super::{compliance, order, parameter, pledge, proposal_words, word};
 use crate::output::Record;
 use crate::words::moment;
 
@@ -31,10 +31,10 @@ pub(crate) fn line(proposal: &Proposal) -> Record {
 }
 
 /// For whoever looks at what waits: what it would do, and what the caller can do about it.
-pub(crate) fn waiting(proposal: &Proposal, caller: &str) -> Record {
+pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&str>) -> Record {
     let id = proposal.proposal_id;
-    let command = ControlledCommand::decode(&proposal.content[..]).ok().and_then(|of| of.command);
-    let does = command.as_ref().map(proposal_words::does);
+    let command = command(proposal);
+    let does = command.as_ref().map(|command| proposal_words::does_to(command, present_name));
     let told = does.clone().unwrap_or_else(|| {
         "do what this version does not know; upgrade before you approve it".to_owned()
     });
@@ -43,7 +43,9 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str) -> Record {
     let next = match caller.split('/').next() {
         _ if proposal.expired => None,
         _ if caller == maker => Some(format!("registryctl control withdraw --proposal {id}")),
-        role if command.as_ref().is_some_and(|command| role == Some(approver(command))) => {
+        Some(role)
+            if command.as_ref().and_then(|command| approver(command, maker)) == Some(role) =>
+        {
             Some(format!(
                 "registryctl control approve --proposal {id} --sha256 {}",
                 &sha256[..SHOWN_DIGITS]
@@ -53,6 +55,10 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str) -> Record {
     };
     let sentence = match (proposal.expired, caller == maker) {
         (true, _) => format!("proposal {id} of {maker} expired at {until}; it would {told}"),
+        (false, true) if is_of_a_firm(maker) => format!(
+            "proposal {id}, your own, waits for another representative until {until}; it would \
+             {told}; to take it back:"
+        ),
         (false, true) => format!(
             "proposal {id}, your own, waits for another officer until {until}; it would {told}; to \
              take it back:"
@@ -62,6 +68,7 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str) -> Record {
     let record = line(proposal)
         .with_detail("does", does)
         .with_detail("next_command", next.clone())
+        .with_detail("about_pledge", command.as_ref().is_some_and(pledge::is_about_one))
         .with_text(sentence);
     match next {
         Some(next) => record.with_text(next),
@@ -69,14 +76,27 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str) -> Record {
     }
 }
 
-/// The role of those who may approve it.
-fn approver(command: &Command) -> &'static str {
+/// What is proposed, if this version knows it.
+pub(crate) fn command(proposal: &Proposal) -> Option<Command> {
+    ControlledCommand::decode(&proposal.content[..]).ok()?.command
+}
+
+fn is_of_a_firm(maker: &str) -> bool {
+    maker.starts_with("firm/")
+}
+
+/// The role of those who may approve it; none where nobody may.
+fn approver(command: &Command, maker: &str) -> Option<&'static str> {
     match command {
         Command::CityLeave(_)
         | Command::CityReturn(_)
         | Command::RecoveryRight(_)
-        | Command::RecoveryOverride(_) => "operator",
-        _ => "registry",
+        | Command::RecoveryOverride(_) => Some("operator"),
+        Command::FirmOrder(of) if is_of_a_firm(maker) => of.order.as_ref().map(|_| "firm"),
+        Command::FirmOrder(of) => {
+            of.order.as_ref().is_some_and(order::is_open_to_officers).then_some("registry")
+        }
+        _ => Some("registry"),
     }
 }
 
@@ -110,10 +130,8 @@ fn called(command: &str) -> String {
 pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
     let decoded = ControlledCommand::decode(&proposal.content[..])
         .context("the content does not decode; do not approve it")?;
-    let command = decoded
-        .command
-        .clone()
-        .context("the content is unknown to this version; upgrade before approving it")?;
+    let unknown = "the content is unknown to this version; upgrade before approving it";
+    let command = decoded.command.clone().context(unknown)?;
     Ok(match command {
         Command::BookLoading(books) => {
             let shown = books.accounts.iter().take(ACCOUNTS_SHOWN).map(|account| {
@@ -136,6 +154,10 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
                 .with("document", order.document)
         }
         Command::NonTradeTransfer(order) => compliance::transfer_order(&order),
+        Command::FirmOrder(of) => order::content(&of).context(unknown)?,
+        Command::AccountRestriction(order) => {
+            columns(&order, &["account_id", "scope", "reason", "document", "by_exchange"])
+        }
         Command::ParameterChange(change) => parameter::change(&change),
         Command::Allocation(order) => columns(
             &order,
@@ -161,7 +183,8 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
 
 #[cfg(test)]
 mod tests {
-    use registry_client::proto::{CityLeave, RulesActivation};
+    use registry_client::proto::firm_order::Order;
+    use registry_client::proto::{CityLeave, FirmOrder, RulesActivation};
 
     use super::*;
 
@@ -169,18 +192,28 @@ mod tests {
     fn only_who_may_approve_is_told_how() {
         let of_cities = Command::CityLeave(CityLeave::default());
         let of_rules = Command::RulesActivation(RulesActivation::default());
+        let order = |order| Command::FirmOrder(FirmOrder { account_id: 17, order: Some(order) });
+        let withdrawal = order(Order::Withdrawal(Default::default()));
+        let pledge = order(Order::Pledge(Default::default()));
+        let (firm, officer) = ("firm/17-a", "registry/officer-1");
         let cases = [
-            (&of_cities, "operator/2", true),
-            (&of_cities, "registry/officer-2", false),
-            (&of_rules, "registry/officer-2", true),
-            (&of_rules, "operator/2", false),
-            (&of_rules, "province/42", false),
+            (&withdrawal, firm, "firm/17-b", true),
+            (&withdrawal, firm, "firm/17-a", false),
+            (&withdrawal, firm, "registry/officer-2", false),
+            (&withdrawal, officer, "registry/officer-2", true),
+            (&withdrawal, officer, "firm/17-b", false),
+            (&pledge, officer, "registry/officer-2", false),
+            (&of_cities, "x", "operator/2", true),
+            (&of_cities, "x", "registry/officer-2", false),
+            (&of_rules, "x", "registry/officer-2", true),
+            (&of_rules, "x", "operator/2", false),
+            (&of_rules, "x", "province/42", false),
         ];
-        for (command, caller, may) in cases {
+        for (command, maker, caller, may) in cases {
             let content = ControlledCommand { command: Some(command.clone()) }.encode_to_vec();
             let proposal =
-                Proposal { content: content.into(), maker: "x".to_owned(), ..Default::default() };
-            let next = waiting(&proposal, caller).into_json();
+                Proposal { content: content.into(), maker: maker.to_owned(), ..Default::default() };
+            let next = waiting(&proposal, caller, None).into_json();
             let approves =
                 next["next_command"].as_str().is_some_and(|next| next.contains("control approve"));
             assert_eq!(approves, may, "{command:?} {caller}");

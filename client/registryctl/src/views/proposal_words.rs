@@ -6,7 +6,7 @@ use registry_client::proto::{
     AccountChange, BookLoading, FreezeOrder, NonTradeTransfer, OpeningHolding, ParameterChange,
 };
 
-use super::parameter;
+use super::{holder, order, parameter};
 use crate::output::plain;
 use crate::words::grouped;
 
@@ -26,6 +26,11 @@ pub(crate) fn does(command: &Command) -> String {
             of.trade_number, of.date, of.document
         ),
         Command::AccountChange(change) => renaming(change),
+        Command::AccountRestriction(of) => holder::restricting(of),
+        Command::RestrictionLifting(of) => holder::lifting(of),
+        Command::AccountLimits(of) => holder::limiting(of),
+        Command::AccountClosure(of) => holder::closing(of),
+        Command::FirmOrder(of) => order::does(of),
         Command::Allocation(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             format!(
@@ -107,6 +112,15 @@ pub(crate) fn does(command: &Command) -> String {
     })
 }
 
+/// The same with the present name of the holder whom it changes, where that is known.
+pub(crate) fn does_to(command: &Command, present_name: Option<&str>) -> String {
+    let does = does(command);
+    match present_name.map(plain) {
+        Some(name) => format!("{does}, whose name is {name} until then"),
+        None => does,
+    }
+}
+
 fn loading(books: &BookLoading) -> String {
     let held = books.accounts.iter().flat_map(|account| &account.holdings);
     let tonnes = held.map(|held: &OpeningHolding| {
@@ -145,6 +159,14 @@ fn setting(change: &ParameterChange) -> String {
 }
 
 fn transfer(order: &NonTradeTransfer) -> String {
+    let moving = moving(order);
+    match order.liable_account_id {
+        0 => moving,
+        liable => format!("{moving}, with account {liable} liable for what the giver still owes"),
+    }
+}
+
+fn moving(order: &NonTradeTransfer) -> String {
     let (from, to) = (order.from_account_id, order.to_account_id);
     let document = &order.document;
     match order.instrument.as_str() {

@@ -9,6 +9,7 @@ use registry_client::proto::{
 use serde_json::Value;
 
 use super::day::STATUS;
+use super::holder::with_standing;
 use super::message::columns;
 use super::{account, compliance, event, pledge, repo, stamp, word};
 use crate::output::{Page, Record, grouped};
@@ -67,7 +68,7 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Sees) -> Page {
     let sums = sums.with("pledges_cut", reply.pledges_cut);
     let page = page.one(sums).many("claims", claims.collect());
     let page = match sees.account {
-        true => page
+        true => with_standing(page, &found)
             .list("held_trades", &reply.held_trades, dated_trade)
             .many("objections", objections.collect())
             .list("freezes", &reply.freezes, pledge::freeze)
@@ -81,6 +82,7 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Sees) -> Page {
         true => page.many("proposals", proposals.collect()),
         false => page,
     };
+    let page = if reply.pledges.is_empty() { page } else { page.with_notice(pledge::NOTICE) };
     page.stamp(stamp(reply.stamp))
 }
 

@@ -19,6 +19,9 @@ const NARROW: [&str; 9] = [
     "offer_expires_at_ms",
 ];
 
+pub(crate) const OFFERED: &str =
+    "offered: nothing changes hands before the buyer accepts, `repo accept`";
+
 pub(crate) fn repo(repo: &Repo) -> Record {
     let offered = repo.state() == RepoState::Proposed;
     columns(repo, &["repo_id", "state"])

@@ -4,12 +4,14 @@ use prost::{Message, Name};
 use prost_reflect::{
     DescriptorPool, DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, Value,
 };
-use registry_client::proto::{ControlledCommand, Event, Proposal};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{AccountChange, ControlledCommand, Event, FirmOrder, Proposal};
 
 use super::{
-    account, cash, cluster, compliance, day, event, inclusive, market, parameter, pledge, proposal,
-    query, repo,
+    account, cash, cluster, compliance, day, event, holder, inclusive, market, parameter, pledge,
+    proposal, proposal_words, query, repo,
 };
+use crate::language::Language;
 
 /// A line for each view and message: a name, and the JSON of a message in which every field
 /// has a value.
@@ -80,6 +82,38 @@ macro_rules! views {
     };
 }
 
+/// Each order, and what is decided about an account, with every field filled.
+fn commands_about_accounts() -> Vec<Command> {
+    let orders =
+        alternatives::<FirmOrder>("order").into_iter().map(|(_, of)| Command::FirmOrder(of));
+    let others = [
+        Command::AccountRestriction(message()),
+        Command::RestrictionLifting(message()),
+        Command::AccountLimits(message()),
+        Command::AccountLimits(Default::default()),
+        Command::AccountClosure(message()),
+        Command::AccountClosure(Default::default()),
+        Command::NonTradeTransfer(message()),
+    ];
+    orders.chain(others).collect()
+}
+
+#[test]
+fn what_is_proposed_about_an_account_is_told_in_chinese_too() {
+    let renaming =
+        Command::AccountChange(AccountChange { name: "N".to_owned(), ..Default::default() });
+    let mut sentences = vec![proposal_words::does_to(&renaming, Some("M"))];
+    sentences.extend(commands_about_accounts().iter().map(proposal_words::does));
+    for does in sentences {
+        // Texts of a filled message are of two words, which no amount or instrument is.
+        let does = does.replace("a instrument", "CCER").replace("()", "(D)").replace(" a ", " a-");
+        let does = does.replace(" a-loan", " a loan").replace(" a-day", " a day");
+        let told = Language::Zh.say(&format!("this order would {does}")).into_owned();
+        let is_english = |word: &&str| told.contains(&format!("{word} "));
+        assert!(!["account", "the", "of"].iter().any(is_english), "{does}\n{told}");
+    }
+}
+
 #[test]
 fn programs_read_what_they_always_read() {
     let mut all = views![
@@ -110,6 +144,9 @@ fn programs_read_what_they_always_read() {
         day::statement_line,
         day::result,
         event::event,
+        holder::standing,
+        holder::restriction,
+        holder::reorganisation,
         inclusive::platform,
         inclusive::account,
         inclusive::voucher,

@@ -22,6 +22,7 @@ const KINDS: &[(&str, &[&str])] = &[
     ("emitter", &["重点排放单位", "key emitter"]),
     ("institution", &["机构", "机构投资者"]),
     ("province", &["省", "省级主管部门"]),
+    ("person", &["个人", "自然人"]),
 ];
 /// Of a name, in bytes.
 const LONGEST_NAME: usize = 200;
@@ -112,7 +113,10 @@ fn account(
         return Err(row.refuse("name", remedy));
     }
     let kind = kind(row).ok_or_else(|| {
-        row.refuse("kind", "write emitter (重点排放单位), institution (机构) or province (省)")
+        row.refuse(
+            "kind",
+            "write emitter (重点排放单位), institution (机构), province (省) or person (个人)",
+        )
     })?;
     let books = OpeningBooks {
         uscc,
@@ -166,6 +170,7 @@ fn kind(row: &Row<'_>) -> Option<AccountKind> {
         "emitter" => Some(AccountKind::Emitter),
         "institution" => Some(AccountKind::Institution),
         "province" => Some(AccountKind::Province),
+        "person" => Some(AccountKind::Person),
         _ => None,
     }
 }

@@ -6,6 +6,8 @@
 mod cluster;
 mod day;
 mod goods;
+mod holder;
+mod order;
 mod parameter;
 mod pledge;
 mod surrender;
@@ -54,11 +56,24 @@ pub(super) async fn with_effects(page: Page, global: &Global, command: &Command)
     }
 }
 
+/// The present name of the holder whom a command would change, if the caller may look.
+pub(super) async fn present_name(global: &Global, command: &Command) -> Option<String> {
+    let Command::AccountChange(change) = command else { return None };
+    let request =
+        GetAccountRequest { account_id: change.account_id, consistency: global.consistency() };
+    Some(global.reads().ok()?.get_account(request).await.ok()?.account?.name)
+}
+
 impl Look<'_> {
     async fn effects(&self, command: &Command) -> Effects {
         match command {
             Command::Issuance(order) => self.issuance(order).await,
             Command::AccountChange(order) => self.account_change(order).await,
+            Command::AccountRestriction(order) => self.restriction(order).await,
+            Command::RestrictionLifting(order) => self.restriction_lifting(order).await,
+            Command::AccountLimits(order) => self.limits(order).await,
+            Command::AccountClosure(order) => self.closure(order).await,
+            Command::FirmOrder(order) => self.order(order).await,
             Command::Recall(order) => self.recall(order).await,
             Command::NonTradeTransfer(order) => self.transfer(order).await,
             Command::EntrustedSurrender(order) => self.entrusted(order).await,

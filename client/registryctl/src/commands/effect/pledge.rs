@@ -60,6 +60,12 @@ impl Look<'_> {
         )])
     }
 
+    /// Of an order that names the pledge by its number.
+    pub(super) async fn security(&self, pledge_id: u64) -> Effects {
+        let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
+        Ok(vec![format!("until then {bank} holds {tonnes} for a loan of {principal_yuan} yuan")])
+    }
+
     /// Of a court that freezes a pledge.
     pub(super) async fn stay(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, .. } = self.pledged(pledge_id).await?;

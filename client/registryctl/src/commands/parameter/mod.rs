@@ -60,6 +60,10 @@ enum Name {
     CarryOverShare,
     /// Whether new repos can be made: on or off.
     Repos,
+    /// Whether an account without limits needs two people for every deed: on or off.
+    SecondPerson,
+    /// Whether accounts can be opened for persons: on or off.
+    Persons,
 }
 
 #[derive(Debug, Args)]
@@ -132,6 +136,8 @@ impl Name {
             Self::CarryOverBase => ParameterName::CarryOverBase,
             Self::CarryOverShare => ParameterName::CarryOverShare,
             Self::Repos => ParameterName::Repos,
+            Self::SecondPerson => ParameterName::SecondPerson,
+            Self::Persons => ParameterName::Persons,
         }
     }
 }
@@ -159,7 +165,7 @@ impl List {
             consistency: global.consistency(),
         };
         let reply = global.reads()?.list_parameters(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::PARAMETERS))?;
+        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
         let page = Page::default().one(Record::default().with("date", reply.date));
         let page = page.list("parameters", &reply.in_force, parameter::parameter);
         let page = match self.all {

@@ -1,5 +1,6 @@
 //! `pledge` and `freeze`: what is pledged to banks, and what courts freeze.
 
+mod filing;
 mod freeze;
 mod officer;
 mod party;
@@ -8,7 +9,7 @@ mod story;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use registry_client::proto::PledgeRequest;
+use registry_client::proto::{PledgeReply, PledgeRequest};
 
 use crate::args::Global;
 use crate::output::Page;
@@ -63,6 +64,11 @@ pub(crate) enum PledgeCommand {
     /// disposal line alone gives no right to it. After that officers of the registry let the tonnes
     /// be sold with `pledge enforce`.
     Default(party::Default),
+    /// Pay on the bank's claim after a default (firm).
+    ///
+    /// The money is the account's at that bank. With the last fen the tonnes come back, also while
+    /// the pledge is being enforced.
+    Pay(party::Pay),
     /// Propose to let the tonnes of a pledge in default be sold (registry).
     ///
     /// After the approval the exchange sells them with `pledge sell`.
@@ -84,6 +90,11 @@ pub(crate) enum PledgeCommand {
     /// Registry, auditors, exchange and banks may ask about every pledge, a firm about its own.
     /// `UNKNOWN_PLEDGE` always means that there is none.
     Verify(reads::Verify),
+    /// Find the pledges that have a filing reference.
+    ///
+    /// One filing in the movable-property register may cover several; those that have ended are
+    /// found too. A firm finds its own.
+    Find(filing::Find),
     /// Tell all that happened to a pledge (bank, firm, registry, auditor).
     ///
     /// Offers, approvals, releases, margin calls and freezes, each with its time and who did it.
@@ -114,16 +125,32 @@ impl Seen {
     }
 }
 
+/// Where a pledge stands after a command, and whom it waits for.
+fn stepped(reply: &PledgeReply) -> Page {
+    let step = reply.pledge.unwrap_or_default();
+    let page = Page::default().one(views::pledge::step(&step)).stamp(stamp(reply.stamp));
+    match views::pledge::waits_for(step.status()) {
+        Some(others) => page.with_headline(others.to_owned()),
+        None => page,
+    }
+}
+
 impl PledgeCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let page = self.answer(global).await?;
+        Ok(match self {
+            // It has told it before its first line.
+            Self::Watch(_) => page,
+            _ => page.with_notice(views::pledge::NOTICE),
+        })
+    }
+
+    async fn answer(&self, global: &Global) -> Result<Page> {
         let reply = match self {
-            Self::Propose(propose) => propose.run(global).await?,
             Self::Accept(seen) => global.bank()?.accept_pledge(seen.request(global)).await?,
             Self::Decline(seen) => global.bank()?.decline_pledge(seen.request(global)).await?,
             Self::TakeBack(seen) => global.firm()?.decline_pledge(seen.request(global)).await?,
-            Self::Add(add) => add.run(global).await?,
             Self::Release(release) => release.run(global).await?,
-            Self::Substitute(other) => other.run(global).await?,
             Self::AcceptSubstitution(seen) => {
                 global.bank()?.accept_substitution(seen.request(global)).await?
             }
@@ -134,33 +161,29 @@ impl PledgeCommand {
                 global.firm()?.decline_substitution(seen.request(global)).await?
             }
             Self::Default(default) => default.run(global).await?,
+            Self::Propose(propose) => return propose.run(global).await,
+            Self::Add(add) => return add.run(global).await,
+            Self::Substitute(other) => return other.run(global).await,
+            Self::Pay(pay) => return pay.run(global).await,
             Self::Activate(activate) => return activate.propose(global).await,
             Self::Enforce(enforce) => return enforce.propose_enforcement(global).await,
             Self::CourtRelease(order) => return order.propose_release(global).await,
             Self::Sell(sell) => return sell.run(global).await,
             Self::TakeProceeds(take) => return take.run(global).await,
             Self::Verify(verify) => return verify.run(global).await,
+            Self::Find(find) => return find.run(global).await,
             Self::Show(story) => return story.run(global).await,
             Self::List(list) => return list.run(global).await,
             Self::Watch(watch) => return watch.run(global).await,
         };
-        let step = reply.pledge.unwrap_or_default();
-        let waits_for = match self {
-            Self::Substitute(_) => Some(
-                "offered: other tonnes are pledged once the bank takes them with `pledge \
-                 accept-substitution`",
-            ),
-            _ => views::pledge::waits_for(step.status()),
-        };
-        let page = Page::default().one(views::pledge::step(&step)).stamp(stamp(reply.stamp));
-        Ok(match waits_for {
-            Some(others) => page.with_headline(others.to_owned()),
-            None => page,
-        })
+        Ok(stepped(&reply))
     }
 
     /// Whether it only looks.
     pub(crate) fn is_read(&self) -> bool {
-        matches!(self, Self::Verify(_) | Self::Show(_) | Self::List(_) | Self::Watch(_))
+        matches!(
+            self,
+            Self::Verify(_) | Self::Find(_) | Self::Show(_) | Self::List(_) | Self::Watch(_)
+        )
     }
 }

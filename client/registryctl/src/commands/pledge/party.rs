@@ -4,23 +4,26 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use clap::Args;
+use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
-    AddToPledgeRequest, DeclareDefaultRequest, OfferSubstitutionRequest, PledgeReply, PledgeTerms,
-    ProposePledgeRequest, ReleasePledgeRequest, SellPledgedRequest, SubstitutionTerms,
-    TakeProceedsRequest,
+    AddToPledgeRequest, DeclareDefaultRequest, OfferSubstitutionRequest, PayClaimRequest,
+    PledgeReply, PledgeStatus, PledgeTerms, ProposePledgeRequest, ReleasePledgeRequest,
+    SellPledgedRequest, SubstitutionTerms, TakeProceedsRequest,
 };
 use sha2::{Digest as _, Sha256};
 
-use super::Seen;
+use super::{Seen, stepped};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::account::From;
 use crate::commands::bank::in_yuan;
 use crate::commands::files;
+use crate::commands::order::{self, SecondPerson};
 use crate::commands::{consent, effect};
 use crate::date::Day;
+use crate::later;
 use crate::output::{Page, Record};
-use crate::views::{day, stamp};
+use crate::views::{day, pledge, stamp};
 
 /// The lines of a contract in the price of its instrument.
 #[derive(Debug, Args)]
@@ -91,6 +94,8 @@ pub(crate) struct Propose {
     /// 259200000 is three days.
     #[arg(long)]
     cure_period_ms: i64,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 #[derive(Debug, Args)]
@@ -103,6 +108,8 @@ pub(crate) struct Add {
     /// Whole tonnes to add.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 #[derive(Debug, Args)]
@@ -122,6 +129,19 @@ pub(crate) struct Substitute {
     tonnes: Tonnes,
     #[command(flatten)]
     lines: Lines,
+    #[command(flatten)]
+    second: SecondPerson,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Pay {
+    #[command(flatten)]
+    seen: Seen,
+    /// Yuan with at most two decimals, no more than is still claimed.
+    #[arg(long, allow_hyphen_values = true)]
+    amount: String,
+    #[command(flatten)]
+    second: SecondPerson,
 }
 
 #[derive(Debug, Args)]
@@ -162,10 +182,10 @@ pub(crate) struct TakeProceeds {
 }
 
 impl Propose {
-    pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let Self { tonnes, lines, .. } = self;
         let request = ProposePledgeRequest {
-            request_id: global.write_id(),
+            request_id: self.second.request_id(global),
             pledgor_account: self.account.number(global).await?,
             pledgee_bank: self.bank,
             instrument: tonnes.instrument.clone(),
@@ -184,20 +204,26 @@ impl Propose {
             }),
             time_to_live_ms: tonnes.time_to_live_ms,
         };
-        Ok(global.firm()?.propose_pledge(request).await?)
+        if self.second.propose {
+            return order::propose(global, request.pledgor_account, Order::Pledge(request)).await;
+        }
+        Ok(stepped(&global.firm()?.propose_pledge(request).await?))
     }
 }
 
 impl Add {
-    pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let request = AddToPledgeRequest {
-            request_id: global.write_id(),
+            request_id: self.second.request_id(global),
             pledge_id: self.seen.pledge,
             version: self.seen.version,
             from: self.from.to_proto(),
             quantity_tco2e: self.quantity,
         };
-        Ok(global.firm()?.add_to_pledge(request).await?)
+        if self.second.propose {
+            return order::propose_own(global, Order::PledgeAddition(request)).await;
+        }
+        Ok(stepped(&global.firm()?.add_to_pledge(request).await?))
     }
 }
 
@@ -214,10 +240,10 @@ impl Release {
 }
 
 impl Substitute {
-    pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
-        let Self { seen, tonnes, lines } = self;
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let Self { seen, tonnes, lines, .. } = self;
         let request = OfferSubstitutionRequest {
-            request_id: global.write_id(),
+            request_id: self.second.request_id(global),
             pledge_id: seen.pledge,
             version: seen.version,
             offer: Some(SubstitutionTerms {
@@ -231,7 +257,33 @@ impl Substitute {
                 time_to_live_ms: tonnes.time_to_live_ms,
             }),
         };
-        Ok(global.firm()?.offer_substitution(request).await?)
+        if self.second.propose {
+            return order::propose_own(global, Order::Substitution(request)).await;
+        }
+        let page = stepped(&global.firm()?.offer_substitution(request).await?);
+        Ok(page.with_headline(pledge::OTHER_TONNES_OFFERED.to_owned()))
+    }
+}
+
+impl Pay {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = PayClaimRequest {
+            request_id: self.second.request_id(global),
+            pledge_id: self.seen.pledge,
+            version: self.seen.version,
+            amount_yuan: self.amount.clone(),
+        };
+        if self.second.propose {
+            return order::propose_own(global, Order::ClaimPayment(request)).await;
+        }
+        let reply = global.firm()?.pay_claim(request).await.map_err(|error| {
+            later::upgraded(in_yuan(error, "--amount", &self.amount), global, &["firm"])
+        })?;
+        let headline = match reply.pledge.unwrap_or_default().status() {
+            PledgeStatus::Released => "paid in full: the tonnes are free again",
+            _ => "paid in part: the tonnes stay pledged until the whole claim is met",
+        };
+        Ok(stepped(&reply).with_headline(headline.to_owned()))
     }
 }
 

@@ -2,14 +2,17 @@
 
 use anyhow::Result;
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use futures::future::try_join_all;
 use registry_client::ReadClient;
 use registry_client::proto::Stamp;
 use registry_client::proto::{ListPledgesRequest, PledgeWithValue, VerifyPledgeRequest};
 
+use super::filing;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::feed::{self, OnReply};
+use crate::commands::notes;
 use crate::output::{Page, Record};
 use crate::views::{next, pledge, stamp};
 
@@ -21,6 +24,9 @@ pub(crate) struct Verify {
     /// Ask each node of --endpoints itself, as those of the other city, and show what it says.
     #[arg(long)]
     pub(super) every_node: bool,
+    /// Filing reference that the pledge must have; with another or none the exit code is 7.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    pub(super) filing_reference: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -83,17 +89,20 @@ impl Verify {
         let consistency = global.consistency();
         let request = VerifyPledgeRequest { pledge_id: self.pledge, consistency };
         let reply = global.reads()?.verify_pledge(request).await?;
+        let expected = self.filing_reference.as_deref();
+        let mismatch = expected.and_then(|expected| filing::mismatch(&reply, expected));
         let parties = Record::default()
             .with("recognised", reply.recognised)
             .with("pledgor_uscc", reply.pledgor_uscc)
             .with("pledgor_name", reply.pledgor_name)
             .with("pledgee_name", reply.pledgee_name);
         let found = reply.pledge.unwrap_or_default();
-        // What one node knows is no yes and no no.
-        let page = match (reply.stamp.is_some_and(|at| at.stale), reply.recognised) {
-            (true, _) => Page::default(),
-            (false, true) => Page::default().note("yes: this pledge is recognised".to_owned()),
-            (false, false) => Page::default().note("no: this pledge is not recognised".to_owned()),
+        let page = match (mismatch, reply.recognised) {
+            (Some(alarm), _) => Page::default().with_headline(alarm.text.clone()).with_alarm(alarm),
+            // What one node knows is no yes and no no.
+            (None, _) if reply.stamp.is_some_and(|at| at.stale) => Page::default(),
+            (None, true) => Page::default().note("yes: this pledge is recognised".to_owned()),
+            (None, false) => Page::default().note("no: this pledge is not recognised".to_owned()),
         };
         let page = page
             .one(pledge::pledge(&found, reply.value.as_ref()).and(parties))
@@ -134,6 +143,7 @@ impl List {
 impl Watch {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let reads = global.reads()?;
+        notes::tell(pledge::NOTICE);
         let watch = |on_reply: OnReply| reads.watch_pledges(self.bank, self.after, on_reply);
         feed::print(global.output, watch).await?;
         // Everything was printed line by line.

@@ -32,7 +32,8 @@ impl Story {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         // One of them is there: the group is required.
         let pledge = self.number.or(self.pledge).unwrap_or_default();
-        let (page, at) = Verify { pledge, every_node: false }.look(global).await?;
+        let (page, at) =
+            Verify { pledge, every_node: false, filing_reference: None }.look(global).await?;
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),
             Err(error) if later::is_unknown_call(&error) => page.note(

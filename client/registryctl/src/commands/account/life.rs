@@ -1,0 +1,180 @@
+//! An account's restrictions, limits and end, and the public register of mergers.
+
+use anyhow::Result;
+use clap::{Args, ValueEnum};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{
+    AccountClosure, AccountLimits, AccountRestriction, DailyLimits, ListReorganisationsRequest,
+    RestrictionLifting, RestrictionScope,
+};
+
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::later;
+use crate::output::Page;
+use crate::views::{holder, next, stamp};
+
+/// About which account, and on what ground.
+#[derive(Debug, Args)]
+struct Decided {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    /// Reference of the decision or of the holder's request, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
+struct Authority {
+    /// The restriction is the exchange's, not the registry's; the exchange itself leaves this out.
+    #[arg(long)]
+    by_exchange: bool,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Scope {
+    /// New trades and repos, and moving tonnes to the trading position.
+    Trading,
+    /// Moving tonnes there, cancelling, helping, pledging, selling in a repo, merging.
+    Units,
+    /// Withdrawals, buying in a repo, payments on a pledge's claim.
+    Cash,
+    /// All of these.
+    All,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Restrict {
+    #[command(flatten)]
+    decided: Decided,
+    /// What the account is kept from.
+    #[arg(long, value_enum)]
+    scope: Scope,
+    /// Reason, which stays in the record.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    reason: String,
+    #[command(flatten)]
+    authority: Authority,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Lift {
+    #[command(flatten)]
+    decided: Decided,
+    /// Number of the restriction, as `account get` shows it; the exchange asks the registry.
+    #[arg(long)]
+    restriction: u64,
+    #[command(flatten)]
+    authority: Authority,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Limits {
+    #[command(flatten)]
+    decided: Decided,
+    /// Whole tonnes a day; 0 leaves none to one person.
+    #[arg(long, required_unless_present = "none", allow_negative_numbers = true)]
+    tonnes: Option<i64>,
+    /// Yuan a day, with at most two decimals; 0 leaves none to one person.
+    #[arg(long, required_unless_present = "none", allow_hyphen_values = true)]
+    yuan: Option<String>,
+    /// Take the account's own limits away.
+    #[arg(long, conflicts_with_all = ["tonnes", "yuan"])]
+    none: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Close {
+    #[command(flatten)]
+    decided: Decided,
+    /// Account of the legal successor, if there is one; nothing moves to it by this.
+    #[arg(long, default_value_t, hide_default_value = true)]
+    successor: AccountArg,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Reorganisations {
+    /// For the next page: the number that the page before ends with.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Entries per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+impl Authority {
+    fn is_exchange(&self, global: &Global) -> Result<bool> {
+        Ok(self.by_exchange || global.holder()?.is_some_and(|holder| holder.role == "exchange"))
+    }
+}
+
+impl Restrict {
+    pub(super) async fn command(&self, global: &Global) -> Result<Command> {
+        let scope = match self.scope {
+            Scope::Trading => RestrictionScope::Trading,
+            Scope::Units => RestrictionScope::Units,
+            Scope::Cash => RestrictionScope::Cash,
+            Scope::All => RestrictionScope::All,
+        };
+        Ok(Command::AccountRestriction(AccountRestriction {
+            account_id: self.decided.account.number(global).await?,
+            scope: scope.into(),
+            reason: self.reason.clone(),
+            document: self.decided.document.clone(),
+            by_exchange: self.authority.is_exchange(global)?,
+        }))
+    }
+}
+
+impl Lift {
+    pub(super) async fn command(&self, global: &Global) -> Result<Command> {
+        Ok(Command::RestrictionLifting(RestrictionLifting {
+            account_id: self.decided.account.number(global).await?,
+            restriction_id: self.restriction,
+            document: self.decided.document.clone(),
+            by_exchange: self.authority.is_exchange(global)?,
+        }))
+    }
+}
+
+impl Limits {
+    pub(super) async fn command(&self, global: &Global) -> Result<Command> {
+        let limits = self.tonnes.zip(self.yuan.clone()).filter(|_| !self.none);
+        Ok(Command::AccountLimits(AccountLimits {
+            account_id: self.decided.account.number(global).await?,
+            limits: limits.map(|(daily_tco2e, daily_yuan)| DailyLimits { daily_tco2e, daily_yuan }),
+            document: self.decided.document.clone(),
+        }))
+    }
+}
+
+impl Close {
+    pub(super) async fn command(&self, global: &Global) -> Result<Command> {
+        Ok(Command::AccountClosure(AccountClosure {
+            account_id: self.decided.account.number(global).await?,
+            successor_account_id: self.successor.number(global).await?,
+            document: self.decided.document.clone(),
+        }))
+    }
+}
+
+impl Reorganisations {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListReorganisationsRequest {
+            after_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_reorganisations(request).await;
+        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        Ok(Page::default()
+            .list("reorganisations", &reply.reorganisations, holder::reorganisation)
+            .one(next("next_after_id", reply.next_after_id))
+            .stamp(stamp(reply.stamp)))
+    }
+}

@@ -1,0 +1,69 @@
+//! What a firm's order commits, where it names only a number.
+
+use registry_client::ClientError;
+use registry_client::proto::firm_order::Order;
+use registry_client::proto::{FirmOrder, ListReposRequest, RepoTerms};
+
+use super::{Effects, Look, cancelled, helped, named};
+use crate::words::grouped;
+
+impl Look<'_> {
+    pub(super) async fn order(&self, of: &FirmOrder) -> Effects {
+        let (global, account_id) = (self.global, of.account_id);
+        match &of.order {
+            None => Ok(Vec::new()),
+            Some(Order::Cancellation(of)) => {
+                let effects = cancelled(global, account_id, &of.instrument, of.quantity_tco2e);
+                effects.await.map_err(of_the_call)
+            }
+            Some(Order::Help(of)) => {
+                let id = of.surrender_id;
+                Ok(match helped(global, account_id, id).await.map_err(of_the_call)? {
+                    Some((effects, _)) => effects,
+                    None => refused(&format!("no request {id} waits for this account's help")),
+                })
+            }
+            Some(Order::RepoAcceptance(of)) => self.repo_acceptance(account_id, of.repo_id).await,
+            Some(Order::PledgeAddition(of)) => self.security(of.pledge_id).await,
+            Some(Order::Substitution(of)) => self.security(of.pledge_id).await,
+            Some(Order::ClaimPayment(of)) => self.security(of.pledge_id).await,
+            Some(
+                Order::Surrender(_) | Order::Withdrawal(_) | Order::Pledge(_) | Order::Repo(_),
+            ) => {
+                let who = named(&self.account(account_id).await?);
+                Ok(vec![format!("this commits {who}, and counts against no limit")])
+            }
+        }
+    }
+
+    async fn repo_acceptance(&self, account_id: u64, repo_id: u64) -> Effects {
+        let request = ListReposRequest {
+            account_id,
+            after_repo_id: repo_id.saturating_sub(1),
+            page_size: 1,
+            consistency: self.global.consistency(),
+            ..Default::default()
+        };
+        let next = self.reads.list_repos(request).await?.repos.into_iter().next();
+        let terms = next.filter(|repo| repo.repo_id == repo_id).and_then(|repo| repo.terms);
+        let Some(terms) = terms.filter(|terms| terms.buyer_account == account_id) else {
+            return Ok(refused(&format!("no repo {repo_id} is offered to this account")));
+        };
+        let who = named(&self.account(account_id).await?);
+        let RepoTerms { seller_account: seller, instrument, return_date: date, .. } = &terms;
+        let (price, back) = (&terms.opening_price_yuan, &terms.return_price_yuan);
+        let tonnes = grouped(terms.quantity_tco2e);
+        Ok(vec![format!(
+            "{who} buys {tonnes} t of {instrument} from account {seller} at {price} yuan, and \
+             gives them back at {back} yuan on {date}"
+        )])
+    }
+}
+
+fn refused(why: &str) -> Vec<String> {
+    vec![format!("as things stand this would be refused: {why}")]
+}
+
+fn of_the_call(error: anyhow::Error) -> ClientError {
+    error.downcast().unwrap_or_else(|other| ClientError::Setup(other.to_string()))
+}

@@ -1,0 +1,103 @@
+//! Pledges by their reference in the movable-property register.
+
+use anyhow::Result;
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use registry_client::proto::{FindPledgesRequest, VerifyPledgeReply};
+
+use crate::args::Global;
+use crate::date::narrow;
+use crate::exit::{self, Alarm};
+use crate::later;
+use crate::output::Page;
+use crate::views::{next, pledge, stamp};
+
+/// Who may look for pledges.
+const FINDERS: &[&str] = &["registry", "exchange", "auditor", "bank", "firm"];
+
+#[derive(Debug, Args)]
+pub(crate) struct Find {
+    /// The whole reference; wide letters, capitals and spaces do not count.
+    #[arg(value_name = "FILING-REFERENCE", value_parser = NonEmptyStringValueParser::new())]
+    filing_reference: String,
+    /// For the next page: the number that the page before ends with.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Pledges per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+impl Find {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = FindPledgesRequest {
+            filing_reference: self.filing_reference.clone(),
+            after_pledge_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.find_pledges(request).await;
+        let reply = reply.map_err(|error| later::upgraded(error, global, FINDERS))?;
+        Ok(Page::default()
+            .list("pledges", &reply.pledges, pledge::step)
+            .one(next("next_after_pledge_id", reply.next_after_pledge_id))
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+/// Why a pledge is not the one that was filed under a reference.
+pub(super) fn mismatch(reply: &VerifyPledgeReply, expected: &str) -> Option<Alarm> {
+    let (id, filed) =
+        reply.pledge.as_ref().map_or((0, ""), |of| (of.pledge_id, &of.filing_reference));
+    let hint = "do not rely on this pledge for that filing; see which have it: `pledge find`";
+    let (text, exit_code, hint) = match filed {
+        // A reference never changes, but one node may not have heard of it yet.
+        "" if reply.stamp.is_some_and(|at| at.stale) => (
+            format!("this node has not heard of a filing reference of pledge {id}"),
+            exit::UNAVAILABLE,
+            "this is no \"no\": retry without --stale-ok",
+        ),
+        "" => (format!("no: pledge {id} has no filing reference"), exit::BROKEN, hint),
+        _ if compared(filed).eq(compared(expected)) => return None,
+        _ => {
+            (format!("no: pledge {id} was filed as {filed}, not as {expected}"), exit::BROKEN, hint)
+        }
+    };
+    Some(Alarm { text, exit_code, hint: hint.to_owned() })
+}
+
+/// As nodes compare references.
+fn compared(reference: &str) -> impl Iterator<Item = char> {
+    reference
+        .chars()
+        .filter(|letter| !letter.is_whitespace())
+        .map(narrow)
+        .flat_map(char::to_lowercase)
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_client::proto::{Pledge, Stamp};
+
+    use super::*;
+
+    #[test]
+    fn only_the_pledges_own_reference_verifies() {
+        let rows = [
+            ("ZD 2026-07", "ｚｄ２０２６－０７", false, None),
+            ("ZD 2026-07", "ZD 2026-0", false, Some(7)),
+            ("ZD 2026-07", "ZD 2026-0", true, Some(7)),
+            ("", " ", false, Some(7)),
+            ("", "ZD 2026-07", true, Some(4)),
+        ];
+        for (filed, expected, stale, exit_code) in rows {
+            let reply = VerifyPledgeReply {
+                pledge: Some(Pledge { filing_reference: filed.to_owned(), ..Default::default() }),
+                stamp: Some(Stamp { stale, ..Default::default() }),
+                ..Default::default()
+            };
+            let found = mismatch(&reply, expected).map(|alarm| alarm.exit_code);
+            assert_eq!(found, exit_code, "{filed} {expected}");
+        }
+    }
+}

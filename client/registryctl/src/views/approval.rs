@@ -1,0 +1,55 @@
+//! The answer to an approval.
+
+use registry_client::proto::{ApproveReply, approve_reply};
+
+use super::{account, cash, cluster, compliance, day, inclusive, parameter, pledge, repo, stamp};
+use crate::output::{Page, Record};
+
+/// What an approval did.
+pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
+    let page = match &reply.result {
+        Some(approve_reply::Result::Holding(holding)) => page.one(account::holding(holding)),
+        Some(approve_reply::Result::Accounts(opened)) => page.one(
+            Record::default()
+                .with("first_account_id", opened.first_account_id)
+                .with("accounts", opened.account_count),
+        ),
+        Some(approve_reply::Result::Day(settled)) => page.one(day::day(settled)),
+        Some(approve_reply::Result::Covered(covered)) => page.one(
+            Record::default()
+                .with("trade_number", covered.trade_number)
+                .with("shortfall_yuan", covered.shortfall_yuan.as_str())
+                .with("claim_yuan", covered.claim_yuan.as_str()),
+        ),
+        Some(approve_reply::Result::Allocation(entry)) => page.one(compliance::allocation(entry)),
+        Some(approve_reply::Result::Emissions(entry)) => page.one(compliance::emissions(entry)),
+        Some(approve_reply::Result::CarryOver(entry)) => page.one(compliance::carry_over(entry)),
+        Some(approve_reply::Result::Transfer(done)) => page.one(compliance::transfer(done)),
+        Some(approve_reply::Result::Entrusted(done)) => page.one(compliance::entrusted(done)),
+        Some(approve_reply::Result::Parameter(row)) => page.one(parameter::parameter(row)),
+        Some(approve_reply::Result::Pledge(step)) => {
+            page.one(pledge::step(step)).with_notice(pledge::NOTICE)
+        }
+        Some(approve_reply::Result::Surrender(entry)) => page.one(compliance::surrender(entry)),
+        Some(approve_reply::Result::Cancellation(entry)) => {
+            page.one(compliance::cancellation(entry))
+        }
+        Some(approve_reply::Result::Withdrawal(open)) => page.one(cash::withdrawal(open)),
+        Some(approve_reply::Result::Repo(step)) => page.one(repo::repo(step)),
+        Some(approve_reply::Result::Freeze(step)) => page.one(
+            Record::default()
+                .with("freeze_id", step.freeze_id)
+                .with("account_id", step.account_id)
+                .with("frozen_tco2e", step.frozen_tco2e.to_string())
+                .with("stayed_pledge_ids", step.stayed_pledge_ids.clone()),
+        ),
+        Some(approve_reply::Result::Platform(platform)) => page.one(inclusive::platform(platform)),
+        Some(approve_reply::Result::Topology(topology)) => {
+            let next = cluster::next_step(topology);
+            let page = if next.is_empty() { page } else { page.with_headline(next) };
+            page.one(cluster::topology(topology))
+        }
+        None => page,
+    };
+    page.stamp(stamp(reply.stamp))
+}

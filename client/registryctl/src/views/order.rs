@@ -1,0 +1,138 @@
+//! A firm's order: what it would do, all of its content, and who acts once it is approved.
+
+use registry_client::proto::firm_order::Order;
+use registry_client::proto::{
+    FirmOrder, OfferSubstitutionRequest, PledgeStatus, ProposePledgeRequest, RepoTerms,
+};
+use serde_json::Value;
+
+use super::{cash, compliance, message, pledge, repo};
+use crate::output::Record;
+use crate::words::grouped;
+
+/// What two officers may order on a firm's written request.
+pub(crate) fn is_open_to_officers(order: &Order) -> bool {
+    matches!(order, Order::Surrender(_) | Order::Cancellation(_) | Order::Withdrawal(_))
+}
+
+/// The sentence, after "it would".
+pub(super) fn does(of: &FirmOrder) -> String {
+    let account = of.account_id;
+    let Some(order) = &of.order else {
+        return "do what this version does not know; upgrade before you approve it".to_owned();
+    };
+    match order {
+        Order::Surrender(of) => {
+            let (tonnes, instrument, year) = (grouped(of.quantity_tco2e), &of.instrument, of.year);
+            format!("apply to surrender {tonnes} t of {instrument} of account {account} for {year}")
+        }
+        Order::Cancellation(of) => {
+            let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
+            let (beneficiary, reason) = (&of.beneficiary, &of.reason);
+            format!(
+                "cancel {tonnes} t of {instrument} of account {account} for good, in favour of \
+                 {beneficiary} ({reason})"
+            )
+        }
+        Order::Withdrawal(of) => {
+            let (yuan, bank) = (grouped(&of.amount_yuan), of.bank_id);
+            format!("ask bank {bank} to pay {yuan} yuan out of account {account}")
+        }
+        Order::Help(of) => {
+            let request = of.surrender_id;
+            format!("help another firm with tonnes of account {account}, as request {request} asks")
+        }
+        Order::Pledge(offer) => pledging(account, offer),
+        Order::PledgeAddition(of) => {
+            let (tonnes, pledge) = (grouped(of.quantity_tco2e), of.pledge_id);
+            format!("add {tonnes} t of account {account} to pledge {pledge}")
+        }
+        Order::Substitution(offer) => substituting(account, offer),
+        Order::Repo(offer) => selling(account, &offer.terms.clone().unwrap_or_default()),
+        Order::RepoAcceptance(of) => {
+            let repo = of.repo_id;
+            format!("accept repo {repo} and pay for it from account {account}")
+        }
+        Order::ClaimPayment(of) => {
+            let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
+            format!("pay {yuan} yuan of account {account} on the claim of pledge {pledge}")
+        }
+    }
+}
+
+fn pledging(account: u64, offer: &ProposePledgeRequest) -> String {
+    let (tonnes, instrument) = (grouped(offer.quantity_tco2e), &offer.instrument);
+    let (terms, bank) = (offer.terms.clone().unwrap_or_default(), offer.pledgee_bank);
+    let (yuan, maturity) = (grouped(&terms.principal_yuan), &terms.maturity_date);
+    let contract = &terms.contract;
+    format!(
+        "offer {tonnes} t of {instrument} of account {account} to bank {bank} for a loan of {yuan} \
+         yuan until {maturity} (contract {contract})"
+    )
+}
+
+fn substituting(account: u64, offer: &OfferSubstitutionRequest) -> String {
+    let (terms, pledge) = (offer.offer.clone().unwrap_or_default(), offer.pledge_id);
+    let (tonnes, instrument) = (grouped(terms.quantity_tco2e), &terms.instrument);
+    format!(
+        "offer {tonnes} t of {instrument} of account {account} in place of what pledge {pledge} holds"
+    )
+}
+
+fn selling(account: u64, terms: &RepoTerms) -> String {
+    let RepoTerms { buyer_account: buyer, instrument, return_date: date, .. } = terms;
+    let (price, back) = (&terms.opening_price_yuan, &terms.return_price_yuan);
+    let tonnes = grouped(terms.quantity_tco2e);
+    format!(
+        "offer {tonnes} t of {instrument} of account {account} to account {buyer} at {price} yuan, \
+         to be bought back at {back} yuan on {date}"
+    )
+}
+
+/// Every field, those of a contract among the others; none of an order that this version does not
+/// know.
+pub(super) fn content(of: &FirmOrder) -> Option<Record> {
+    let (name, fields) = message::alternative(of, "order")?;
+    let record = Record::default().with("account_id", of.account_id).with_state("order", &name, "");
+    let flat = fields.into_iter().flat_map(|(key, value)| match value {
+        Value::Object(inside) => inside.into_iter().collect(),
+        value => vec![(key, value)],
+    });
+    let is_news = |(key, value): &(String, Value)| {
+        key != "request_id" && !(key == "account_id" && *value == of.account_id)
+    };
+    Some(flat.filter(is_news).fold(record, |record, (key, value)| record.with(key, value)))
+}
+
+/// What others must still do once it is approved.
+pub(crate) fn waits_for(order: &Order) -> Option<String> {
+    match order {
+        Order::Surrender(_) | Order::Help(_) => Some(compliance::APPLIED.to_owned()),
+        Order::Withdrawal(of) => Some(cash::set_aside(of.bank_id)),
+        Order::Pledge(_) => pledge::waits_for(PledgeStatus::Proposed).map(str::to_owned),
+        Order::Substitution(_) => Some(pledge::OTHER_TONNES_OFFERED.to_owned()),
+        Order::Repo(_) => Some(repo::OFFERED.to_owned()),
+        Order::Cancellation(_)
+        | Order::PledgeAddition(_)
+        | Order::RepoAcceptance(_)
+        | Order::ClaimPayment(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_client::proto::PledgeTerms;
+
+    use super::*;
+
+    #[test]
+    fn who_approves_a_pledge_sees_its_contract() {
+        let terms = PledgeTerms { principal_yuan: "9000.00".to_owned(), ..Default::default() };
+        let offer = ProposePledgeRequest { terms: Some(terms), ..Default::default() };
+        let order = FirmOrder { account_id: 17, order: Some(Order::Pledge(offer)) };
+        let shown = content(&order).expect("known");
+        assert_eq!(shown.words("principal_yuan"), "9,000.00");
+        assert!(!shown.into_json().contains_key("request_id"));
+        assert_eq!(content(&FirmOrder { account_id: 17, order: None }), None);
+    }
+}
