@@ -36,6 +36,11 @@ export async function furnish() {
   await byTwo(`account change --account ${SELLER} --document licence --name`, MARKUP);
   await officer(`cash deposit --account ${BUYER} --bank ${BUYER_BANK} --amount 5000000.00 --bank-reference test-1`);
   await officer(`cash withdraw --account ${BUYER} --bank ${BUYER_BANK} --amount 1200.50`);
+  await byTwo(`account limits --account ${SELLER} --tonnes 7000000 --yuan 50000 --document test`);
+  await byTwo(`account restrict --account ${SELLER} --scope cash --reason inquiry --document test`);
+  const { account_id: ended } = await officer('account open --uscc 91420100MA4EXAMP9F --name Ended');
+  await byTwo(`account close --account ${ended} --successor ${BUYER} --document test`);
+  market.CLOSED = ended;
   market.PLEDGE = await offer();
   await ctl('bank-102', `pledge accept --pledge ${market.PLEDGE} --version 1`);
   await byTwo(`pledge activate --pledge ${market.PLEDGE} --version 2 --filing-reference filing-9`);

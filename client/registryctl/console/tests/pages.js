@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { DESK, PHONE, axe, isRead, look, measured, overflows, picture, sees, serve, turn } from './browser.js';
-import { ROOT, ctl, market, officer } from './cluster.js';
+import { ROOT, ctl, issue, market, officer } from './cluster.js';
 import { INSTRUMENT, offer } from './market.js';
 
 const RECORD_DAY = '2021-12-16';
@@ -15,8 +15,8 @@ const shown = () => ({
   'registry-officer-2': [
     ['prices', 'Daily candles', '日 K 线'],
     [`settlement?date=${RECORD_DAY}&trade=7`, /817.22 million CNY.*taken as number 7/s, /8.17 亿元.*账户 \d+/s],
-    [`pledges?pledge=${market.PLEDGE}`, 'Recognised in both cities', '两城均已认可'],
-    [`account?account=${market.SELLER}`, 'Pending in', '待入账'],
+    [`pledges?pledge=${market.PLEDGE}`, /Recognised in both cities.*priority over other creditors is not assured/s, /两城均已认可.*不保证优先于其他债权人/s],
+    [`account?account=${market.SELLER}`, /Daily limit for one person.*7,000,000.*Pending in.*Restrictions.*inquiry/s, /单人每日限额.*7,000,000.*待入账.*使用限制.*inquiry/s],
     ['compliance', /Firms that are short.*2021-12-31, in arrears.*the deadline of surrender/s, /有缺口的单位.*2021-12-31，欠缴.*清缴截止日/s],
     ['approvals', `--sha256 ${market.PROPOSAL.content_sha256.slice(0, 16)}`, '内容哈希'],
     ['events', 'The last event is number', '最新事件'],
@@ -28,9 +28,9 @@ const shown = () => ({
 const menus = () => [
   ['registry-officer-1', 'settlement', 'prices settlement pledges account compliance approvals events cluster drills'],
   ['auditor-1', 'settlement', 'prices settlement pledges account compliance approvals events cluster drills'],
-  ['exchange-sh', 'settlement', 'prices settlement cluster drills'],
+  ['exchange-sh', 'settlement', 'prices settlement approvals cluster drills'],
   ['bank-102', 'pledges', 'prices bank pledges account events'],
-  [`firm-${market.SELLER}`, 'account', 'prices pledges account compliance events'],
+  [`firm-${market.SELLER}`, 'account', 'prices pledges account compliance approvals events'],
   [`province-${market.PROVINCE}`, 'compliance', 'prices compliance approvals'],
   ['operator-1', 'cluster', 'approvals cluster drills'],
 ];
@@ -120,6 +120,17 @@ export function pages() {
     const compliance = await look(t, await serve(t, province));
     await ctl(province, (await compliance.locator('.command code').first().innerText()).replace('registryctl ', ''));
     await compliance.locator('.command').first().waitFor({ state: 'detached' });
+  });
+
+  it('shows a representative its firm\'s account and what was decided of it, and says that an account is closed', async (t) => {
+    await issue('firm', `${market.SELLER}-a`);
+    const firm = await look(t, await serve(t, `firm-${market.SELLER}-a`));
+    await sees(firm, '.overview', 'used today');
+    await turn(firm, 'events');
+    await sees(firm, '.events tbody', /account restricted.*scope cash.*limits set.*7,000,000/s);
+    const page = await look(t, await serve(t, 'auditor-1'));
+    await turn(page, `account?account=${market.CLOSED}`);
+    await sees(page, '.overview', /Account closed.*Successor/s);
   });
 
   it('finds an account by name, credit code and number, and shows a firm its own events alone', async (t) => {

@@ -12,6 +12,7 @@ import { language } from '/words.js';
  * @typedef {object} Now what the console knows of the present
  * @property {string} role
  * @property {string} name
+ * @property {string | null} account of a firm, also when the name is a representative's
  * @property {string[]} pages
  * @property {number} expires_at_ms
  * @property {boolean} is_current a quorum confirmed the ledger a moment ago

@@ -39,6 +39,9 @@ export function Section({ title, got: { data, fault }, tools, show, name }) {
   </section>`;
 }
 
+/** What a pledge is in law: it stands wherever one is shown. */
+export const PledgeNotice = () => html`<p class="note">${t('Lock and evidence of the registry; priority over other creditors is not assured.')}</p>`;
+
 /** @param {{ children: unknown }} props */
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
 

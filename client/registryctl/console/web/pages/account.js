@@ -1,7 +1,7 @@
 // Everything about one account, and its statement.
 import { html } from '/vendor/ui.js';
 import { dateOf, grouped, moment, narrow, posted } from '/format.js';
-import { Ask, Empty, Facts, Save, Section } from '/parts.js';
+import { Ask, Empty, Facts, PledgeNotice, Save, Section, accountLink } from '/parts.js';
 import { useConfirmed, useView } from '/read.js';
 import { go, link } from '/route.js';
 import { Table, figure, text } from '/table.js';
@@ -21,7 +21,7 @@ export function Page({ chosen, now }) {
   const isOwn = now.role === 'firm';
   const found = useView('accounts', chosen.find && !isOwn ? { text: chosen.find } : null, { version: 0, everyMs: 60_000 });
   const only = found.data?.accounts.length === 1 && !found.data.next ? found.data.accounts[0].account_id : undefined;
-  const account = isOwn ? now.name : chosen.account ?? only;
+  const account = isOwn ? now.account : chosen.account ?? only;
   const columns = [
     text(t('Account'), ({ account_id: id }) => html`<a href=${link('account', { account: id })}>${id}</a>`, 6),
     text(t('Name'), 'name', 24),
@@ -44,6 +44,10 @@ export function Page({ chosen, now }) {
  * @returns {[string, string, Column[]][]}
  */
 const occasional = (isConfirmed) => [
+  ['restrictions', t('Restrictions'), [
+    text(t('Number'), 'restriction_id'), text(t('What'), (of) => named(of.scope, 'RESTRICTION_SCOPE_')), text(t('By'), (of) => (of.by_exchange ? t('the exchange') : t('the registry'))),
+    text(t('Why'), 'reason', 14), text(t('Document'), 'document', 14), text(t('Since'), (of) => moment(of.imposed_at_ms), 11),
+  ]],
   ['held_trades', t('Held trades'), [
     text(t('Date'), 'date'), text(t('Trade'), 'trade_number'), text(t('Buyer'), 'buyer_account'), text(t('Seller'), 'seller_account'),
     figure(t('Tonnes'), 'quantity_tco2e'), figure(t('Price'), 'price_yuan'), text(t('Why'), (of) => heldFor(of.reason)),
@@ -69,6 +73,19 @@ const occasional = (isConfirmed) => [
   ['proposals', t('Approvals'), [text(t('Number'), 'proposal_id'), text(t('Proposed by'), 'maker', 11), text(t('Expires'), (of) => moment(of.expires_at_ms), 11)]],
 ];
 
+/** Limits and closure, of an account that has them. @param {{ of: Row }} props */
+function Standing({ of }) {
+  if (!of.daily_yuan && !of.closed_at_ms) return null;
+  /** @param {string} used */
+  const today = (used) => t('used today: {used}', { used: grouped(used) });
+  return html`<div class="words"><${Facts} facts=${[
+    !!of.closed_at_ms && [t('Account closed'), moment(of.closed_at_ms), of.closure_document, 'attention'],
+    !!of.successor_account_id && [t('Successor'), accountLink(of.successor_account_id)],
+    !!of.daily_yuan && [t('Daily limit for one person, t'), grouped(of.daily_tco2e), today(of.used_today_tco2e)],
+    !!of.daily_yuan && [t('Daily limit for one person, CNY'), grouped(of.daily_yuan), today(of.used_today_yuan)],
+  ]} /></div>`;
+}
+
 /** @param {{ account: string }} props */
 function Overview({ account }) {
   const got = useView('overview', { account });
@@ -88,6 +105,7 @@ function Overview({ account }) {
       [t('Account'), of.account_id, named(of.kind, 'ACCOUNT_KIND_')],
       [t('Credit code'), html`<span class="code">${of.uscc}</span>`],
     ]} />
+    <${Standing} of=${of} />
     ${of.holdings
       ? part(t('Holdings, t'), holdings, of.holdings, t('No tonnes yet. They come by the province\'s allocation or by a purchase on the exchange.'))
       : html`<${Empty}>${t('A bank sees the money that lies with it and what is pledged to it, nothing else.')}<//>`}
@@ -95,6 +113,7 @@ function Overview({ account }) {
       ${part(t('Money'), cash, of.cash)}
       ${occasional(isConfirmed).map(([name, title, columns]) => of[name]?.length > 0 && part(title, columns, of[name]))}
     </div>
+    ${of.pledges.length > 0 && html`<${PledgeNotice} />`}
     ${(of.pledges_cut || of.proposals_cut || of.held_trade_count > of.held_trades?.length) && html`<p class="note">${t('Of long lists only the beginning is shown here.')}</p>`}`;
   return html`<${Section} name="overview" title=${got.data?.name ?? t('Account')} got=${got} show=${show} />`;
 }

@@ -1,7 +1,7 @@
 // What waits for a checker, in plain words.
 import { html } from '/vendor/ui.js';
 import { moment } from '/format.js';
-import { Command, Empty, Facts, Section, State } from '/parts.js';
+import { Command, Empty, Facts, PledgeNotice, Section, State } from '/parts.js';
 import { useList } from '/read.js';
 import { t } from '/words.js';
 
@@ -19,6 +19,7 @@ const Proposal = ({ of }) => html`<li>
     [t('Expires'), html`${moment(of.expires_at_ms)} ${of.expired && html`<${State} word=${t('expired')} needsPerson />`}`],
     [t('Hash of the content'), html`<code>${of.content_sha256}</code>`],
   ]} /></div>
+  ${of.about_pledge && html`<${PledgeNotice} />`}
   <${Command} line=${`registryctl control show --proposal ${of.proposal_id}`} />
   ${of.next_command && html`<${Command} line=${of.next_command} />`}
 </li>`;

@@ -113,14 +113,14 @@ function Surrenders({ got, now }) {
   };
   /** @param {Row} of */
   const help = (of) => {
-    const which = `--account ${now.name} --surrender ${of.surrender_id}`;
+    const which = `--account ${now.account} --surrender ${of.surrender_id}`;
     return html`<div class="told"><p>${t('Account {account} asks you for {tonnes} t of {instrument}, to meet what it owes for {year}.', values(of))}</p>
       <${Command} line=${`registryctl compliance give-help ${which}`} />
       <${Command} line=${`registryctl compliance decline-help ${which} --reason REASON`} /></div>`;
   };
   const show = () => html`<${Table} title=${t('Surrenders')} columns=${columns} rows=${rows} empty=${t('Nothing waits')} />
     ${now.role === 'province' && waiting.slice(0, DECIDED_AT_ONCE).map(decision)}
-    ${now.role === 'firm' && asked.filter((of) => String(of.helper_account_id) === now.name).slice(0, DECIDED_AT_ONCE).map(help)}`;
+    ${now.role === 'firm' && asked.filter((of) => String(of.helper_account_id) === now.account).slice(0, DECIDED_AT_ONCE).map(help)}`;
   return html`<${Section} name="surrenders" title=${t('Surrenders')} got=${got} show=${show} />`;
 }
 

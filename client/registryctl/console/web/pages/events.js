@@ -17,6 +17,7 @@ const LOOKED_AT = { all: 1_000, own: 100_000 };
 /** @param {string} key @param {unknown} value */
 function shown(key, value) {
   if (Array.isArray(value)) return `[${value.length}]`;
+  if (typeof value === 'boolean') return value ? t('yes') : t('no');
   if (typeof value === 'number' && /_(at|deadline)_ms$/.test(key)) return moment(value);
   if (typeof value === 'string' && /_(yuan|tco2e|grams)$/.test(key)) return grouped(value);
   return typeof value === 'object' ? JSON.stringify(value) : String(value);
@@ -24,15 +25,21 @@ function shown(key, value) {
 
 /** What an event says; a party that is not the caller's to know has the number 0. @param {Row} content */
 const said = (content) => Object.entries(content)
-  .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year)$/.test(key)))
+  .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year|^province)$/.test(key)))
   .map(([key, value]) => /** @type {[string, string]} */ ([named(key), shown(key, value)]));
+
+/** With words for what the wire enumerates or leaves out. @param {string} kind @param {Row} content */
+function worded(kind, content) {
+  if (kind === 'parameter_set') return { ...content, name: named(content.name, 'PARAMETER_NAME_') };
+  if (kind === 'account_restricted') return { ...content, scope: named(content.scope, 'RESTRICTION_SCOPE_') };
+  return kind === 'limits_set' && content.daily_yuan === null ? { ...content, limits: t('None') } : content;
+}
 
 /** Only what is shown is kept: an event may be large. @param {Row} event */
 function line({ event, log_index: entry, ledger_time_ms: time, actor, kind, content, postings }) {
   /** @type {Row[]} */
   const moved = postings.filter((/** @type {Row} */ of) => of.account_id);
-  const worded = kind === 'parameter_set' ? { ...content, name: named(content.name, 'PARAMETER_NAME_') } : content;
-  const facts = [...moved.slice(0, POSTINGS_SHOWN).map((of) => [`${t('Account')} ${of.account_id}:`, posted(of)]), ...said(worded)];
+  const facts = [...moved.slice(0, POSTINGS_SHOWN).map((of) => [`${t('Account')} ${of.account_id}:`, posted(of)]), ...said(worded(kind, content))];
   if (moved.length > POSTINGS_SHOWN) facts.push([t('Moved'), t('and {count} more', { count: grouped(moved.length - POSTINGS_SHOWN) })]);
   const brief = facts.filter(([, value]) => value.length !== 64).map((fact) => fact.join(' ')).join(' · ');
   const numbers = [content, ...moved].flatMap(Object.values).map((value) => String(value).replace(/^-/, '')).filter((value) => /^[\d.]{1,20}$/.test(value));

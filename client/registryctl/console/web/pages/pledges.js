@@ -2,7 +2,7 @@
 import { html, useMemo, useState } from '/vendor/ui.js';
 import { fen, narrow, perCent, signed } from '/format.js';
 import { isBroken, useLine } from '/line.js';
-import { Ask, Empty, Filter, Section, State, accountLink } from '/parts.js';
+import { Ask, Empty, Filter, PledgeNotice, Section, State, accountLink } from '/parts.js';
 import { useConfirmed, useList } from '/read.js';
 import { go, link } from '/route.js';
 import { Count, Table, figure, matching, text } from '/table.js';
@@ -22,6 +22,7 @@ export function Page({ chosen: { pledge }, now }) {
       <${Ask} label=${t('Number of the pledge')} action=${t('Verify')} value=${pledge}
         onTyped=${(/** @type {string} */ typed) => go('pledges', { pledge: narrow(typed) })} />
       <div aria-live="polite">${pledge ? html`<${Verdict} pledge=${pledge} now=${now} />` : broken && html`<${Unverifiable} />`}</div>
+      <${PledgeNotice} />
     </section>
     <${Pledges} chosen=${pledge} />`;
 }

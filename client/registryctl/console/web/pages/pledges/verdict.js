@@ -46,7 +46,6 @@ export function Verdict({ pledge, now }) {
     <div aria-live="off">
       <${Terms} of=${data} />
       ${commands(data, now).map((command) => html`<${Command} line=${command} />`)}
-      <p class="note">${t('A lock and a record of the registry; priority over other creditors is not assured.')}</p>
       ${story.data?.steps && html`<ol class="story">${story.data.steps.map((/** @type {Row} */ step) => html`<li><${Told} told=${step.told} /></li>`)}</ol>`}
     </div>`;
 }
