@@ -124,7 +124,7 @@ impl Checker {
 
 /// Proposes a command; prints what the checker needs.
 pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
-    let name = present_name(global, &command).await;
+    let name = Box::pin(present_name(global, &command)).await;
     let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
     let does = proposal_words::does_to(&command, name.as_deref());
     let command = ControlledCommand { command: Some(command) };

@@ -79,7 +79,8 @@ mod tests {
     #[test]
     fn a_representative_is_issued_a_certificate_and_finds_its_account() {
         let dir = tempfile::tempdir().expect("a folder");
-        pki::init(dir.path(), &Layout::default()).expect("authorities");
+        pki::init(dir.path(), &Layout { nodes: Vec::new(), users: Vec::new() })
+            .expect("authorities");
         let (folder, cli) = (dir.path().display(), |line: String| Cli::parse_from(line.split(' ')));
         for verb in ["issue", "renew"] {
             let line = format!("registryctl pki {verb} --dir {folder} --role firm --name 17-a");

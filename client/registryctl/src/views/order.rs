@@ -7,6 +7,7 @@ use registry_client::proto::{
 use serde_json::Value;
 
 use super::{cash, compliance, message, pledge, repo};
+use crate::language;
 use crate::output::Record;
 use crate::words::grouped;
 
@@ -93,7 +94,9 @@ fn selling(account: u64, terms: &RepoTerms) -> String {
 /// know.
 pub(super) fn content(of: &FirmOrder) -> Option<Record> {
     let (name, fields) = message::alternative(of, "order")?;
-    let record = Record::default().with("account_id", of.account_id).with_state("order", &name, "");
+    let told = language::chosen().field(&name).unwrap_or(&name).to_owned();
+    let record =
+        Record::default().with("account_id", of.account_id).with_words("order", name, told);
     let flat = fields.into_iter().flat_map(|(key, value)| match value {
         Value::Object(inside) => inside.into_iter().collect(),
         value => vec![(key, value)],

@@ -17,7 +17,7 @@ const LOOKED_AT = { all: 1_000, own: 100_000 };
 /** @param {string} key @param {unknown} value */
 function shown(key, value) {
   if (Array.isArray(value)) return `[${value.length}]`;
-  if (typeof value === 'boolean') return value ? t('yes') : t('no');
+  if (typeof value === 'boolean') return value ? t('Yes') : t('No');
   if (typeof value === 'number' && /_(at|deadline)_ms$/.test(key)) return moment(value);
   if (typeof value === 'string' && /_(yuan|tco2e|grams)$/.test(key)) return grouped(value);
   return typeof value === 'object' ? JSON.stringify(value) : String(value);
