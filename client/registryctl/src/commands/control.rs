@@ -171,10 +171,12 @@ impl ControlCommand {
                 let found = find(global, which.proposal).await?;
                 let page = Page::default().one(proposal::line(&found));
                 let page = match proposal::command(&found) {
-                    Some(order @ Command::FirmOrder(_)) => page.with_headline(format!(
-                        "this order would {}",
-                        proposal_words::does(&order)
-                    )),
+                    Some(order @ Command::FirmOrder(_)) => {
+                        let does = proposal_words::does(&order);
+                        page.with_headline(format!(
+                            "once a second person approves this order, it would {does}"
+                        ))
+                    }
                     _ => page,
                 };
                 let page = page.one(proposal::content(&found)?);

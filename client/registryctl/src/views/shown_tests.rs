@@ -108,7 +108,9 @@ fn what_is_proposed_about_an_account_is_told_in_chinese_too() {
         // Texts of a filled message are of two words, which no amount or instrument is.
         let does = does.replace("a instrument", "CCER").replace("()", "(D)").replace(" a ", " a-");
         let does = does.replace(" a-loan", " a loan").replace(" a-day", " a day");
-        let told = Language::Zh.say(&format!("this order would {does}")).into_owned();
+        let told = Language::Zh
+            .say(&format!("once a second person approves this order, it would {does}"))
+            .into_owned();
         let is_english = |word: &&str| told.contains(&format!("{word} "));
         assert!(!["account", "the", "of"].iter().any(is_english), "{does}\n{told}");
     }
