@@ -11,7 +11,7 @@ use super::{Model, Outcome, Refused, check_text, refuse};
 type Has = fn(&Model, AccountId) -> bool;
 
 /// What keeps an account from being closed.
-const OBSTACLES: [(&str, Has); 10] = [
+const OBSTACLES: [(&str, Has); 11] = [
     ("tonnes", Model::has_tonnes),
     ("money", Model::has_money),
     ("a debt", |model, id| model.debtors().iter().any(|(debtor, ..)| *debtor == id)),
@@ -19,6 +19,10 @@ const OBSTACLES: [(&str, Has); 10] = [
     ("a restriction", |model, id| model.restrictions_of(id).next().is_some()),
     ("a surrender", Model::has_waiting_surrender),
     ("an obligation", Model::has_open_obligation),
+    ("another's obligation", |model, id| {
+        let mut all = model.reorganisations.iter();
+        all.any(|it| it.succession.liable == Some(id) && model.has_open_obligation(it.from))
+    }),
     ("a repo", Model::has_running_repo),
     ("a trade", Model::has_unsettled_trade),
     ("a province", |model, id| {

@@ -63,7 +63,9 @@ impl Model {
             Command::Compliance(command) => self.compliance_deed(command),
             Command::Pledge(command) => self.pledge_deed(command),
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
-                Some(Deed::of_tonnes(DeedKind::RepoOffer, terms.seller, terms.quantity))
+                let offer = Deed::of_tonnes(DeedKind::RepoOffer, terms.seller, terms.quantity);
+                let dearer = i128::from(terms.return_price.0) - i128::from(terms.opening_price.0);
+                Some(Deed { fen: dearer.max(0) * offer.tonnes, ..offer })
             }
             Command::Repo(RepoCommand::Accept { repo, account }) => {
                 let terms = self.known_repo(*repo).ok()?.terms;

@@ -215,7 +215,10 @@ impl Model {
         if !self.bootstrapped {
             return refuse(Reason::NotBootstrapped, "");
         }
-        match self.deed_by(actor, command).filter(|_| self.has_eighth_rules()) {
+        let counts = |deed: &deeds::Deed| {
+            self.has_eighth_rules() && self.check_open(deed.account, "").is_ok()
+        };
+        match self.deed_by(actor, command).filter(counts) {
             Some(deed) => self.do_alone(actor, deed, command),
             None => self.carry_out(actor, command),
         }

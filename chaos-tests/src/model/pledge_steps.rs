@@ -254,7 +254,10 @@ impl Model {
     }
 
     pub(super) fn enforce(&mut self, id: PledgeId, version: u32, document: &str) -> Outcome {
-        let contract = self.seen_in(id, version, &[PledgeState::Defaulted])?;
+        let contract = match self.has_eighth_rules() {
+            true => self.seen_before(id, version, &[PledgeState::Defaulted])?,
+            false => self.seen_in(id, version, &[PledgeState::Defaulted])?,
+        };
         self.refuse_stay(contract)?;
         check_text(document, 200, "document")?;
         self.change(id).state = PledgeState::Enforcing;

@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, Authority, Command, ComplianceCommand, FreePosition, Ledger, Reason, Receipt,
-    RepoCommand, Restricted, Restriction, Trade, TransferCause,
+    RepoCommand, RepoState, Restricted, Restriction, Trade, TransferCause,
 };
 
 use super::deeds::{Deed, DeedKind};
@@ -57,7 +57,15 @@ impl Model {
     /// A deed, by one person or by two.
     pub(super) fn check_deed_allowed(&self, deed: &Deed, command: &Command) -> Result<(), Refused> {
         if let Command::Repo(RepoCommand::Accept { repo, .. }) = command {
-            self.check_allowed(self.known_repo(*repo)?.terms.seller, Act::SellInRepo, "repo_id")?;
+            let repo = self.known_repo(*repo)?;
+            if repo.state == RepoState::Proposed {
+                self.check_allowed(repo.terms.seller, Act::SellInRepo, "repo_id")?;
+            }
+        }
+        if let Command::Repo(RepoCommand::Propose { terms, .. }) = command
+            && terms.return_price > terms.opening_price
+        {
+            self.check_allowed(deed.account, Act::PayOut, "account_id")?;
         }
         let act = match deed.kind {
             DeedKind::Surrender => return Ok(()),
