@@ -24,7 +24,10 @@ impl Workload {
             return (actor, command);
         }
         if !model.has_eighth_rules() {
-            return (self.representative(actor, 2), command);
+            // No leader would propose it, and only the rules of pledges look at who asks.
+            let too_early = self.representative(actor.clone(), 2);
+            let is_refused = matches!(command, Command::Pledge(_));
+            return (if is_refused { too_early } else { actor }, command);
         }
         if let Command::Compliance(transfer @ ComplianceCommand::Transfer { .. }) = command {
             return self.reorganise(model, transfer);
