@@ -15,6 +15,14 @@ use tokio::sync::Mutex;
 /// Drills measure: two at once would take each other's processors.
 static ONE_AT_A_TIME: Mutex<()> = Mutex::const_new(());
 
+/// By default a lost leader is replaced just within the two seconds that its drill allows, which
+/// measures the machine. Nodes that stand for election sooner leave a busy one room.
+const SOONER: [(&str, &str); 3] = [
+    ("REGISTRY__RAFT__HEARTBEAT_INTERVAL_MS", "100"),
+    ("REGISTRY__RAFT__ELECTION_TIMEOUT_MIN_MS", "300"),
+    ("REGISTRY__RAFT__ELECTION_TIMEOUT_MAX_MS", "600"),
+];
+
 fn demo() -> anyhow::Result<PathBuf> {
     find_binary("demo", "REGISTRY_DEMO_BIN")
 }
@@ -106,7 +114,10 @@ async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyh
 }
 
 /// A witnessed cluster that stays, and an empty folder for reports.
-async fn named_cluster(name: &str) -> anyhow::Result<(LeftRunning, PathBuf)> {
+async fn named_cluster(
+    name: &str,
+    settings: &[(&str, &str)],
+) -> anyhow::Result<(LeftRunning, PathBuf)> {
     let folder = scratch::folder(name)?;
     let reports = scratch::folder(&format!("{name}-reports"))?;
     if reports.exists() {
@@ -116,9 +127,15 @@ async fn named_cluster(name: &str) -> anyhow::Result<(LeftRunning, PathBuf)> {
     let started = Command::new(demo()?)
         .args(["cluster", "--layout", "witnessed", "--rtt-ms", "4", "--work-dir"])
         .arg(&folder)
+        .envs(settings.iter().copied())
         .output()
         .await?;
     ensure!(started.status.success(), "{}", told(&started));
+    // Also of nodes that a drill starts again.
+    let set: Vec<_> = settings.iter().map(|(name, value)| format!("{name}={value} ")).collect();
+    let (target, start) = (folder.join("drill-target.toml"), "\nstart = \"");
+    let text = fs::read_to_string(&target)?;
+    fs::write(&target, text.replace(start, &format!("{start}{}", set.concat())))?;
     Ok((kept, reports))
 }
 
@@ -136,7 +153,7 @@ fn saw(reports: &Path, expected: &[&str]) -> anyhow::Result<()> {
 #[tokio::test]
 async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result<()> {
     let _alone = ONE_AT_A_TIME.lock().await;
-    let (kept, reports) = named_cluster("drill-node").await?;
+    let (kept, reports) = named_cluster("drill-node", &[]).await?;
     let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
     // Not one that ends with its drill: its authority stays.
     let text = text.replace("name = \"local\"", "name = \"staging\"");
@@ -190,7 +207,7 @@ async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result
 #[tokio::test]
 async fn all_drills_leave_out_what_a_target_is_not_for() -> anyhow::Result<()> {
     let _alone = ONE_AT_A_TIME.lock().await;
-    let (kept, reports) = named_cluster("drill-left-out").await?;
+    let (kept, reports) = named_cluster("drill-left-out", &[]).await?;
     let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
     let (head, nodes) = text.split_once("\n[[nodes]]").context("nodes")?;
     let head = head.split("\n[left_out]").next().unwrap_or_default();
@@ -222,7 +239,7 @@ async fn all_drills_leave_out_what_a_target_is_not_for() -> anyhow::Result<()> {
 #[tokio::test]
 async fn a_named_cluster_is_drilled_only_after_its_name_was_given() -> anyhow::Result<()> {
     let _alone = ONE_AT_A_TIME.lock().await;
-    let (kept, reports) = named_cluster("drill-target").await?;
+    let (kept, reports) = named_cluster("drill-target", &SOONER).await?;
     let folder = kept.0.clone();
     let target = folder.join("drill-target.toml").display().to_string();
 
