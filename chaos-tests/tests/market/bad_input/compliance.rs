@@ -71,9 +71,13 @@ async fn set_up(bench: &Bench) -> anyhow::Result<Parties> {
     for (account_id, province) in [(own, HUBEI), (1, HUBEI), (2, 31)] {
         registry.assign_province(assignment(account_id, province)).await?;
     }
-    for (account_id, instrument, quantity_tco2e) in
-        [(own, INSTRUMENT, 10_000), (1, INSTRUMENT, 30_000), (1, "CCER", 100), (1, "CEA-2025", 100)]
-    {
+    for (account_id, instrument, quantity_tco2e) in [
+        (own, INSTRUMENT, 10_000),
+        (1, INSTRUMENT, 30_000),
+        (1, "CCER", 100),
+        (1, "CEA-2025", 100),
+        (1, "CEA-2027", 1),
+    ] {
         let document = "plan".to_owned();
         let instrument = instrument.to_owned();
         let units = Issuance { account_id, instrument, quantity_tco2e, document };
