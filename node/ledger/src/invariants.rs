@@ -181,6 +181,10 @@ impl Ledger {
 
     /// Nothing came to an account, and nothing was asked of it, after its end.
     fn check_closed(&self) -> Result<(), BrokenInvariant> {
+        if let Some((date, id)) = self.waiting_parties().find(|(_, id)| self.is_closed(*id)) {
+            let what = format!("a trade of account {} on {date} is not delivered yet", id.0);
+            return Err(BrokenInvariant(format!("{what}, though closed")));
+        }
         let closed = self.holders.iter().filter(|(_, holder)| holder.closure.is_some());
         let mut kept = closed.filter_map(|(account, _)| self.what_keeps_open(account));
         kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))

@@ -5,8 +5,9 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
+use crate::settlement::day::Slot;
 use crate::text;
-use crate::types::{AccountId, BankId, DayState, FreezeId, TradeStatus};
+use crate::types::{AccountId, BankId, Date, DayState, FreezeId, TradeStatus};
 
 const ACCOUNT: &str = "account_id";
 
@@ -99,13 +100,18 @@ impl Ledger {
                 owing.from.0
             ));
         }
-        let mut unfinished = self.days.values().filter(|day| day.state != DayState::Final);
-        let waiting = unfinished.find(|day| {
-            day.trades.slots.iter().any(|slot| {
-                matches!(slot.status, TradeStatus::Accepted | TradeStatus::Held(_))
-                    && [slot.trade.buyer, slot.trade.seller].contains(&account)
-            })
-        });
-        waiting.map(|day| format!("a trade of account {id} on {} is not delivered yet", day.date))
+        let (date, _) = self.waiting_parties().find(|(_, party)| *party == account)?;
+        Some(format!("a trade of account {id} on {date} is not delivered yet"))
+    }
+
+    /// Both sides of every trade that is accepted or held, with its day.
+    pub(crate) fn waiting_parties(&self) -> impl Iterator<Item = (Date, AccountId)> {
+        let unfinished = self.days.values().filter(|day| day.state != DayState::Final);
+        unfinished.flat_map(|day| {
+            let waits =
+                |it: &&Slot| matches!(it.status, TradeStatus::Accepted | TradeStatus::Held(_));
+            let waiting = day.trades.slots.iter().filter(waits);
+            waiting.flat_map(|it| [it.trade.buyer, it.trade.seller].map(|party| (day.date, party)))
+        })
     }
 }
