@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, AccountKind, Command, ComplianceCommand, FreezeCommand, FreezeTarget, HolderCommand,
-    Quantity, Restricted,
+    ProvinceCode, Quantity, Restricted,
 };
 
 use super::restrictions::trade_in;
@@ -82,7 +82,12 @@ impl Workload {
 
     /// An emitter gets an obligation too, of one tonne or none.
     fn put_in_province(&mut self, model: &Model, account: AccountId) -> Option<Asked> {
-        let (province, document) = (self.some_province()?, self.document());
+        // The usual provinces have their accounts already.
+        let province = match model.kind_of(account) {
+            Some(AccountKind::Province) => ProvinceCode::from_code(61 + account.0 % 6)?,
+            _ => self.some_province()?,
+        };
+        let document = self.document();
         let mut commands = vec![ComplianceCommand::AssignProvince { account, province, document }];
         if model.kind_of(account) == Some(AccountKind::Emitter) {
             commands.push(self.emissions_of(account)?);
