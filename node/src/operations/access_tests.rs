@@ -272,7 +272,8 @@ fn separation_of_duties() {
 #[test]
 fn a_province_acts_for_itself_only() {
     let rules = RULES.iter().filter(|r| r.rpc.contains("ComplianceService"));
-    for rule in rules.filter(|r| !r.rpc.ends_with("/ListCancellations")) {
+    let public = ["/ListCancellations", "/ListReorganisations"];
+    for rule in rules.filter(|r| !public.iter().any(|register| r.rpc.ends_with(register))) {
         for (role, scope) in rule.allowed {
             assert!(*role != Role::Province || *scope == Scope::Own, "{}", rule.rpc);
         }
