@@ -42,7 +42,7 @@ fn each_scope_forbids_its_deeds() {
         let scopes: &[_] = match deed.kind() {
             "SurrenderApplied" => &[],
             "WithdrawalRequested" | "ClaimPaid" => &[Cash],
-            "RepoProposed" => &[Trading, Units],
+            "RepoProposed" => &[Trading, Units, Cash],
             "RepoOpened" => &[Trading, Cash],
             _ => &[Units],
         };

@@ -158,7 +158,7 @@ pub(super) fn every_deed() -> Vec<Deed> {
         deed(pledged(), alone(A, (pledges::add(30), pledges::taken(30))), SELLER, (30, 0)),
         deed(pledged(), alone(A, (other, pledges::moved(Trading, Pledged, 120))), SELLER, (120, 0)),
         deed(defaulted(), paid(500, 89_500), SELLER, (0, 500)),
-        deed(vec![], repo_offered(BUYER), SELLER, (10, 0)),
+        deed(vec![], repo_offered(BUYER), SELLER, (10, 1_000)),
         deed(vec![repo_offered(BUYER)], repo_opened(), BUYER, (0, 40_000)),
     ]
 }
