@@ -6,6 +6,7 @@ use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::event_service_client::EventServiceClient;
 use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
 use registry_proto::registry::instrument_service_client::InstrumentServiceClient;
+use registry_proto::registry::parameter_service_client::ParameterServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::price_service_client::PriceServiceClient;
 use registry_proto::registry::query_service_client::QueryServiceClient;
@@ -13,23 +14,23 @@ use registry_proto::registry::repo_service_client::RepoServiceClient;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     Account, Candle, ClearingReply, Consistency, DayReply, EventFilter, FindAccountsReply,
-    FindAccountsRequest, GetAccountReply, GetAccountRequest, GetBalancesAtReply,
-    GetBalancesAtRequest, GetDailyPriceReply, GetDailyPriceRequest, GetDayRequest,
-    GetInclusiveAccountReply, GetInclusiveAccountRequest, GetJournalReply, GetJournalRequest,
-    GetOverviewReply, GetOverviewRequest, GetPaymentInstructionsRequest, GetPeriodStatementReply,
-    GetPeriodStatementRequest, GetPriceBoardReply, GetPriceBoardRequest, GetReconciliationReply,
-    GetReconciliationRequest, GetStatementReply, GetStatementRequest, GetTradeHistoryReply,
-    GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest, ListBanksReply,
-    ListBanksRequest, ListCandlesReply, ListCandlesRequest, ListDailyPricesReply,
+    FindAccountsRequest, FindPledgesReply, FindPledgesRequest, GetAccountReply, GetAccountRequest,
+    GetBalancesAtReply, GetBalancesAtRequest, GetDailyPriceReply, GetDailyPriceRequest,
+    GetDayRequest, GetInclusiveAccountReply, GetInclusiveAccountRequest, GetJournalReply,
+    GetJournalRequest, GetOverviewReply, GetOverviewRequest, GetPaymentInstructionsRequest,
+    GetPeriodStatementReply, GetPeriodStatementRequest, GetPriceBoardReply, GetPriceBoardRequest,
+    GetReconciliationReply, GetReconciliationRequest, GetStatementReply, GetStatementRequest,
+    GetTradeHistoryReply, GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest,
+    ListBanksReply, ListBanksRequest, ListCandlesReply, ListCandlesRequest, ListDailyPricesReply,
     ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest,
     ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
     ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentTotalsReply,
-    ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListPlatformsReply,
-    ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListProposalsReply,
-    ListProposalsRequest, ListReposReply, ListReposRequest, ListTradesReply, ListTradesRequest,
-    ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest, Stamp,
-    TradeRecord, TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, Withdrawal,
-    verify_pledges_reply,
+    ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListParametersReply,
+    ListParametersRequest, ListPlatformsReply, ListPlatformsRequest, ListPledgesReply,
+    ListPledgesRequest, ListProposalsReply, ListProposalsRequest, ListReposReply, ListReposRequest,
+    ListTradesReply, ListTradesRequest, ListVouchersReply, ListVouchersRequest,
+    ListWithdrawalsReply, ListWithdrawalsRequest, Stamp, TradeRecord, TradeStatus,
+    VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, Withdrawal, verify_pledges_reply,
 };
 
 use crate::calls::read_calls;
@@ -99,6 +100,8 @@ impl ReadClient {
         verify_pledge(VerifyPledgeRequest) -> VerifyPledgeReply;
         /// One page of pledges.
         list_pledges(ListPledgesRequest) -> ListPledgesReply;
+        /// One page of the pledges with a filing reference.
+        find_pledges(FindPledgesRequest) -> FindPledgesReply;
         /// One page of freezes that stand.
         list_freezes(ListFreezesRequest) -> ListFreezesReply;
     }
@@ -106,6 +109,11 @@ impl ReadClient {
     read_calls! { ControlServiceClient:
         /// One page of the commands that wait for a checker.
         list_proposals(ListProposalsRequest) -> ListProposalsReply;
+    }
+
+    read_calls! { ParameterServiceClient:
+        /// The dated parameters: what stands on a day, and every row. Since version 7 of the rules.
+        list_parameters(ListParametersRequest) -> ListParametersReply;
     }
 
     read_calls! { PriceServiceClient:

@@ -85,6 +85,7 @@ impl Model {
             **command,
             Command::LoadAccounts { .. }
                 | Command::ChangeAccount { .. }
+                | Command::SetParameter { .. }
                 | Command::Issue { .. }
                 | Command::UseReserve { .. }
                 | Command::SuspendDay(_)
@@ -93,10 +94,12 @@ impl Model {
                     ComplianceCommand::Allocate { .. }
                         | ComplianceCommand::Recall { .. }
                         | ComplianceCommand::CorrectEmissions { .. }
+                        | ComplianceCommand::EntrustSurrender { .. }
                         | ComplianceCommand::CarryOver { .. }
                         | ComplianceCommand::Transfer { .. }
                 )
                 | Command::Freeze(_)
+                | Command::Holder(_)
                 | Command::Pledge(
                     PledgeCommand::Activate { .. }
                         | PledgeCommand::ReleaseByCourt { .. }
@@ -108,6 +111,7 @@ impl Model {
         if !needs_two {
             return refuse(Reason::Malformed, "content");
         }
+        self.check_deciders(&waiting.maker, checker, command)?;
         let receipt = self.decide(checker, command)?;
         self.forget(approval.proposal)?;
         Ok(receipt)

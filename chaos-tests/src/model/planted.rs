@@ -39,9 +39,9 @@ pub enum Planted {
     CoveredTradeNotPaid,
     /// A province approves what another's firm asked.
     ForeignSurrenderApproved,
-    /// Reductions meet more than a twentieth of an obligation.
+    /// Reductions meet more than their share of an obligation.
     ReductionsWithoutLimit,
-    /// Allowances of the first era meet obligations of the second.
+    /// A year takes allowances of any vintage.
     OldVintageSurrendered,
     /// The limit of a carry-over is rounded up.
     CarryOverRoundedUp,
@@ -101,6 +101,28 @@ pub enum Planted {
     ReturnAtOpeningPrice,
     /// Who gets a new name keeps the old credit code, also when it changes with it.
     CodeKeptWithNewName,
+    /// A row for all takes the place of an earlier one of the instrument or year itself.
+    RowForAllBeatsOwn,
+    /// Help that a province declines ends in the account of the firm that asked.
+    DeclinedHelpGoesToFirm,
+    /// An entrusted surrender also meets what the firm has applied for.
+    EntrustedBesideApplications,
+    /// A limit holds for each deed, not for all of a day together.
+    LimitForEachDeed,
+    /// What two people ordered uses up what one may do alone.
+    OrderCountsAgainstLimit,
+    /// Under the eighth version of the rules, too, one officer cancels a firm's units.
+    OfficerCancelsAlone,
+    /// A representative and an officer are a pair for an order.
+    OfficerPairsWithFirm,
+    /// Officers propose an emitter's merger in the place of its province.
+    OfficersMergeEmitters,
+    /// Trades pass over a restriction.
+    RestrictedAccountTrades,
+    /// A closed account takes a deposit.
+    ClosedAccountTakesDeposit,
+    /// A pledgor pays more than is still claimed.
+    ClaimOverpaid,
 }
 
 impl Planted {
@@ -155,5 +177,16 @@ impl Planted {
         Self::ExpiredVoucherRedeemed,
         Self::ReturnAtOpeningPrice,
         Self::CodeKeptWithNewName,
+        Self::RowForAllBeatsOwn,
+        Self::DeclinedHelpGoesToFirm,
+        Self::EntrustedBesideApplications,
+        Self::LimitForEachDeed,
+        Self::OrderCountsAgainstLimit,
+        Self::OfficerCancelsAlone,
+        Self::OfficerPairsWithFirm,
+        Self::OfficersMergeEmitters,
+        Self::RestrictedAccountTrades,
+        Self::ClosedAccountTakesDeposit,
+        Self::ClaimOverpaid,
     ];
 }

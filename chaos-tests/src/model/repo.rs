@@ -1,8 +1,8 @@
 //! Repos, as one list of what became of each.
 
 use registry_ledger::{
-    AccountId, BankId, Ledger, LedgerTime, Reason, Receipt, Repo, RepoCommand, RepoId,
-    RepoShortage, RepoState, RepoTerms,
+    AccountId, BankId, Ledger, LedgerTime, ParameterName, Reason, Receipt, Repo, RepoCommand,
+    RepoId, RepoShortage, RepoState, RepoTerms,
 };
 
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, day_number};
@@ -31,11 +31,10 @@ impl Model {
     }
 
     fn propose_repo(&mut self, terms: &RepoTerms, time_to_live_ms: i64) -> Outcome {
+        self.check_repos_on()?;
         let sides = [(terms.seller, "seller_account"), (terms.buyer, "buyer_account")];
         for (account, field) in sides {
-            if !self.has_account(account) {
-                return refuse(Reason::UnknownAccount, field);
-            }
+            self.check_open(account, field)?;
         }
         for (bank, field) in [(terms.seller_bank, "seller_bank"), (terms.buyer_bank, "buyer_bank")]
         {
@@ -89,6 +88,10 @@ impl Model {
         Ok(Receipt::Repo(Box::new(repo)))
     }
 
+    fn check_repos_on(&self) -> Result<(), Refused> {
+        if self.is_on(ParameterName::Repos) { Ok(()) } else { refuse(Reason::SwitchedOff, "") }
+    }
+
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Refused> {
         let past = day_number(terms.return_date) < beijing_day(self.now);
         if past || deadline_ms(terms) <= self.now.0 {
@@ -97,7 +100,7 @@ impl Model {
         Ok(())
     }
 
-    fn known_repo(&self, id: RepoId) -> Result<Repo, Refused> {
+    pub(super) fn known_repo(&self, id: RepoId) -> Result<Repo, Refused> {
         match self.repos.iter().find(|repo| repo.id == id) {
             Some(repo) => Ok(*repo),
             None => refuse(Reason::UnknownRepo, "repo_id"),
@@ -145,6 +148,7 @@ impl Model {
         if fell_due && self.later_rules >= 3 && !self.plants(Planted::RepoOpenedWhenDue) {
             return refuse(Reason::ReturnDatePassed, "return_date");
         }
+        self.check_repos_on()?;
         let terms = &repo.terms;
         let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
         let (seller, buyer) = sides(terms);

@@ -7,8 +7,8 @@ use registry_ledger::{
 };
 use sha2::{Digest as _, Sha256};
 
-use super::calendar::{beijing_day, day_number};
 use super::day::{Day, Deal, amount};
+use super::restrictions::Sale;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 /// What a new trade has to get along with.
@@ -93,7 +93,7 @@ impl Model {
         }
         let mut before = day.before.clone();
         for (i, trade) in chunk.trades.iter().enumerate() {
-            self.check_trade(day, &before, trade, &format!("chunk.trades[{i}]"))?;
+            self.check_trade(day, &before, trade, Sale::Voluntary, &format!("chunk.trades[{i}]"))?;
             before.add(trade);
         }
         let day = self.day_mut(chunk.date);
@@ -112,6 +112,7 @@ impl Model {
         day: &Day,
         before: &Before,
         trade: &Trade,
+        sale: Sale,
         at: &str,
     ) -> Result<(), Refused> {
         let bad = |reason, name: &str| refuse(reason, format!("{at}.{name}"));
@@ -126,12 +127,7 @@ impl Model {
         if !day.instruments.contains(&trade.instrument) {
             return bad(Reason::WrongInstrument, "instrument");
         }
-        if !self.has_account(trade.buyer) {
-            return bad(Reason::UnknownAccount, "buyer_account");
-        }
-        if !self.has_account(trade.seller) {
-            return bad(Reason::UnknownAccount, "seller_account");
-        }
+        self.check_traders(trade, sale).or_else(|(reason, side)| bad(reason, &side))?;
         if !self.banks.contains_key(&trade.buyer_bank) {
             return bad(Reason::UnknownBank, "buyer_bank");
         }
@@ -147,9 +143,10 @@ impl Model {
         if trade.price.0 <= 0 {
             return bad(Reason::NotPositive, "price_yuan");
         }
+        let threshold = self.block_threshold(trade.instrument, day.date);
         let size_fits = match trade.kind {
-            TradeKind::Listed => trade.quantity.0 < 100_000,
-            TradeKind::Block => trade.quantity.0 >= 100_000,
+            TradeKind::Listed => trade.quantity.0 < threshold,
+            TradeKind::Block => trade.quantity.0 >= threshold,
         };
         if !size_fits {
             return bad(Reason::TradeSize, "quantity_tco2e");
@@ -158,7 +155,8 @@ impl Model {
         if trade.price.0 < low || trade.price.0 > high {
             return bad(Reason::PriceLimit, "price_yuan");
         }
-        if beijing_day(trade.traded_at) != day_number(day.date) {
+        let hours = self.hours_ms(trade.kind, trade.instrument, day.date);
+        if !hours.iter().any(|[first, last]| (*first..=*last).contains(&trade.traded_at.0)) {
             return bad(Reason::TradeTime, "traded_at_ms");
         }
         let most = i128::from(i64::MAX);
@@ -169,16 +167,8 @@ impl Model {
         Ok(())
     }
 
-    /// Lowest and highest price in fen, rounded half up to the tick.
     pub(super) fn price_limits(&self, day: &Day, trade: &Trade) -> (i64, i64) {
-        let close = self.close_before(trade.instrument, day.date).0;
-        let percent = match trade.kind {
-            TradeKind::Listed => 10,
-            TradeKind::Block => 30,
-        };
-        let half = if self.plants(Planted::LimitsRoundedDown) { 0 } else { 50 };
-        let of_close = |percent: i64| (close * percent + half) / 100;
-        (of_close(100 - percent), of_close(100 + percent))
+        self.band(trade.kind, trade.instrument, day.date)
     }
 
     /// What a faultless manifest of the day says now.
@@ -247,7 +237,7 @@ impl Model {
                 return refuse(Reason::TradeDuplicate, "replacement.trade_number");
             }
             let before = Before::of(day, Some(number));
-            self.check_trade(day, &before, trade, "replacement")?;
+            self.check_trade(day, &before, trade, Sale::Voluntary, "replacement")?;
         }
         let day = self.day_mut(date);
         match replacement {

@@ -22,10 +22,12 @@ fn needs_checker(command: &Command) -> bool {
     match command {
         Command::LoadAccounts { .. }
         | Command::ChangeAccount { .. }
+        | Command::SetParameter { .. }
         | Command::Issue { .. }
         | Command::UseReserve { .. }
         | Command::SuspendDay(_)
         | Command::ResumeDay(_)
+        | Command::Holder(_)
         | Command::Freeze(_) => true,
         Command::Pledge(command) => matches!(
             command,
@@ -79,6 +81,7 @@ impl Audited {
     fn apply(&mut self, entry: &Entry) -> Option<Receipt> {
         self.model.apply(entry);
         let outcome = self.ledger.apply(entry).outcome;
+        self.model.learn_numbers(&self.ledger);
         self.ledger.seal();
         for event in self.ledger.take_events() {
             let read = self
@@ -176,6 +179,18 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "FreezeExecuted",
         "UsableUntilSet",
         "ClusterChanged",
+        "ParameterSet",
+        "HelpAsked",
+        "HelpGiven",
+        "HelpApproved",
+        "HelpDeclined",
+        "SurrenderEntrusted",
+        "AccountRestricted",
+        "RestrictionLifted",
+        "LimitsSet",
+        "AccountClosed",
+        "Reorganised",
+        "ClaimPaid",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

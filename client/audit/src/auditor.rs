@@ -2,21 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::actors::principal;
 use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
-use super::cluster::Cluster;
-use super::code::Date;
-use super::compliance::{self, Compliance};
+use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS};
+use super::code::{Date, HolderKind, ParameterName, beijing_days};
+use super::compliance::{self, Compliance, InForce};
 use super::day::{Day, State};
 use super::day_trades::hashed;
 use super::dues::Dues;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Finding, Wrong, same};
 use super::freezes::Freezes;
+use super::holders::Holders;
 use super::inclusive::Persons;
 use super::kept::kept;
+use super::parameters::Parameters;
 use super::payments::Payments;
 use super::pledges::Pledges;
 use super::postings;
@@ -24,6 +27,7 @@ use super::proposals::Proposals;
 use super::repos::Repos;
 use super::terms::PledgeParties;
 use super::trade::{TradeLine, TradeRange};
+use super::trade_limits;
 use super::tree::{Tree, leaf_hash};
 use registry_core::formats::TradeTotals;
 use registry_core::ids::hex;
@@ -31,9 +35,7 @@ use registry_core::ids::hex;
 /// More accounts or trades in one event than any request may have.
 pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
 
-/// Since this version of the rules a last usable day binds surrenders and carry-overs.
-const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
-/// Since this version a province's account that a court froze allocates nothing.
+/// Since this version of the rules a province's account that a court froze allocates nothing.
 const FREEZE_BINDS_PROVINCES: u32 = 4;
 /// Since this version the time for top-ups begins anew when a suspended day is resumed.
 const TOPUPS_WAIT_FOR_THE_DAY: u32 = 4;
@@ -99,7 +101,7 @@ pub struct Auditor {
     ledger_time_ms: i64,
     holidays: BTreeSet<Date>,
     /// Of all days only the last can be other than final.
-    day: Option<Day>,
+    pub(crate) day: Option<Day>,
     last_date: Option<Date>,
     /// Loaded accounts and the hash of them, in the order of their numbers.
     pub(crate) loaded: Vec<Loaded>,
@@ -116,11 +118,14 @@ pub struct Auditor {
     pub(crate) persons: Persons,
     pub(crate) repos: Repos,
     cluster: Cluster,
+    parameters: Parameters,
+    pub(crate) holders: Holders,
 }
 
 kept!(
     Auditor: books, tree, log_index, ledger_time_ms, holidays, day, last_date, loaded, counts,
-    proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster;
+    proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster,
+    parameters, holders;
     without checkpoint, root_then, selling, following
 );
 
@@ -268,7 +273,10 @@ impl Auditor {
     fn check(&mut self, event: &Event, trades: &[TradeLine]) -> Checked {
         let named = event.trades_named().map_or(0, |range| range.count);
         same("trades that the event names", named, trades.len() as u64)?;
+        self.check_in_force(&event.what)?;
         postings::check(event)?;
+        self.holders.check_none_closed(event)?;
+        let rules_version = self.cluster.rules_version();
         let awaited = self.following.take(event, trades)?;
         let mut follows = Vec::new();
         match &event.what {
@@ -286,16 +294,33 @@ impl Auditor {
             EventKind::Deposited {} | EventKind::Issued { .. } => {}
             EventKind::HoldingMoved {} => self.books.must_be_free(&event.postings)?,
             EventKind::AccountOpened { account, uscc, name, holder } => {
+                if *holder == HolderKind::Person {
+                    let admitted =
+                        self.parameters.admits_persons(beijing_days(event.ledger_time_ms));
+                    same("whether persons are admitted", true, admitted)?;
+                }
                 let called = (uscc.clone(), name.clone());
                 let holder = Holder { called, kind: Some(*holder) };
                 self.books.open_account(*account, Some(holder))?;
             }
             EventKind::AccountChanged { account, uscc, name, former_uscc, former_name, .. } => {
-                let is_in_force = self.cluster.rules_version() >= HOLDERS_CHANGE;
-                same("whether version 6 of the rules is in force", true, is_in_force)?;
                 let former = (former_uscc.clone(), former_name.clone());
                 self.books.rename(*account, former, (uscc.clone(), name.clone()))?;
             }
+            EventKind::AccountRestricted { account, .. }
+            | EventKind::RestrictionLifted { account, .. } => {
+                self.books.account(*account)?;
+                follows.extend(self.holders.restrict(event)?);
+            }
+            EventKind::LimitsSet { account, limits, .. } => {
+                self.books.account(*account)?;
+                self.holders.set_limits(*account, *limits)?;
+            }
+            EventKind::AccountClosed { .. } => self.close_account(event)?,
+            EventKind::Reorganised { .. } => {
+                self.compliance.publish(event, awaited.as_ref(), &self.books)?
+            }
+            EventKind::ParameterSet { .. } => self.parameters.take(event, self.last_date)?,
             EventKind::AccountsLoaded { first, count, accounts_sha256: sha256, .. } => {
                 for account in *first..first.saturating_add(*count) {
                     self.books.open_account(account, None)?;
@@ -316,8 +341,11 @@ impl Auditor {
             }
             EventKind::TradesAccepted { date, chunk, first, trades_sha256, .. } => {
                 self.day(*date)?.accept(*chunk, *first, trades_sha256, trades)?;
+                self.holders.check_trades(trades, false)?;
+                self.check_limits(trades)?;
             }
             EventKind::TradesSettled { date, first, trades_sha256, .. } => {
+                self.holders.check_trades(trades, self.selling.is_some())?;
                 if let Some((parties, tonnes)) = self.selling.take()
                     && let [trade] = trades
                 {
@@ -325,6 +353,7 @@ impl Auditor {
                 }
                 let (day, books) = self.day_and_books(*date)?;
                 day.settle(*first, trades_sha256, trades, books)?;
+                self.check_limits(trades)?;
                 self.counts.delivered += trades.len() as u64;
             }
             EventKind::DayClosed { date, trades, tonnes, fen, trades_sha256, closes } => {
@@ -347,6 +376,8 @@ impl Auditor {
             }
             EventKind::TradeAmended { date, before, after, .. } => {
                 self.day(*date)?.amend(before, after.as_ref())?;
+                self.holders.check_trades(after.as_slice(), false)?;
+                self.check_limits(after.as_slice())?;
             }
             EventKind::TradesDelivered { date, first, count, held } => {
                 let (day, books) = self.day_and_books(*date)?;
@@ -370,13 +401,23 @@ impl Auditor {
                 self.counts.final_days += 1;
             }
             EventKind::DaySuspended { date } => {
-                let topups_wait = self.cluster.rules_version() >= TOPUPS_WAIT_FOR_THE_DAY;
+                let topups_wait = rules_version >= TOPUPS_WAIT_FOR_THE_DAY;
                 self.day(*date)?.suspend(event.ledger_time_ms, topups_wait)?;
             }
             EventKind::DayResumed { date } => self.day(*date)?.resume(event.ledger_time_ms)?,
-            EventKind::Approved { .. } => self.proposals.approve(event, awaited.as_ref())?,
+            EventKind::Approved { .. } => {
+                self.proposals.approve(event, awaited.as_ref())?;
+                if let Some(Awaited::MaybeOrder(deed)) = &awaited {
+                    self.holders.uncount(deed);
+                }
+            }
+            EventKind::Declined { proposal, .. } => {
+                if rules_version >= ACCOUNTS_LIVE {
+                    self.proposals.check_decliner(*proposal, &event.actor)?;
+                }
+                self.proposals.take(event)?;
+            }
             EventKind::Proposed { .. }
-            | EventKind::Declined { .. }
             | EventKind::ProposalWithdrawn { .. }
             | EventKind::ProposalExpired { .. } => self.proposals.take(event)?,
             EventKind::WithdrawalRequested { .. } | EventKind::ReserveRepaid { .. } => {
@@ -396,7 +437,8 @@ impl Auditor {
                 day.cover(*trade, books)?;
                 self.counts.delivered += 1;
                 // Its postings are in the books.
-                self.following.add(event, approval_of(&event.what).into_iter().collect());
+                let approval = approval_of(&event.what, rules_version);
+                self.following.add(event, approval.into_iter().collect());
                 return Ok(());
             }
             EventKind::FeeCharged { .. } => self.books.must_be_free(&event.postings)?,
@@ -410,8 +452,7 @@ impl Auditor {
                     Some((*as_of, *balance_fen, event.ledger_time_ms));
             }
             EventKind::PaymentReferenced { bank, reference } => {
-                let rules = self.cluster.rules_version();
-                let known = rules >= PAYMENTS_HAVE_REFERENCES;
+                let known = rules_version >= PAYMENTS_HAVE_REFERENCES;
                 same("references of payments under these rules", true, known)?;
                 self.payments.refer(event, *bank, reference)?;
             }
@@ -422,20 +463,34 @@ impl Auditor {
             | EventKind::SurrenderApplied { .. }
             | EventKind::SurrenderApproved { .. }
             | EventKind::SurrenderDeclined { .. }
+            | EventKind::HelpAsked { .. }
+            | EventKind::HelpGiven { .. }
+            | EventKind::HelpApproved { .. }
+            | EventKind::HelpDeclined { .. }
+            | EventKind::SurrenderEntrusted { .. }
             | EventKind::CarriedOver { .. }
             | EventKind::UnitsCancelled { .. }
             | EventKind::Transferred { .. } => {
-                if self.cluster.rules_version() >= LAST_DAY_BINDS_EVERY_USE {
-                    compliance::check_last_day(event, &self.pledges.usable_until)?;
-                }
-                if self.cluster.rules_version() >= FREEZE_BINDS_PROVINCES {
+                if rules_version >= FREEZE_BINDS_PROVINCES {
                     compliance::allocated_freely(event, &self.books)?;
                 }
-                if self.cluster.rules_version() >= SALES_CANNOT_CHANGE {
-                    compliance::check_sold_days(event, self.last_date, &self.holidays)?;
+                if rules_version >= SALES_CANNOT_CHANGE {
+                    compliance::check_sold_days(
+                        event,
+                        self.last_date,
+                        &self.holidays,
+                        &self.parameters,
+                    )?;
                 }
                 let open_day = self.day.as_ref().map(|day| day.date);
-                self.compliance.take(event, &self.books, open_day)?;
+                let in_force = InForce {
+                    rules_version,
+                    parameters: &self.parameters,
+                    usable_until: &self.pledges.usable_until,
+                    today: beijing_days(event.ledger_time_ms),
+                };
+                self.compliance.take(event, &self.books, open_day, in_force)?;
+                follows.extend(compliance::publication_of(event, rules_version));
             }
             EventKind::Frozen { .. }
             | EventKind::FreezeLifted { .. }
@@ -455,15 +510,16 @@ impl Auditor {
             | EventKind::PledgeEnforcing { .. }
             | EventKind::PledgedSold { .. }
             | EventKind::ProceedsPaid { .. }
+            | EventKind::ClaimPaid { .. }
             | EventKind::SubstitutionOffered { .. }
             | EventKind::Substituted { .. }
             | EventKind::SubstitutionEnded { .. }
             | EventKind::UsableUntilSet { .. } => {
                 self.announced(event, awaited.as_ref())?;
-                if self.cluster.rules_version() >= MATURITY_ENDS_OFFERS {
+                if rules_version >= MATURITY_ENDS_OFFERS {
                     self.pledges.check_maturity(event)?;
                 }
-                follows = self.pledges.take(event, &self.books)?;
+                follows = self.pledges.take(event, awaited.as_ref(), &self.books, rules_version)?;
             }
             EventKind::InclusiveQuotaGranted { .. }
             | EventKind::InclusiveAccountsOpened { .. }
@@ -482,12 +538,18 @@ impl Auditor {
             | EventKind::RepoReturnMissed { .. }
             | EventKind::RepoFailed { .. }
             | EventKind::RepoExpired { .. } => {
+                self.parameters.check_repo(event)?;
                 let books = &self.books;
-                let return_ahead = self.cluster.rules_version() >= REPO_OPENS_BEFORE_ITS_RETURN;
-                self.repos.take(event, return_ahead, |leg| books.short_of(leg))?;
+                let return_ahead = rules_version >= REPO_OPENS_BEFORE_ITS_RETURN;
+                let principal = principal(event, rules_version);
+                self.repos.take(event, principal, return_ahead, |leg| books.short_of(leg))?;
             }
         }
-        follows.extend(approval_of(&event.what));
+        if rules_version >= ACCOUNTS_LIVE {
+            self.holders.check_unrestricted(event)?;
+            follows.extend(self.holders.commit(event, &self.parameters));
+        }
+        follows.extend(approval_of(&event.what, rules_version));
         if !follows.is_empty() {
             self.following.add(event, follows);
         }
@@ -495,6 +557,43 @@ impl Auditor {
         self.books.post_all(&event.postings)?;
         self.pledges.check_held(event, &self.books)?;
         self.freezes.check_held(event, &self.books)
+    }
+
+    /// That no event comes before the rules that bring it.
+    fn check_in_force(&self, what: &EventKind) -> Checked {
+        let since = match what {
+            EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
+            EventKind::AccountOpened { holder: HolderKind::Person, .. }
+            | EventKind::ParameterSet {
+                name: ParameterName::SecondPerson | ParameterName::Persons,
+                ..
+            }
+            | EventKind::AccountRestricted { .. }
+            | EventKind::RestrictionLifted { .. }
+            | EventKind::LimitsSet { .. }
+            | EventKind::AccountClosed { .. }
+            | EventKind::Reorganised { .. }
+            | EventKind::ClaimPaid { .. } => ACCOUNTS_LIVE,
+            EventKind::ParameterSet { .. }
+            | EventKind::HelpAsked { .. }
+            | EventKind::HelpGiven { .. }
+            | EventKind::HelpApproved { .. }
+            | EventKind::HelpDeclined { .. }
+            | EventKind::SurrenderEntrusted { .. } => DATED_PARAMETERS,
+            _ => return Ok(()),
+        };
+        let is_in_force = self.cluster.rules_version() >= since;
+        same(format!("whether version {since} of the rules is in force"), true, is_in_force)
+    }
+
+    /// That trades which the day has just taken keep to its prices, sizes and hours.
+    fn check_limits(&self, trades: &[TradeLine]) -> Checked {
+        match &self.day {
+            Some(day) if self.cluster.rules_version() >= DATED_PARAMETERS => {
+                trade_limits::check(day, &self.parameters, trades)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// What only comes after another event has done so, as that one said.
@@ -536,6 +635,7 @@ impl Auditor {
             return Err(Wrong::new("settlement day", format!("one after {last}"), date));
         }
         same(format!("{date} among the holidays"), false, self.holidays.contains(&date))?;
+        same(format!("{date} among the closed days"), false, self.parameters.is_closed(date))?;
         let mut day = Day::new(date, topup_window_ms)?;
         day.last_closes_fen = self.books.last_closes_fen();
         self.day = Some(day);

@@ -2,12 +2,12 @@
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
-    AllocationKind, ClusterChange, Date, FreePart, HolderKind, Instrument, Shortage, TradeStatus,
-    TransferCause,
+    AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, Instrument,
+    ParameterName, RestrictionScope, Shortage, TradeStatus, TransferCause,
 };
 use super::posting::Posting;
 use super::repos::RepoTerms;
-use super::terms::{FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
+use super::terms::{DailyLimits, FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
 use super::trade::TradeLine;
 
 /// Formats: without and with a salt at the end.
@@ -172,6 +172,17 @@ kinds! {
         account: u64, uscc: String, name: String, former_uscc: String, former_name: String,
         document: String,
     }
+    /// A parameter has a value from a day on.
+    27 ParameterSet {
+        parameter: u64, name: ParameterName, instrument: Option<Instrument>, year: Option<u64>,
+        value: String, valid_from: Date, document: String,
+    }
+    /// An account is kept from something; the restriction has the event's number.
+    28 AccountRestricted {
+        account: u64, by: Authority, scope: RestrictionScope, reason: String, document: String,
+    }
+    /// A restriction has ended.
+    29 RestrictionLifted { account: u64, restriction: u64, document: String, }
     /// A command waits for a checker.
     30 Proposed { proposal: u64, content_sha256: [u8; 32], expires_at_ms: i64, }
     /// It was carried out: by the events before this one.
@@ -182,6 +193,14 @@ kinds! {
     33 ProposalWithdrawn { proposal: u64, }
     /// Nobody approved it in time.
     34 ProposalExpired { proposal: u64, }
+    /// An account has these limits, or none any more.
+    35 LimitsSet { account: u64, limits: Option<DailyLimits>, document: String, }
+    /// An account has ended.
+    36 AccountClosed { account: u64, successor: Option<u64>, document: String, }
+    /// The transfer of the event before is published.
+    37 Reorganised {
+        reorganisation: u64, giver: u64, receiver: u64, province: Option<u8>, liable: Option<u64>,
+    }
     /// A pledgor offered tonnes.
     40 PledgeProposed {
         pledge: u64, pledgor: u64, pledgee: u64, instrument: Instrument, tonnes: i64,
@@ -252,6 +271,8 @@ kinds! {
     70 BalanceReported { bank: u64, as_of: Date, balance_fen: i64, }
     /// What its bank calls the payment that the event before is about.
     71 PaymentReferenced { bank: u64, reference: String, }
+    /// The pledgor paid on the pledgee's claim.
+    72 ClaimPaid { parties: PledgeParties, fen: i64, left_fen: i64, }
     /// An account came to a province.
     90 ProvinceAssigned { account: u64, province: u8, document: String, }
     /// A province's tonnes went to a firm, or some were recalled.
@@ -281,6 +302,22 @@ kinds! {
     99 Transferred { cause: TransferCause, document: String, document_sha256: [u8; 32], }
     /// A court took tonnes that it had frozen.
     100 FreezeExecuted { freeze: u64, account: u64, document: String, document_sha256: [u8; 32], }
+    /// A firm asked another holder for tonnes to surrender.
+    101 HelpAsked {
+        surrender: u64, account: u64, helper: u64, province: u8, year: u64,
+        instrument: Instrument, tonnes: i64,
+    }
+    /// The helper's tonnes wait to be surrendered.
+    102 HelpGiven { surrender: u64, account: u64, }
+    /// They are surrendered for the firm.
+    103 HelpApproved { surrender: u64, account: u64, }
+    /// The firm, its helper or its province said no.
+    104 HelpDeclined { surrender: u64, account: u64, helper: u64, reason: String, }
+    /// A province's account surrendered what was withheld from a firm.
+    105 SurrenderEntrusted {
+        surrender: u64, account: u64, province: u8, year: u64, instrument: Instrument,
+        tonnes: i64, allocation: u64, document: String,
+    }
     /// A platform may credit more.
     120 InclusiveQuotaGranted { platform: u64, name: String, grams: i64, document: String, }
     /// Persons got accounts.

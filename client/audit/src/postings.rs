@@ -73,6 +73,12 @@ fn fits(event: &Event) -> bool {
         }
         EventKind::AccountOpened { .. }
         | EventKind::AccountChanged { .. }
+        | EventKind::AccountRestricted { .. }
+        | EventKind::RestrictionLifted { .. }
+        | EventKind::LimitsSet { .. }
+        | EventKind::AccountClosed { .. }
+        | EventKind::Reorganised { .. }
+        | EventKind::ParameterSet { .. }
         | EventKind::BankOpened { .. }
         | EventKind::InstrumentRegistered { .. }
         | EventKind::HolidaysSet { .. }
@@ -127,6 +133,7 @@ fn fits(event: &Event) -> bool {
         | EventKind::PledgeEnforcing { .. }
         | EventKind::PledgedSold { .. }
         | EventKind::ProceedsPaid { .. }
+        | EventKind::ClaimPaid { .. }
         | EventKind::SubstitutionOffered { .. }
         | EventKind::Substituted { .. }
         | EventKind::SubstitutionEnded { .. }
@@ -166,6 +173,11 @@ fn fits(event: &Event) -> bool {
         | EventKind::SurrenderApplied { .. }
         | EventKind::SurrenderApproved { .. }
         | EventKind::SurrenderDeclined { .. }
+        | EventKind::HelpAsked { .. }
+        | EventKind::HelpGiven { .. }
+        | EventKind::HelpApproved { .. }
+        | EventKind::HelpDeclined { .. }
+        | EventKind::SurrenderEntrusted { .. }
         | EventKind::CarriedOver { .. }
         | EventKind::UnitsCancelled { .. }
         | EventKind::Transferred { .. } => goods::fits(&event.what, postings),

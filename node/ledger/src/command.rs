@@ -7,8 +7,10 @@ use crate::compliance::ComplianceCommand;
 use crate::control::Approval;
 use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
 use crate::freeze::FreezeCommand;
+use crate::holder::HolderCommand;
 use crate::inclusive::InclusiveCommand;
 use crate::ledger::Ledger;
+use crate::parameters::Setting;
 use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -294,8 +296,18 @@ pub enum Command {
     Compliance(ComplianceCommand),
     /// About the inclusive-platform instrument.
     Inclusive(InclusiveCommand),
+    /// Gives a parameter a value from a day on; needs a checker.
+    SetParameter {
+        setting: Setting,
+        /// `None` for today, or the first later day that is not decided yet.
+        valid_from: Option<Date>,
+        /// Reference of the authority's notice, 1 to 200 bytes.
+        document: String,
+    },
     /// About repos.
     Repo(RepoCommand),
+    /// About an account's life; needs a checker.
+    Holder(HolderCommand),
 }
 
 impl Command {
@@ -319,11 +331,13 @@ impl Command {
             self,
             Self::LoadAccounts { .. }
                 | Self::ChangeAccount { .. }
+                | Self::SetParameter { .. }
                 | Self::Issue { .. }
                 | Self::UseReserve { .. }
                 | Self::SuspendDay(_)
                 | Self::ResumeDay(_)
                 | Self::Freeze(_)
+                | Self::Holder(_)
         ) || matches!(self, Self::Compliance(command) if command.needs_checker())
     }
 }
@@ -346,6 +360,15 @@ impl Ledger {
                 "the cluster has no genesis yet; bootstrap it first",
             ));
         }
+        self.carry_out_within_limits(entry, command)
+    }
+
+    /// Hands a command to its rule.
+    pub(crate) fn dispatch(
+        &mut self,
+        entry: &Entry,
+        command: &Command,
+    ) -> Result<Receipt, Rejection> {
         match command {
             Command::Genesis(genesis) => self.found(genesis),
             Command::OpenAccount { uscc, name, kind } => self.open_account(uscc, name, *kind),
@@ -364,6 +387,9 @@ impl Ledger {
             }
             Command::Issue { account, instrument, quantity, document } => {
                 self.issue(*account, *instrument, *quantity, document)
+            }
+            Command::SetParameter { setting, valid_from, document } => {
+                self.set_parameter(setting, *valid_from, document)
             }
             Command::SetHolidays(dates) => self.set_holidays(dates),
             Command::OpenDay { date, topup_window_ms } => self.open_day(*date, *topup_window_ms),
@@ -442,6 +468,7 @@ impl Ledger {
             Command::Compliance(command) => self.carry_out_compliance(command),
             Command::Inclusive(command) => self.carry_out_inclusive(command),
             Command::Repo(command) => self.carry_out_repo(command),
+            Command::Holder(command) => self.carry_out_holder(entry, command),
             Command::Cluster(command) => self.carry_out_cluster(command),
         }
     }

@@ -12,9 +12,11 @@ use crate::compliance::Compliance;
 use crate::control::Counters;
 use crate::entry::{Entry, Genesis};
 use crate::freeze::Freezes;
+use crate::holder::{Holders, Reorganisation};
 use crate::inclusive::Inclusive;
 use crate::instrument::Instrument;
 use crate::journal::{EventKind, Journal};
+use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
 use crate::proposals::Proposals;
 use crate::receipt::{Answer, Receipt};
@@ -49,9 +51,12 @@ pub struct Ledger {
     /// What each account holds, in the same places; apart, because it is read
     /// and written for every trade.
     pub(crate) balances: Recorded<Segmented<Balances>>,
+    pub(crate) holders: Recorded<Holders>,
+    pub(crate) reorganisations: Recorded<BTreeMap<u64, Reorganisation>>,
     pub(crate) banks: Recorded<Banks>,
     pub(crate) instruments: Recorded<BTreeMap<InstrumentCode, Instrument>>,
     pub(crate) holidays: Recorded<BTreeSet<Date>>,
+    pub(crate) parameters: Recorded<Parameters>,
     pub(crate) days: Recorded<Days>,
     pub(crate) answers: Recorded<Answers>,
     pub(crate) journal: Journal,

@@ -40,6 +40,7 @@ mod entry;
 pub mod formats;
 mod freeze;
 pub mod history;
+mod holder;
 mod inclusive;
 mod instrument;
 mod invariants;
@@ -48,6 +49,7 @@ mod ledger;
 mod opening;
 mod overview;
 mod packed;
+mod parameters;
 #[cfg(feature = "planted")]
 pub mod planted;
 mod pledge;
@@ -84,8 +86,8 @@ pub use codec::CorruptRecord;
 pub use command::Command;
 pub use compliance::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceCommand, ComplianceReceipt,
-    ComplianceYear, Emissions, EntryFilter, Means, Obligation, ProvinceCode, ProvinceView, Retired,
-    Surrender, SurrenderState, TransferCause,
+    ComplianceYear, Emissions, EntryFilter, Giver, HELP_ASKED_LIMIT, Means, Obligation,
+    ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState, TransferCause, YearStanding,
 };
 pub use control::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
@@ -95,6 +97,10 @@ pub use day_store::{DayStore, PutAway, StoredRecords};
 pub use digest::{Digest, record_hash};
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
 pub use freeze::{Freeze, FreezeCommand, FreezeTarget};
+pub use holder::{
+    Allowance, Authority, Closure, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
+    Restricted, Restriction, Succession,
+};
 pub use inclusive::{
     CreditBatch, CreditLine, Grams, INCLUSIVE_LINES_LIMIT, InclusiveAccountId,
     InclusiveAccountView, InclusiveCommand, InclusiveReceipt, OwnerId, PLATFORM_NAME_LIMIT,
@@ -105,6 +111,10 @@ pub use invariants::{BrokenInvariant, InvariantReport};
 pub use ledger::Ledger;
 pub use opening::OPENING_ACCOUNTS_LIMIT;
 pub use overview::{AccountOverview, HoldingValue};
+pub use parameters::{
+    Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent, PriceLimits, Scope, Scoped,
+    Setting, SurrenderTerms, Value, Vintages, YearDays,
+};
 pub use pledge::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
     PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
@@ -119,7 +129,7 @@ pub use repo::{
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
 pub use requests::ANSWER_RETENTION_MS;
-pub use rules::{FIRST_RULES, RULES_KNOWN};
+pub use rules::{ACCOUNTS_LIVE, FIRST_RULES, MARKET_RULES, RULES_KNOWN};
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS,

@@ -285,6 +285,18 @@ reasons! {
     CarryOverLimit = 164, "CARRY_OVER_LIMIT";
     /// Giver and receiver are the same account.
     SelfTransfer = 165, "SELF_TRANSFER";
+    /// More would be pre-allocated than the share of the last verified emissions.
+    PreAllocationLimit = 166, "PRE_ALLOCATION_LIMIT";
+    /// The firm has as many open requests for help as are allowed.
+    TooManyRequests = 167, "TOO_MANY_REQUESTS";
+    /// The helper has not given the tonnes yet.
+    HelpNotGiven = 168, "HELP_NOT_GIVEN";
+    /// There is no certificate while something is owed.
+    ObligationOpen = 169, "OBLIGATION_OPEN";
+    /// A new value would begin on a day that the old one has decided.
+    ParameterInUse = 170, "PARAMETER_IN_USE";
+    /// A parameter has switched this off.
+    SwitchedOff = 171, "SWITCHED_OFF";
     /// The period ends before it begins.
     PeriodReversed = 210, "PERIOD_REVERSED";
     /// The position lies beyond what has happened.
@@ -330,6 +342,19 @@ reasons! {
     ReturnDatePassed = 200, "RETURN_DATE_PASSED";
     /// The seller has as many open offers as are allowed.
     TooManyRepos = 201, "TOO_MANY_REPOS";
+
+    /// A restriction keeps the account from this.
+    AccountRestricted = 240, "ACCOUNT_RESTRICTED";
+    /// The account has no such restriction by this authority.
+    UnknownRestriction = 241, "UNKNOWN_RESTRICTION";
+    /// The account has ended.
+    AccountClosed = 242, "ACCOUNT_CLOSED";
+    /// The account still has or owes something.
+    AccountInUse = 243, "ACCOUNT_IN_USE";
+    /// One person alone may not commit this.
+    SecondPersonNeeded = 244, "SECOND_PERSON_NEEDED";
+    /// Maker and checker are not the two who decide this.
+    WrongDeciders = 245, "WRONG_DECIDERS";
 
     /// No such city in this cluster.
     UnknownCity = 220, "UNKNOWN_CITY";

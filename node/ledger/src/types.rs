@@ -71,6 +71,8 @@ pub enum AccountKind {
     Institution,
     /// Provincial authority's allocation account.
     Province,
+    /// A natural person, under a number that the registry gave in the form of a credit code.
+    Person,
 }
 
 /// The two positions that a holder moves allowances between (划转).
@@ -232,6 +234,11 @@ impl Date {
             std::str::from_utf8(digits).ok()?.parse().ok()
         };
         Self::from_ymd(number(0..4)?, number(5..7)?, number(8..10)?)
+    }
+
+    /// 31 December, of the nearest year that dates have.
+    pub(crate) fn last_of_year(year: u16) -> Self {
+        Self(u32::from(year.clamp(1990, 2199)).saturating_mul(10_000).saturating_add(1231))
     }
 
     /// The decimal number YYYYMMDD.

@@ -1,12 +1,14 @@
 //! Yearly compliance: what is asked directly, and what needs a checker.
 
 use registry_ledger::{
-    AllocationKind, Command, ComplianceCommand, Quantity, Reason, Rejection, TransferCause,
+    AllocationKind, Command, ComplianceCommand, Quantity, Reason, Rejection, Succession,
+    TransferCause,
 };
 use registry_proto::registry::{
-    self as proto, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest,
-    AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder, DeclineSurrenderRequest,
-    EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest,
+    self as proto, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest, AskHelpRequest,
+    AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder, DeclineHelpRequest,
+    DeclineSurrenderRequest, EmissionsCorrection, EntrustedSurrender, GiveHelpRequest,
+    NonTradeTransfer, RecallOrder, RecordEmissionsRequest,
 };
 
 use super::fields;
@@ -56,6 +58,42 @@ pub(crate) fn decline(message: &DeclineSurrenderRequest) -> Result<Command, Reje
         province: fields::province(message.province, "province")?,
         surrender: fields::number(message.surrender_id, "surrender_id")?,
         reason: fields::line(&message.reason, "reason")?,
+    }))
+}
+
+pub(crate) fn ask_help(message: &AskHelpRequest) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::AskHelp {
+        account: fields::account(message.account_id, "account_id")?,
+        helper: fields::account(message.helper_account_id, "helper_account_id")?,
+        year: fields::year(message.year, "year")?,
+        instrument: fields::instrument(&message.instrument, "instrument")?,
+        quantity: fields::quantity(message.quantity_tco2e, QUANTITY)?,
+    }))
+}
+
+pub(crate) fn give_help(message: &GiveHelpRequest) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::GiveHelp {
+        helper: fields::account(message.account_id, "account_id")?,
+        surrender: fields::number(message.surrender_id, "surrender_id")?,
+    }))
+}
+
+pub(crate) fn decline_help(message: &DeclineHelpRequest) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::DeclineHelp {
+        party: fields::account(message.account_id, "account_id")?,
+        surrender: fields::number(message.surrender_id, "surrender_id")?,
+        reason: fields::line(&message.reason, "reason")?,
+    }))
+}
+
+pub(crate) fn entrusted(order: &EntrustedSurrender) -> Result<Command, Rejection> {
+    Ok(Command::Compliance(ComplianceCommand::EntrustSurrender {
+        province: fields::province(order.province, "province")?,
+        account: fields::account(order.account_id, "account_id")?,
+        year: fields::year(order.year, "year")?,
+        instrument: fields::instrument(&order.instrument, "instrument")?,
+        quantity: fields::quantity(order.quantity_tco2e, QUANTITY)?,
+        document: fields::line(&order.document, "document")?,
     }))
 }
 
@@ -139,6 +177,7 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
             Some((fields::instrument(code, "instrument")?, fields::quantity(tonnes, QUANTITY)?))
         }
     };
+    let decided = order.province != 0;
     Ok(Command::Compliance(ComplianceCommand::Transfer {
         cause,
         from: fields::account(order.from_account_id, "from_account_id")?,
@@ -146,6 +185,10 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
         part,
         document: fields::line(&order.document, "document")?,
         document_sha256: fields::sha256(&order.document_sha256, "document_sha256")?,
+        succession: Succession {
+            province: decided.then(|| fields::province(order.province, "province")).transpose()?,
+            liable: fields::any_account(order.liable_account_id, "liable_account_id")?,
+        },
     }))
 }
 

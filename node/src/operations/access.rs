@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 use super::table;
 use crate::security::Role;
 use crate::security::policy::{
-    AUDITOR, BANK, BANK_OWN, DISPLAY, EXCHANGE, FIRM, FIRM_OWN, NODE, OPERATOR, PLATFORM,
-    PLATFORM_OWN, PROVINCE, PROVINCE_OWN, Port, REGISTRY, Rule, Scope, client, peer,
+    AUDITOR, BANK, BANK_OWN, DISPLAY, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, NODE, OPERATOR,
+    PLATFORM, PLATFORM_OWN, PROVINCE, PROVINCE_OWN, Port, REGISTRY, Rule, Scope, client, peer,
 };
 
 const EVERY_ROLE: &[(Role, Scope)] =
@@ -65,6 +65,7 @@ const OTHER_CALLS: &[Rule] = &[
         "registry.v1.PledgeService/VerifyPledges",
         &[REGISTRY, EXCHANGE, AUDITOR, BANK, FIRM_OWN],
     ),
+    client("registry.v1.PledgeService/FindPledges", &[REGISTRY, EXCHANGE, AUDITOR, BANK, FIRM_OWN]),
     client("registry.v1.PledgeService/ListPledges", &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN]),
     client("registry.v1.PledgeService/WatchPledges", &[REGISTRY, AUDITOR, BANK_OWN]),
     client("registry.v1.PledgeService/ListFreezes", &[REGISTRY, AUDITOR, FIRM_OWN]),
@@ -76,16 +77,19 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.EventService/GetJournal", JOURNAL_READERS),
     client(
         "registry.v1.ControlService/ListProposals",
-        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN],
+        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN],
     ),
     client("registry.v1.ComplianceService/GetProvince", &[REGISTRY, AUDITOR, PROVINCE_OWN]),
     client("registry.v1.ComplianceService/GetObligation", COMPLIANCE_READERS),
+    client("registry.v1.ComplianceService/GetComplianceDocument", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListObligations", &[REGISTRY, AUDITOR, PROVINCE_OWN]),
     client("registry.v1.ComplianceService/ListEmissions", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListSurrenders", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListAllocations", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListCarryOvers", &[REGISTRY, AUDITOR, FIRM_OWN]),
     client("registry.v1.ComplianceService/ListCancellations", BUT_DISPLAYS),
+    client("registry.v1.ComplianceService/ListReorganisations", PUBLIC),
+    client("registry.v1.ParameterService/ListParameters", PUBLIC),
     client("registry.v1.QueryService/GetOverview", HOLDERS),
     client("registry.v1.QueryService/GetBalancesAt", HOLDERS),
     client("registry.v1.QueryService/GetPeriodStatement", HOLDERS),

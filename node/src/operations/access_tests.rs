@@ -82,7 +82,7 @@ fn what_is_not_in_the_table_is_denied() {
 }
 
 #[test]
-fn a_display_reads_prices_and_nothing_else_of_the_registry() {
+fn a_display_reads_what_is_public_and_nothing_else_of_the_registry() {
     let allowed = RULES.iter().filter(|rule| rule.scope_of(Role::Display).is_some());
     let calls: Vec<&str> =
         allowed.filter_map(|rule| rule.rpc.strip_prefix("registry.v1.")).collect();
@@ -90,6 +90,8 @@ fn a_display_reads_prices_and_nothing_else_of_the_registry() {
         "PriceService/GetDailyPrice",
         "PriceService/ListDailyPrices",
         "PriceService/GetPriceBoard",
+        "ComplianceService/ListReorganisations",
+        "ParameterService/ListParameters",
         "QueryService/ListInstrumentTotals",
         "QueryService/ListCandles",
     ];
@@ -108,7 +110,7 @@ fn separation_of_duties() {
         assert!(allowed(rpc, Role::Exchange));
         assert!(!allowed(rpc, Role::Registry), "{rpc}");
     }
-    for rpc in ["/Propose", "/Approve", "/Deposit", "/OpenDay", "/ClearDay", "/FinalizeDay"] {
+    for rpc in ["/Approve", "/Deposit", "/OpenDay", "/ClearDay", "/FinalizeDay"] {
         assert!(allowed(rpc, Role::Registry));
         assert!(!allowed(rpc, Role::Exchange), "{rpc}");
     }
@@ -199,8 +201,16 @@ fn separation_of_duties() {
             "AddToPledge",
             "OfferSubstitution",
             "DeclineSubstitution",
+            "PayClaim",
+            "Propose",
+            "Approve",
+            "Decline",
+            "Withdraw",
             "ApplySurrender",
             "CancelUnits",
+            "AskHelp",
+            "GiveHelp",
+            "DeclineHelp",
             "ProposeRepo",
             "AcceptRepo",
             "DeclineRepo",
@@ -212,7 +222,7 @@ fn separation_of_duties() {
         writes(Role::Province),
         ["Propose", "Withdraw", "RecordEmissions", "ApproveSurrender", "DeclineSurrender"]
     );
-    assert!(!allowed("/Approve", Role::Province));
+    assert!(!allowed("/Approve", Role::Province) && !allowed("/GiveHelp", Role::Registry));
     for rpc in ["/ApproveSurrender", "/DeclineSurrender"] {
         assert!(!allowed(rpc, Role::Registry) && !allowed(rpc, Role::Firm), "{rpc}");
     }
@@ -228,6 +238,8 @@ fn separation_of_duties() {
             "Withdrawals",
             "RepayReserve",
             "Surrender",
+            "Help",
+            "ComplianceDocument",
             "CancelUnits",
             "Obligation",
             "Emissions",
@@ -260,7 +272,8 @@ fn separation_of_duties() {
 #[test]
 fn a_province_acts_for_itself_only() {
     let rules = RULES.iter().filter(|r| r.rpc.contains("ComplianceService"));
-    for rule in rules.filter(|r| !r.rpc.ends_with("/ListCancellations")) {
+    let public = ["/ListCancellations", "/ListReorganisations"];
+    for rule in rules.filter(|r| !public.iter().any(|register| r.rpc.ends_with(register))) {
         for (role, scope) in rule.allowed {
             assert!(*role != Role::Province || *scope == Scope::Own, "{}", rule.rpc);
         }

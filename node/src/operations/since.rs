@@ -12,7 +12,7 @@ use prost::Message as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorSet};
-use registry_ledger::FIRST_RULES;
+use registry_ledger::{ACCOUNTS_LIVE, FIRST_RULES};
 use registry_proto::storage::LogCommand;
 
 use super::rows::Operation;
@@ -39,6 +39,9 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.AllocateSuspenseRequest", numbers: &[6], since: 5 },
     Later { of: "registry.v1.ReturnSuspenseRequest", numbers: &[5], since: 5 },
     Later { of: "registry.v1.FundReserveRequest", numbers: &[5], since: 5 },
+    Later { of: "registry.v1.AccountKind", numbers: &[4], since: 8 },
+    Later { of: "registry.v1.NonTradeTransfer", numbers: &[8, 9], since: 8 },
+    Later { of: "registry.v1.ParameterName", numbers: &[15, 16], since: 8 },
 ];
 
 /// Commands say it in their own table.
@@ -83,6 +86,11 @@ pub(crate) enum Unready {
 /// Refuses a command with anything that a later version of the rules brings
 /// than the one in force.
 pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), Unready> {
+    // Earlier rules know a firm by one name only.
+    let firm = command.actor.strip_prefix("firm/");
+    if in_force < ACCOUNTS_LIVE && firm.is_some_and(|name| name.contains('-')) {
+        return Err(Unready::Later { name: command.actor.clone(), since: ACCOUNTS_LIVE });
+    }
     // Most commands have nothing in them that is new: those are not encoded for it.
     let newest = command.command.as_ref().map_or(0, |asked| SCHEMA.newest_in(tag(asked)));
     match newest <= in_force {

@@ -3,7 +3,9 @@
 mod maker_checker;
 mod rejected;
 mod rejected_days;
+mod rejected_holder;
 mod rejected_inclusive;
+mod rejected_market;
 mod rejected_repo;
 
 use bytes::Bytes;

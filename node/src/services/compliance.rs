@@ -13,8 +13,9 @@ use crate::decode::fields;
 use crate::operations;
 use crate::security::Caller;
 use crate::services::gateway::{Gateway, page_size, unexpected};
+use crate::services::holder;
 use crate::services::writes::writes;
-use crate::services::{encode, encode_compliance, writes};
+use crate::services::{compliance_document, encode, encode_compliance, writes};
 
 pub(super) struct Compliance(pub(super) Gateway);
 
@@ -28,6 +29,9 @@ impl ComplianceService for Compliance {
         apply_surrender: ApplySurrender(ApplySurrenderRequest) -> SurrenderReply;
         approve_surrender: ApproveSurrender(ApproveSurrenderRequest) -> SurrenderReply;
         decline_surrender: DeclineSurrender(DeclineSurrenderRequest) -> SurrenderReply;
+        ask_help: AskHelp(AskHelpRequest) -> SurrenderReply;
+        give_help: GiveHelp(GiveHelpRequest) -> SurrenderReply;
+        decline_help: DeclineHelp(DeclineHelpRequest) -> SurrenderReply;
     }
 
     async fn cancel_units(
@@ -44,12 +48,14 @@ impl ComplianceService for Compliance {
         };
         // The name as this node knows it now: a read that fails would hide what was cancelled.
         let stale = proto::Consistency::StaleOk.into();
-        let (_, holder) =
-            self.0.read(stale, |ledger| Ok(holder(ledger, cancellation.account))).await?;
+        let (_, name) = self
+            .0
+            .read(stale, |ledger| Ok(holder::public_name(ledger, cancellation.account)))
+            .await?;
         Ok(Response::new(proto::CancelUnitsReply {
             stamp: Some(stamp),
             holding: Some(encode::holding(cancellation.instrument, &holding)),
-            cancellation: Some(encode_compliance::cancellation(&cancellation, holder)),
+            cancellation: Some(encode_compliance::cancellation(&cancellation, name)),
         }))
     }
 
@@ -94,11 +100,24 @@ impl ComplianceService for Compliance {
                 let year = fields::year(message.year, "year")?;
                 let province =
                     optional(message.province, |code| fields::province(code, "province"))?;
-                Ok(encode_compliance::obligation(&ledger.obligation(account, year, province)?))
+                Ok(encode_compliance::obligation(
+                    ledger,
+                    &ledger.obligation(account, year, province)?,
+                ))
             })
             .await?;
         let obligation = Some(obligation);
         Ok(Response::new(proto::GetObligationReply { stamp: Some(stamp), obligation }))
+    }
+
+    async fn get_compliance_document(
+        &self,
+        request: Request<proto::GetComplianceDocumentRequest>,
+    ) -> Reply<proto::GetComplianceDocumentReply> {
+        let asked = request.get_ref();
+        let (account, province) = (asked.account_id, asked.province);
+        let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
+        compliance_document::issue(&self.0, asked).await.map(Response::new)
     }
 
     async fn list_obligations(
@@ -120,7 +139,13 @@ impl ComplianceService for Compliance {
                 let mut found = ledger.obligations_after(year, province, short, after, limit + 1);
                 let more = found.len() > limit;
                 found.truncate(limit);
-                Ok((found.iter().map(encode_compliance::obligation).collect::<Vec<_>>(), more))
+                Ok((
+                    found
+                        .iter()
+                        .map(|line| encode_compliance::obligation(ledger, line))
+                        .collect::<Vec<_>>(),
+                    more,
+                ))
             })
             .await?;
         let last = obligations.last().map_or(0, |line| line.account_id);
@@ -195,14 +220,30 @@ impl ComplianceService for Compliance {
         let list = List::of_account(message.account_id, message.after_id, message.page_size);
         let page = self.read_page(message.consistency, list, |ledger, asked| {
             let found = ledger.cancellations_after(asked.filter, asked.after, asked.limit);
-            let named = found
-                .into_iter()
-                .map(|entry| encode_compliance::cancellation(entry, holder(ledger, entry.account)));
+            let named = found.into_iter().map(|entry| {
+                encode_compliance::cancellation(entry, holder::public_name(ledger, entry.account))
+            });
             named.collect()
         });
         let (stamp, cancellations, more) = page.await?;
         let next_after_id = next(more, cancellations.last().map(|entry| entry.cancellation_id));
         Ok(Response::new(proto::ListCancellationsReply { stamp, cancellations, next_after_id }))
+    }
+
+    async fn list_reorganisations(
+        &self,
+        request: Request<proto::ListReorganisationsRequest>,
+    ) -> Reply<proto::ListReorganisationsReply> {
+        let _caller = Caller::of(request.extensions())?;
+        let message = request.into_inner();
+        let list = List::of_account(0, message.after_id, message.page_size);
+        let page = self.read_page(message.consistency, list, |ledger, asked| {
+            let found = ledger.reorganisations_after(asked.after).take(asked.limit);
+            found.map(|entry| holder::reorganisation(ledger, entry)).collect()
+        });
+        let (stamp, reorganisations, more) = page.await?;
+        let next_after_id = next(more, reorganisations.last().map(|it| it.reorganisation_id));
+        Ok(Response::new(proto::ListReorganisationsReply { stamp, reorganisations, next_after_id }))
     }
 }
 
@@ -278,8 +319,4 @@ fn optional<N: PartialEq + Default, T>(
 
 fn next(more: bool, last: Option<u64>) -> u64 {
     if more { last.unwrap_or_default() } else { 0 }
-}
-
-fn holder(ledger: &Ledger, account: AccountId) -> String {
-    ledger.account(account).map(|account| account.name).unwrap_or_default()
 }

@@ -19,6 +19,7 @@ pub(super) fn account(view: &AccountView) -> proto::Account {
         kind: account_kind(view.kind).into(),
         holdings: view.holdings.iter().map(|(code, h)| holding(*code, h)).collect(),
         cash: view.cash.iter().map(|(bank, balance)| cash(*bank, balance)).collect(),
+        ..proto::Account::default()
     }
 }
 
@@ -27,6 +28,7 @@ pub(super) fn account_kind(kind: AccountKind) -> proto::AccountKind {
         AccountKind::Emitter => proto::AccountKind::Emitter,
         AccountKind::Institution => proto::AccountKind::Institution,
         AccountKind::Province => proto::AccountKind::Province,
+        AccountKind::Person => proto::AccountKind::Person,
     }
 }
 
@@ -227,6 +229,7 @@ pub(super) fn statement(stamp: proto::Stamp, statement: &Statement) -> proto::Ge
     }
 }
 
+/// Without the limits, which are the parameters' to say.
 pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
     let traded = |price: Option<Price>| price.map(format_price).unwrap_or_default();
     proto::DailyPrice {
@@ -242,6 +245,7 @@ pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
         block_tco2e: price.block_quantity.0,
         block_yuan: format_yuan(price.block_amount),
         settled: price.settled,
+        ..proto::DailyPrice::default()
     }
 }
 

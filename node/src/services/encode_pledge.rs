@@ -8,6 +8,9 @@ use registry_ledger::{
 use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
 
+/// No law names this registry as the one that makes a pledge of allowances a real right.
+pub(super) const NOTICE: i32 = proto::PledgeNotice::PriorityNotAssured as i32;
+
 pub(super) fn pledge(pledge: &Pledge) -> proto::Pledge {
     proto::Pledge {
         pledge_id: pledge.id.0,

@@ -6,6 +6,7 @@ use std::pin::Pin;
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
     FreezeId, Ledger, PledgeFilter, PledgeId, PledgeState, PledgeView, Reason, Rejection,
+    SearchText,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -43,6 +44,7 @@ impl PledgeService for Pledges {
         decline_substitution: DeclineSubstitution(PledgeRequest) -> PledgeReply;
         declare_default: DeclareDefault(DeclareDefaultRequest) -> PledgeReply;
         sell_pledged: SellPledged(SellPledgedRequest) -> SettleTradeReply;
+        pay_claim: PayClaim(PayClaimRequest) -> PledgeReply;
         take_proceeds: TakeProceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }
 
@@ -102,6 +104,36 @@ impl PledgeService for Pledges {
             stamp: Some(stamp),
             pledges,
             next_after_pledge_id: if more { last } else { 0 },
+            notice: encode_pledge::NOTICE,
+        }))
+    }
+
+    async fn find_pledges(
+        &self,
+        request: Request<proto::FindPledgesRequest>,
+    ) -> Reply<proto::FindPledgesReply> {
+        const FIELD: &str = "filing_reference";
+        let caller = Caller::of_party(request.extensions())?;
+        let message = request.into_inner();
+        let limit = page_size(message.page_size)?;
+        let found = |ledger: &Ledger| {
+            let typed = fields::line(&message.filing_reference, FIELD)?;
+            let Some(reference) = SearchText::of(&typed) else { return fields::missing(FIELD) };
+            let filed = ledger.pledges_filed_as(&reference, PledgeId(message.after_pledge_id));
+            let shown = filed.filter(|it| caller.require_account(it.pledgor.0.into()).is_ok());
+            let steps =
+                shown.map(|it| encode_pledge::step(it.id, it.state, it.version, it.quantity));
+            Ok(steps.take(limit + 1).collect::<Vec<_>>())
+        };
+        let (stamp, mut pledges) = self.0.read(message.consistency, found).await?;
+        let more = pledges.len() > limit;
+        pledges.truncate(limit);
+        let last = pledges.last().filter(|_| more);
+        Ok(Response::new(proto::FindPledgesReply {
+            stamp: Some(stamp),
+            next_after_pledge_id: last.map_or(0, |last| last.pledge_id),
+            pledges,
+            notice: encode_pledge::NOTICE,
         }))
     }
 
@@ -190,6 +222,7 @@ async fn verify(
         pledgor_uscc,
         pledgor_name,
         pledgee_name,
+        notice: encode_pledge::NOTICE,
     })
 }
 

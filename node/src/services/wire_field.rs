@@ -3,14 +3,15 @@
 use bytes::Bytes;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
-    AccountId, AccountKind, AllocationKind, BankId, ClusterChange, ComplianceYear, Date, Fen,
-    FreezeId, FreezeTarget, Grams, InclusiveAccountId, InstrumentCode, LedgerTime, PlatformId,
-    PledgeId, PledgeRef, Price, ProposalId, ProvinceCode, Quantity, RepoId, RepoShortage,
-    RepoTerms, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause, VoucherId,
+    AccountId, AccountKind, AllocationKind, Allowance, Authority, BankId, ClusterChange,
+    ComplianceYear, Date, Fen, FreezeId, FreezeTarget, Grams, InclusiveAccountId, InstrumentCode,
+    LedgerTime, ParameterName, PlatformId, PledgeId, PledgeRef, Price, ProposalId, ProvinceCode,
+    Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Trade, TradeNumber, TradeResult,
+    TradeStatus, TransferCause, VoucherId,
 };
 use registry_proto::registry as proto;
 
-use crate::services::{encode, encode_compliance, encode_pledge, repo};
+use crate::services::{encode, encode_compliance, encode_pledge, holder, repo};
 
 /// A value as a field of this type.
 pub(super) trait OnWire<T> {
@@ -36,6 +37,11 @@ on_wire! {
     String => String: |text| text.clone();
     [u8; 32] => Bytes: |hash| encode::digest(*hash);
     AccountId => u64: |id| id.0.into();
+    Option<AccountId> => u64: |id| id.map_or(0, |id| id.0.into());
+    Authority => bool: |by| *by == Authority::Exchange;
+    Restricted => i32: |scope| holder::scope(*scope).into();
+    Option<Allowance> => Option<proto::DailyLimits>: |limits| limits.map(holder::limits);
+    Option<ProvinceCode> => u32: |province| province.map_or(0, |it| it.code().into());
     BankId => u32: |id| id.0.into();
     FreezeId => u64: |id| id.0;
     InclusiveAccountId => u32: |id| id.0;
@@ -49,12 +55,15 @@ on_wire! {
     Option<Date> => String: |date| date.map(|date| date.to_string()).unwrap_or_default();
     LedgerTime => i64: |time| time.0;
     InstrumentCode => String: |code| code.to_string();
+    Option<InstrumentCode> => String: |code| code.map(|code| code.to_string()).unwrap_or_default();
     Quantity => i64: |tonnes| tonnes.0;
     Grams => i64: |grams| grams.0;
     Fen => String: |amount| format_yuan(*amount);
     Price => String: |price| format_price(*price);
     ProvinceCode => u32: |province| province.code().into();
     ComplianceYear => u32: |year| year.year().into();
+    Option<ComplianceYear> => u32: |year| year.map_or(0, |year| year.year().into());
+    ParameterName => i32: |name| *name as i32;
     AccountKind => i32: |kind| encode::account_kind(*kind).into();
     AllocationKind => i32: |kind| encode_compliance::allocation_kind(*kind).into();
     TransferCause => i32: |cause| encode_compliance::transfer_cause(*cause).into();

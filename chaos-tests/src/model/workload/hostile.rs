@@ -1,11 +1,11 @@
 //! Commands at the ends of every range, with as many faults as come along.
 
 use registry_ledger::{
-    AccountId, AccountKind, AllocationKind, BankId, BankReference, Chunk, Command,
-    ComplianceCommand, ComplianceYear, Date, Fen, FreePosition, FreezeCommand, FreezeId,
-    FreezeTarget, InstrumentCode, LedgerTime, Manifest, OpeningBooks, OpeningHolding,
-    PledgeCommand, PledgeId, Price, ProvinceCode, Quantity, Trade, TradeKind, TradeNumber,
-    TransferCause,
+    AccountId, AccountKind, AllocationKind, Allowance, Authority, BankId, BankReference, Chunk,
+    Command, ComplianceCommand, ComplianceYear, Date, Fen, FreePosition, FreezeCommand, FreezeId,
+    FreezeTarget, HolderCommand, InstrumentCode, LedgerTime, Manifest, OpeningBooks,
+    OpeningHolding, PledgeCommand, PledgeId, Price, ProvinceCode, Quantity, Restricted, Succession,
+    Trade, TradeKind, TradeNumber, TransferCause,
 };
 
 use crate::model::registration::uscc_check_character;
@@ -29,7 +29,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         some.extend(some.clone());
         some
     };
-    match rng.below(43) {
+    match rng.below(50) {
         0 => Command::MoveHolding {
             account: account(rng, model),
             instrument: instrument(rng),
@@ -98,7 +98,30 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
             let extreme = extreme(rng);
             super::repo::hostile(rng, model, extreme)
         }
+        37 => super::parameters::hostile(rng, date),
+        38..42 => Command::Holder(hostile_holder(rng, model, date)),
         _ => Command::Compliance(hostile_compliance(rng, model, date)),
+    }
+}
+
+fn hostile_holder(rng: &mut Rng, model: &Model, date: Date) -> HolderCommand {
+    let (account, by) = (account(rng, model), Authority::Registry);
+    let document = if rng.chance(80) { "x" } else { "" }.to_owned();
+    match rng.below(6) {
+        0 => {
+            let (scope, reason) = (Restricted::All, document.clone());
+            HolderCommand::Restrict { account, by, scope, reason, document }
+        }
+        1 => HolderCommand::Lift { account, restriction: extreme(rng) as u64, by, document },
+        2 | 3 => {
+            let limits = Allowance { quantity: Quantity(extreme(rng)), amount: Fen(extreme(rng)) };
+            HolderCommand::SetLimits { account, limits: Some(limits), document }
+        }
+        4 => {
+            let successor = Some(self::account(rng, model));
+            HolderCommand::Close { account, successor, document }
+        }
+        _ => HolderCommand::Order { account, command: Box::new(hostile_cash(rng, model, date)) },
     }
 }
 
@@ -142,10 +165,11 @@ fn hostile_compliance(rng: &mut Rng, model: &Model, date: Date) -> ComplianceCom
     let number = extreme(rng) as u64;
     let surrender = rng.below(model.surrenders().len() as u64 + 2);
     let (verified, report_sha256) = (quantity, [0xff; 32]);
-    match rng.below(11) {
+    match rng.below(15) {
         0 => Asking::AssignProvince { account, province, document },
         1 => {
-            let kinds = [AllocationKind::TrueUp, AllocationKind::Recall];
+            let kinds =
+                [AllocationKind::PreAllocation, AllocationKind::TrueUp, AllocationKind::Recall];
             let kind = *rng.pick(&kinds).unwrap_or(&AllocationKind::TrueUp);
             Asking::Allocate { province, account, instrument, kind, quantity, document }
         }
@@ -171,6 +195,13 @@ fn hostile_compliance(rng: &mut Rng, model: &Model, date: Date) -> ComplianceCom
             beneficiary: document.clone(),
             reason: document,
         },
+        10 => {
+            let helper = self::account(rng, model);
+            Asking::AskHelp { account, helper, year, instrument, quantity }
+        }
+        11 => Asking::GiveHelp { helper: account, surrender },
+        12 => Asking::DeclineHelp { party: account, surrender, reason: document },
+        13 => Asking::EntrustSurrender { province, account, year, instrument, quantity, document },
         _ => Asking::Transfer {
             cause: TransferCause::Court,
             from: account,
@@ -178,6 +209,10 @@ fn hostile_compliance(rng: &mut Rng, model: &Model, date: Date) -> ComplianceCom
             part: rng.chance(80).then_some((instrument, quantity)),
             document,
             document_sha256: [0; 32],
+            succession: Succession {
+                province: rng.chance(20).then_some(province),
+                liable: rng.chance(50).then(|| self::account(rng, model)),
+            },
         },
     }
 }

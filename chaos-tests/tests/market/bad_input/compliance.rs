@@ -16,12 +16,13 @@ use tonic::Code::{AlreadyExists, FailedPrecondition, InvalidArgument, NotFound};
 
 use super::{Bench, Refused};
 
-const HUBEI: u32 = 42;
+pub(super) const HUBEI: u32 = 42;
 const YEAR: u32 = 2020;
 
 /// Hubei, and accounts by their numbers.
 struct Parties {
     province: ProvinceClient,
+    own: u64,
     fund: u64,
     /// Of the kind that a province's own account is, and nobody's.
     second: u64,
@@ -37,8 +38,9 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
     decisions(bench, &of.province).await;
     smaller_obligation(bench, &of.province).await?;
     carry_overs(bench).await;
-    exits(bench, &of).await;
+    exits(bench, &of).await?;
     reads(bench).await;
+    super::served::tables(bench, &of.province, of.own).await?;
     denied(bench).await
 }
 
@@ -46,7 +48,7 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
 /// 1,000 t, asked to surrender 600 t, and got 100 t of them declined.
 async fn set_up(bench: &Bench) -> anyhow::Result<Parties> {
     let registry = &bench.registry;
-    for instrument in ["CCER", "CEA-2025"] {
+    for instrument in ["CCER", "CEA-2025", "CEA-2027"] {
         let request = RegisterInstrumentRequest {
             instrument: instrument.to_owned(),
             reference_price_yuan: "43.06".to_owned(),
@@ -69,9 +71,13 @@ async fn set_up(bench: &Bench) -> anyhow::Result<Parties> {
     for (account_id, province) in [(own, HUBEI), (1, HUBEI), (2, 31)] {
         registry.assign_province(assignment(account_id, province)).await?;
     }
-    for (account_id, instrument, quantity_tco2e) in
-        [(own, INSTRUMENT, 10_000), (1, INSTRUMENT, 30_000), (1, "CCER", 100), (1, "CEA-2025", 100)]
-    {
+    for (account_id, instrument, quantity_tco2e) in [
+        (own, INSTRUMENT, 10_000),
+        (1, INSTRUMENT, 30_000),
+        (1, "CCER", 100),
+        (1, "CEA-2025", 100),
+        (1, "CEA-2027", 1),
+    ] {
         let document = "plan".to_owned();
         let instrument = instrument.to_owned();
         let units = Issuance { account_id, instrument, quantity_tco2e, document };
@@ -85,7 +91,7 @@ async fn set_up(bench: &Bench) -> anyhow::Result<Parties> {
     pki::issue_user(&bench.cluster.plan().pki_dir(), Role::Province, "42")?;
     let province = ProvinceClient::new(bench.cluster.connect_as("province-42")?);
     province.decline_surrender(decline(2, "no")).await?;
-    Ok(Parties { province, fund, second })
+    Ok(Parties { province, own, fund, second })
 }
 
 fn document() -> String {
@@ -170,6 +176,7 @@ fn transfer() -> NonTradeTransfer {
         quantity_tco2e: 10,
         document: document(),
         document_sha256: vec![9; 32].into(),
+        ..Default::default()
     }
 }
 
@@ -397,8 +404,8 @@ async fn applications(bench: &mut Bench, parties: &Parties) {
             (FailedPrecondition, "CCER_SHARE", "quantity_tco2e"),
         ),
         (
-            "a later era",
-            of(1, YEAR, "CEA-2025", 1),
+            "too late even for arrears",
+            of(1, YEAR, "CEA-2027", 1),
             (FailedPrecondition, "VINTAGE_NOT_ALLOWED", "instrument"),
         ),
         (
@@ -502,8 +509,9 @@ async fn carry_overs(bench: &mut Bench) {
 }
 
 /// Cancellations and transfers.
-async fn exits(bench: &mut Bench, of: &Parties) {
+async fn exits(bench: &mut Bench, of: &Parties) -> anyhow::Result<()> {
     let none = String::new;
+    let firm = RegistryClient::new(bench.cluster.connect_as("firm-1")?);
     let rows: [(&str, CancelUnitsRequest, Refused); 4] = [
         (
             "of nothing",
@@ -527,7 +535,7 @@ async fn exits(bench: &mut Bench, of: &Parties) {
         ),
     ];
     for (what, request, expected) in rows {
-        let outcome = bench.registry.cancel_units(request).await;
+        let outcome = firm.cancel_units(request).await;
         bench.refusals.row(&format!("cancellation {what}"), outcome, expected).await;
     }
     let part = |instrument: &str, quantity_tco2e| NonTradeTransfer {
@@ -583,6 +591,7 @@ async fn exits(bench: &mut Bench, of: &Parties) {
         let command = Command::NonTradeTransfer(order);
         bench.controlled_row(&format!("transfer {what}"), command, expected).await;
     }
+    Ok(())
 }
 
 async fn reads(bench: &mut Bench) {

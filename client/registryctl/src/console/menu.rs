@@ -51,11 +51,11 @@ pub(super) const PAGES: &[Entry] = &[
     Entry {
         name: "compliance",
         roles: &["registry", "auditor", "province", "firm"],
-        views: &["obligations", "overview", "surrenders", "province"],
+        views: &["obligations", "overview", "surrenders", "province", "parameters"],
     },
     Entry {
         name: "approvals",
-        roles: &["registry", "auditor", "operator", "province"],
+        roles: &["registry", "auditor", "operator", "province", "firm", "exchange"],
         views: &["proposals"],
     },
     Entry { name: "events", roles: HOLDERS, views: &["events"] },

@@ -31,6 +31,10 @@ impl Ledger {
                 );
                 return Err(Rejection::new(Reason::ProvinceTaken, "province", message));
             }
+            AccountKind::Person => {
+                let message = format!("account {} is no emitter's", account.0);
+                return Err(Rejection::new(Reason::AccountKind, FIELD, message));
+            }
             AccountKind::Institution => {
                 let message = format!(
                     "account {} is an institution's; only emitters and provincial authorities \
@@ -52,6 +56,15 @@ impl Ledger {
         self.known_balances(id, field)?;
         self.account_at(id).ok_or_else(|| {
             Rejection::new(Reason::UnknownAccount, field, format!("no account {}", id.0))
+        })
+    }
+
+    pub(super) fn own_account(&self, province: ProvinceCode) -> Result<AccountId, Rejection> {
+        self.compliance.own_accounts.get(&province).copied().ok_or_else(|| {
+            let message = format!(
+                "province {province} has no account yet; open one of the kind province and assign it"
+            );
+            Rejection::new(Reason::ProvinceMissing, "province", message)
         })
     }
 
@@ -91,12 +104,20 @@ impl Ledger {
         account: AccountId,
     ) -> Result<(), Rejection> {
         let of = self.province_of_firm(account, "account_id")?;
-        if of == province {
-            return Ok(());
-        }
-        let message = format!("account {} belongs to province {of}, not to {province}", account.0);
-        Err(Rejection::new(Reason::OtherProvince, "province", message))
+        same_province(account, of, province)
     }
+}
+
+pub(super) fn same_province(
+    account: AccountId,
+    of: ProvinceCode,
+    asking: ProvinceCode,
+) -> Result<(), Rejection> {
+    if of == asking {
+        return Ok(());
+    }
+    let message = format!("account {} belongs to province {of}, not to {asking}", account.0);
+    Err(Rejection::new(Reason::OtherProvince, "province", message))
 }
 
 impl Compliance {

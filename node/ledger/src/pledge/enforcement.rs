@@ -13,6 +13,7 @@ use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::ENFORCEMENT_CAN_END;
 use crate::text;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 
@@ -66,7 +67,13 @@ impl Ledger {
         version: u32,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        let pledge = self.pledge_in(id, version, &[PledgeState::Defaulted])?;
+        let needed = [PledgeState::Defaulted];
+        // The pledgor could put it off for ever by paying a fen before each approval.
+        let pledge = if self.rules_version() >= ENFORCEMENT_CAN_END {
+            self.pledge_since(id, version, &needed)?
+        } else {
+            self.pledge_in(id, version, &needed)?
+        };
         refuse_stay(pledge)?;
         text::check_line(document, "document")?;
         let (pledge, document) = (pledge.to_ref(), document.to_owned());
@@ -177,11 +184,11 @@ impl Ledger {
         Ok(Receipt::Proceeds { bank, left })
     }
 
-    fn proceeds(&self, bank: BankId) -> Fen {
+    pub(super) fn proceeds(&self, bank: BankId) -> Fen {
         self.banks.get(bank).map_or(Fen(0), |bank: &Bank| bank.proceeds)
     }
 
-    fn set_proceeds(&mut self, bank: BankId, proceeds: Fen) {
+    pub(super) fn set_proceeds(&mut self, bank: BankId, proceeds: Fen) {
         self.put(record::Proceeds(bank), proceeds);
     }
 }

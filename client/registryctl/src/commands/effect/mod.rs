@@ -6,7 +6,11 @@
 mod cluster;
 mod day;
 mod goods;
+mod holder;
+mod order;
+mod parameter;
 mod pledge;
+mod surrender;
 
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{Account, GetAccountRequest};
@@ -16,8 +20,9 @@ use crate::args::Global;
 use crate::output::{Page, Record};
 
 pub(super) use day::voided;
-pub(super) use goods::{cancelled, surrendered};
+pub(super) use goods::cancelled;
 pub(super) use pledge::defaulted;
+pub(super) use surrender::{helped, surrendered};
 
 /// Sentences, or why there are none.
 type Effects = Result<Vec<String>, ClientError>;
@@ -51,13 +56,28 @@ pub(super) async fn with_effects(page: Page, global: &Global, command: &Command)
     }
 }
 
+/// The present name of the holder whom a command would change, if the caller may look.
+pub(super) async fn present_name(global: &Global, command: &Command) -> Option<String> {
+    let Command::AccountChange(change) = command else { return None };
+    let request =
+        GetAccountRequest { account_id: change.account_id, consistency: global.consistency() };
+    Some(global.reads().ok()?.get_account(request).await.ok()?.account?.name)
+}
+
 impl Look<'_> {
     async fn effects(&self, command: &Command) -> Effects {
         match command {
             Command::Issuance(order) => self.issuance(order).await,
             Command::AccountChange(order) => self.account_change(order).await,
+            Command::AccountRestriction(order) => self.restriction(order).await,
+            Command::RestrictionLifting(order) => self.restriction_lifting(order).await,
+            Command::AccountLimits(order) => self.limits(order).await,
+            Command::AccountClosure(order) => self.closure(order).await,
+            Command::FirmOrder(order) => self.order(order).await,
             Command::Recall(order) => self.recall(order).await,
             Command::NonTradeTransfer(order) => self.transfer(order).await,
+            Command::EntrustedSurrender(order) => self.entrusted(order).await,
+            Command::ParameterChange(change) => self.parameter_change(change).await,
             Command::FreezeOrder(order) => self.freeze(order).await,
             Command::FreezeLifting(order) => self.lifting(order.freeze_id).await,
             Command::FreezeExecution(order) => self.execution(order).await,
