@@ -7,7 +7,6 @@ mod event;
 mod index;
 mod posting;
 mod salt;
-mod subject;
 mod tree;
 
 use crate::codec::{Problem, Reader, Writer, known};
@@ -20,9 +19,8 @@ use crate::stored::Stored;
 use crate::types::Date;
 use salt::Salt;
 
-pub use event::{Event, EventKind};
+pub use event::{Event, EventKind, Subject};
 pub use posting::{CashPosition, CashPot, GoodsPot, Position, Posting};
-pub use subject::Subject;
 pub use tree::{Tree, leaf_hash};
 
 /// What the ledger knows of its events.
