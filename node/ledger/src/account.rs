@@ -122,6 +122,22 @@ impl Ledger {
         }
     }
 
+    /// Moves the tonnes of accounts as postings that were checked say, and writes their event.
+    pub(crate) fn post_and_record(&mut self, what: EventKind, postings: Vec<Posting>) {
+        for posting in &postings {
+            if let Posting::Goods { account, instrument, position, quantity } = *posting
+                && let Some(holder) = self.balances_mut(account)
+            {
+                let mut held = holder.holding(instrument);
+                let part = held.position_mut(position);
+                // All positions together are what was issued.
+                *part = part.checked_add(quantity).unwrap_or_default();
+                holder.set_holding(instrument, held);
+            }
+        }
+        self.record(what, postings);
+    }
+
     /// What an account holds, to be changed. Marked by hand: every trade comes here twice
     /// and changes them in place, without the copy that a `Table` may make.
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {

@@ -44,7 +44,9 @@ impl Ledger {
 fn candle(price: DailyPrice) -> Candle {
     // At most the day's sums, which were checked.
     let volume = price.listed_quantity.0.saturating_add(price.block_quantity.0);
+    let volume = volume.saturating_add(price.auction.quantity.0);
     let amount = price.listed_amount.0.saturating_add(price.block_amount.0);
+    let amount = amount.saturating_add(price.auction.amount.0);
     let vwap = if volume > 0 { divide_half_up(amount.into(), volume.into()) } else { None };
     Candle { price, volume: Quantity(volume), amount: Fen(amount), vwap: vwap.map(Price) }
 }

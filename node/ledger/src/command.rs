@@ -3,18 +3,21 @@
 
 use crate::cash::BankReference;
 use crate::cluster::ClusterCommand;
-use crate::compliance::ComplianceCommand;
+use crate::compliance::{CarryOverCommand, ComplianceCommand, OffsetCommand, ProvinceCode};
 use crate::control::Approval;
 use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
 use crate::freeze::FreezeCommand;
 use crate::holder::HolderCommand;
 use crate::inclusive::InclusiveCommand;
 use crate::ledger::Ledger;
+use crate::lock::LockCommand;
 use crate::parameters::Setting;
 use crate::pledge::PledgeCommand;
+use crate::publication::EarlierTotals;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoCommand;
+use crate::settlement::auction::AuctionNotice;
 use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, InstrumentCode, Price, ProposalId,
     Quantity, Trade, TradeNumber,
@@ -308,6 +311,30 @@ pub enum Command {
     Repo(RepoCommand),
     /// About an account's life; needs a checker.
     Holder(HolderCommand),
+    /// About certified reductions that another registry keeps.
+    Offset(OffsetCommand),
+    /// About a carry-over by application.
+    CarryOver(CarryOverCommand),
+    /// About tonnes locked for a clearing house.
+    Lock(LockCommand),
+    /// Enters an auction's notice; an authority's needs a checker.
+    AnnounceAuction {
+        notice: Box<AuctionNotice>,
+        /// The authority that sells, if one does.
+        province: Option<ProvinceCode>,
+    },
+    /// Gives an instrument that returns after a gap the base of its limits; needs a checker.
+    SetPreviousClose { date: Date, instrument: InstrumentCode, price: Price, document: String },
+    /// Enters what was traded before the first day; needs a checker.
+    SetEarlierTotals(Box<EarlierTotals>),
+    /// A firm lets a bank see its emissions until a day, or no longer.
+    SetConsent { account: AccountId, bank: BankId, until: Option<Date> },
+    /// A seller gives back what the reserve delivered for it.
+    ReturnTonnes { account: AccountId, instrument: InstrumentCode, quantity: Quantity },
+    /// Takes the fees for an account's trades up to a final day.
+    ChargeTradingFees { account: AccountId, bank: BankId, through: Date },
+    /// Pays fees, or money of the reserve, out of the market; needs a checker.
+    PayOut { bank: BankId, from_reserve: bool, amount: Fen, document: String },
 }
 
 impl Command {
@@ -338,7 +365,12 @@ impl Command {
                 | Self::ResumeDay(_)
                 | Self::Freeze(_)
                 | Self::Holder(_)
-        ) || matches!(self, Self::Compliance(command) if command.needs_checker())
+                | Self::AnnounceAuction { province: Some(_), .. }
+                | Self::SetPreviousClose { .. }
+                | Self::SetEarlierTotals(_)
+                | Self::PayOut { .. }
+        ) || matches!(self, Self::CarryOver(command) if command.needs_checker())
+            || matches!(self, Self::Compliance(command) if command.needs_checker())
     }
 }
 
@@ -470,6 +502,28 @@ impl Ledger {
             Command::Repo(command) => self.carry_out_repo(command),
             Command::Holder(command) => self.carry_out_holder(entry, command),
             Command::Cluster(command) => self.carry_out_cluster(command),
+            Command::Offset(command) => self.carry_out_offset(command),
+            Command::CarryOver(command) => self.carry_out_carry_over(command),
+            Command::Lock(command) => self.carry_out_lock(command),
+            Command::AnnounceAuction { notice, province } => {
+                self.announce_auction(notice, *province)
+            }
+            Command::SetPreviousClose { date, instrument, price, document } => {
+                self.set_previous_close(*date, *instrument, *price, document)
+            }
+            Command::SetEarlierTotals(totals) => self.set_earlier_totals(totals),
+            Command::SetConsent { account, bank, until } => {
+                self.set_consent(*account, *bank, *until)
+            }
+            Command::ReturnTonnes { account, instrument, quantity } => {
+                self.return_tonnes(*account, *instrument, *quantity)
+            }
+            Command::ChargeTradingFees { account, bank, through } => {
+                self.charge_trading_fees(*account, *bank, *through)
+            }
+            Command::PayOut { bank, from_reserve, amount, document } => {
+                self.pay_out(*bank, *from_reserve, *amount, document)
+            }
         }
     }
 }

@@ -62,6 +62,7 @@ pub(crate) fn kind_number(kind: TradeKind) -> u8 {
     match kind {
         TradeKind::Listed => 1,
         TradeKind::Block => 2,
+        TradeKind::Auction => 3,
     }
 }
 
@@ -69,6 +70,7 @@ pub(crate) fn kind_from_number(number: u8) -> Option<TradeKind> {
     match number {
         1 => Some(TradeKind::Listed),
         2 => Some(TradeKind::Block),
+        3 => Some(TradeKind::Auction),
         _ => None,
     }
 }

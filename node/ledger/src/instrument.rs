@@ -7,7 +7,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::settlement::price::PriceLine;
+use crate::rules::REAL_MARKET;
 use crate::text;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Price, Quantity};
 
@@ -62,6 +62,10 @@ impl Ledger {
                 format!("{instrument} is registered already"),
             ));
         }
+        if instrument.vintage() == Some(2019) && self.rules_version() >= REAL_MARKET {
+            let message = "allowances of 2019 and 2020 are one instrument; take CEA-2020";
+            return Err(Rejection::new(Reason::NotIssuedHere, "instrument", message));
+        }
 
         let registered = Instrument {
             issued: Quantity(0),
@@ -75,7 +79,7 @@ impl Ledger {
             day.state == DayState::Open || day.suspended_from == Some(DayState::Open)
         });
         if let Some((&date, _)) = open {
-            self.put(record::Price(date, instrument), PriceLine::new(reference_price));
+            self.put(record::Price(date, instrument), self.new_price_line(reference_price));
         }
         self.record(EventKind::InstrumentRegistered { instrument, reference_price }, Vec::new());
         Ok(Receipt::Done)
@@ -107,6 +111,7 @@ impl Ledger {
         const FIELD: &str = "quantity_tco2e";
         let mut holding = self.known_balances(account, "account_id")?.holding(instrument);
         let mut known = *self.known_instrument(instrument, "instrument")?;
+        self.require_issued_here(instrument, "instrument")?;
         positive_quantity(quantity, FIELD)?;
         text::check_line(document, "document")?;
         known.issued = known.issued.checked_add(quantity).ok_or_else(|| overflow(FIELD))?;

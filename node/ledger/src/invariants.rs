@@ -313,9 +313,7 @@ fn check_day(day: &Day) -> Result<(), BrokenInvariant> {
     let mut lines: BTreeMap<_, _> = day
         .prices
         .iter()
-        .map(|(code, line)| {
-            (*code, PriceLine { settled: line.settled, ..PriceLine::new(line.previous_close) })
-        })
+        .map(|(code, line)| (*code, PriceLine { settled: line.settled, ..line.emptied() }))
         .collect();
     for (place, slot) in (0_u32..).zip(day.trades.slots.iter()) {
         let number = slot.trade.number;

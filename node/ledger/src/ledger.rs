@@ -8,7 +8,7 @@ use crate::bank::Banks;
 use crate::cash::{OpenWithdrawals, Payments};
 use crate::cluster::{Restoration, Topology};
 use crate::code_index::CodeIndex;
-use crate::compliance::Compliance;
+use crate::compliance::{Book, CarryOverLimit, Compliance};
 use crate::control::Counters;
 use crate::entry::{Entry, Genesis};
 use crate::freeze::Freezes;
@@ -16,18 +16,21 @@ use crate::holder::{Holders, Reorganisation};
 use crate::inclusive::Inclusive;
 use crate::instrument::Instrument;
 use crate::journal::{EventKind, Journal};
+use crate::lock::Lock;
 use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
 use crate::proposals::Proposals;
+use crate::publication::EarlierTotals;
 use crate::receipt::{Answer, Receipt};
 use crate::records::{Days, Digests, Recorded, record};
 use crate::rejection::{Reason, Rejection};
 use crate::repo::Repos;
 use crate::requests::Answers;
 use crate::segmented::Segmented;
+use crate::settlement::auction::AuctionNotice;
 use crate::text;
 use crate::totals::PositionTotals;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Quantity};
 
 /// Accounts whose balances are read before the first of them is worked on:
 /// few enough to stay in the nearest cache.
@@ -76,6 +79,16 @@ pub struct Ledger {
     pub(crate) usable_until: Recorded<BTreeMap<InstrumentCode, Date>>,
     pub(crate) inclusive: Recorded<Inclusive>,
     pub(crate) repos: Recorded<Repos>,
+    pub(crate) auctions: Recorded<BTreeMap<(Date, u32), AuctionNotice>>,
+    pub(crate) earlier_totals: Recorded<BTreeMap<InstrumentCode, EarlierTotals>>,
+    pub(crate) carry_over_limits: Recorded<BTreeMap<(AccountId, InstrumentCode), CarryOverLimit>>,
+    pub(crate) locks: Recorded<Book<Lock>>,
+    /// The last day of each.
+    pub(crate) consents: Recorded<BTreeMap<(AccountId, BankId), Date>>,
+    /// What sellers owe the reserve; nothing is no entry.
+    pub(crate) tonnes_owed: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
+    /// The last day whose trades an account has paid fees for.
+    pub(crate) fees_charged: Recorded<BTreeMap<AccountId, Date>>,
 
     /// Index: who has the account of a legal entity.
     pub(crate) by_uscc: CodeIndex,

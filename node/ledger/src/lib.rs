@@ -32,6 +32,7 @@ mod code_index;
 mod codec;
 mod command;
 mod compliance;
+mod consent;
 mod control;
 mod day_store;
 mod dense_set;
@@ -46,6 +47,8 @@ mod instrument;
 mod invariants;
 pub mod journal;
 mod ledger;
+mod lock;
+mod market_receipt;
 mod opening;
 mod overview;
 mod packed;
@@ -54,6 +57,7 @@ mod parameters;
 pub mod planted;
 mod pledge;
 mod proposals;
+mod publication;
 mod queries;
 mod receipt;
 mod records;
@@ -89,6 +93,12 @@ pub use compliance::{
     ComplianceYear, Emissions, EntryFilter, Giver, HELP_ASKED_LIMIT, Means, Obligation,
     ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState, TransferCause, YearStanding,
 };
+pub use compliance::{
+    CARRY_OVERS_PER_ORDER, CarryOverApplication, CarryOverCommand, CarryOverFigures,
+    CarryOverLimit, CarryOverStanding, CarryOverState, InstructionKind, InstructionState,
+    ObligationStatus, Offset, OffsetCommand, OffsetInstruction, OffsetItem, OffsetRefusal, Sector,
+};
+pub use consent::CONSENT_LIMIT_DAYS;
 pub use control::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
@@ -109,15 +119,20 @@ pub use inclusive::{
 };
 pub use invariants::{BrokenInvariant, InvariantReport};
 pub use ledger::Ledger;
+pub use lock::{Lock, LockCommand, LockState};
+pub use market_receipt::MarketReceipt;
 pub use opening::OPENING_ACCOUNTS_LIMIT;
 pub use overview::{AccountOverview, HoldingValue};
 pub use parameters::{
-    Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent, PriceLimits, Scope, Scoped,
-    Setting, SurrenderTerms, Value, Vintages, YearDays,
+    CarryOverTerms, Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent, PriceLimits,
+    Scope, Scoped, Setting, Source, Sources, SurrenderTerms, Value, Vintages, Weights, YearDays,
 };
 pub use pledge::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
     PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
+};
+pub use publication::{
+    ComplianceGroup, ComplianceSummary, DailyReport, EarlierTotals, ReportLine, Volume, Volumes,
 };
 pub use receipt::{
     Answer, BankClearing, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult,
@@ -129,11 +144,12 @@ pub use repo::{
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
 pub use requests::ANSWER_RETENTION_MS;
-pub use rules::{ACCOUNTS_LIVE, FIRST_RULES, MARKET_RULES, RULES_KNOWN};
+pub use rules::{ACCOUNTS_LIVE, FIRST_RULES, MARKET_RULES, REAL_MARKET, RULES_KNOWN};
 pub use search::{FoundAccounts, SearchText};
+pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::limits::{
-    DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS,
-    TRADES_PER_CHUNK_LIMIT,
+    DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, OBJECTIONS_LIMIT,
+    TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
 };
 pub use totals::{HoldersPage, InstrumentTotals};
 pub use types::{

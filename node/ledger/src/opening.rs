@@ -125,6 +125,7 @@ impl Ledger {
             let field = |name: &str| format!("holdings[{at}].{name}");
             let code = held.instrument;
             self.known_instrument(code, &field("instrument"))?;
+            self.require_issued_here(code, &field("instrument"))?;
             if balances.holdings.iter().any(|(other, _)| *other == code) {
                 let message = format!("{code} stands in this account twice");
                 return Err(Rejection::new(Reason::Malformed, field("instrument"), message));

@@ -5,7 +5,7 @@ use std::ops::Bound;
 use crate::ledger::Ledger;
 use crate::receipt::{Clearing, DaySummary};
 use crate::settlement::price::PriceLine;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, TradeNumber};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, TradeNumber};
 use crate::views::{
     AccountView, BankView, DailyPrice, InstrumentView, Statement, StatusFilter, TradeRecord,
 };
@@ -171,9 +171,7 @@ impl Ledger {
     /// The last day with a trade, of this instrument if one is named.
     #[must_use]
     pub fn last_day_traded(&self, instrument: Option<InstrumentCode>) -> Option<Date> {
-        let is_traded = |line: &PriceLine| {
-            line.listed_quantity > Quantity(0) || line.block_quantity > Quantity(0)
-        };
+        let is_traded = PriceLine::is_traded;
         let mut days = self.days.iter().rev();
         let day = days.find(|(_, day)| match instrument {
             Some(instrument) => day.prices.get(&instrument).is_some_and(is_traded),
@@ -218,6 +216,7 @@ fn daily_price(instrument: InstrumentCode, date: Date, line: &PriceLine) -> Dail
         listed_amount: line.listed_amount,
         block_quantity: line.block_quantity,
         block_amount: line.block_amount,
+        auction: line.auction,
         settled: line.settled,
     }
 }

@@ -3,6 +3,7 @@
 use crate::cash::{ControlAccounts, OpenWithdrawal, ReportedBalance};
 use crate::compliance::ComplianceReceipt;
 use crate::inclusive::InclusiveReceipt;
+use crate::market_receipt::MarketReceipt;
 use crate::parameters::ParameterRow;
 use crate::pledge::PledgeState;
 use crate::rejection::Rejection;
@@ -133,6 +134,8 @@ pub enum Receipt {
     Parameter(Box<ParameterRow>),
     /// The repo after the change.
     Repo(Box<Repo>),
+    /// Of offsets, auctions, locks, and what else came with version 9 of the rules.
+    Market(Box<MarketReceipt>),
 }
 
 /// An account's position in one instrument. Total is the sum of all parts.
@@ -148,7 +151,7 @@ pub struct Holding {
     pub pledged: Quantity,
     /// Frozen by a court.
     pub frozen: Quantity,
-    /// Surrender or cancellation awaiting approval.
+    /// Waits for a surrender or a carry-over, or is locked for a clearing house.
     pub pending_out: Quantity,
 }
 

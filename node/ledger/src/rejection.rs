@@ -356,6 +356,41 @@ reasons! {
     /// Maker and checker are not the two who decide this.
     WrongDeciders = 245, "WRONG_DECIDERS";
 
+    /// No such offset of this account, or no such instruction.
+    UnknownOffset = 250, "UNKNOWN_OFFSET";
+    /// The other registry said otherwise before.
+    OffsetConflict = 251, "OFFSET_CONFLICT";
+    /// The obligation does not take these reductions.
+    OffsetNotEligible = 252, "OFFSET_NOT_ELIGIBLE";
+    /// Another registry or instrument has these units.
+    NotIssuedHere = 253, "NOT_ISSUED_HERE";
+    /// No notice has the trade.
+    UnknownAuction = 254, "UNKNOWN_AUCTION";
+    /// The notice does not fit the others or its trades.
+    AuctionConflict = 255, "AUCTION_CONFLICT";
+    /// The instrument does not return after a gap.
+    NoGap = 256, "NO_GAP";
+    /// Trades that wait need it.
+    OwedForTrades = 257, "OWED_FOR_TRADES";
+    /// The account owes the reserve.
+    ReserveOwed = 258, "RESERVE_OWED";
+    /// These days were charged already.
+    FeesCharged = 259, "FEES_CHARGED";
+    /// A deadline was missed.
+    DeadlineMissed = 260, "DEADLINE_MISSED";
+    /// The figures are not the registry's.
+    FiguresDiffer = 261, "FIGURES_DIFFER";
+    /// No such application to carry over.
+    UnknownApplication = 262, "UNKNOWN_APPLICATION";
+    /// The application was decided already.
+    ApplicationClosed = 263, "APPLICATION_CLOSED";
+    /// No such lock of this holder or house.
+    UnknownLock = 264, "UNKNOWN_LOCK";
+    /// The lock's state does not allow this.
+    LockState = 265, "LOCK_STATE";
+    /// The firm does not let the bank see this.
+    NoConsent = 266, "NO_CONSENT";
+
     /// No such city in this cluster.
     UnknownCity = 220, "UNKNOWN_CITY";
     /// No such node, or not one that this can be done with.

@@ -16,7 +16,7 @@ use crate::types::InstrumentCode;
 
 /// Newest version of the rules that this program applies. A node that meets a
 /// later one stops: it would come to other answers than the others.
-pub const RULES_KNOWN: u32 = 8;
+pub const RULES_KNOWN: u32 = 9;
 
 /// What every registry begins with.
 pub const FIRST_RULES: u32 = 1;
@@ -87,6 +87,11 @@ pub const ACCOUNTS_LIVE: u32 = 8;
 /// Since version 8 a pledge that is being enforced can be paid for or released, and its
 /// enforcement may name any version that was seen. Before, it ends by sale only.
 pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
+
+/// Since version 9 there are auctions, offsets of another registry, carry-over by application,
+/// locks and consents; the registry covers a default; and what decision 4 lists is decided for
+/// whoever would lose tonnes or money without a warning.
+pub const REAL_MARKET: u32 = 9;
 
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.

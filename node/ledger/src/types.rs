@@ -53,13 +53,15 @@ pub struct Date(u32);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct InstrumentCode([u8; 8]);
 
-/// Listed or block trade; auctions come with their own rules later.
+/// How a trade was made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TradeKind {
     /// 挂牌: less than 100,000 t, within 10 % of the previous close.
     Listed,
     /// 大宗: at least 100,000 t, within 30 % of the previous close.
     Block,
+    /// 单向竞价: within its notice.
+    Auction,
 }
 
 /// Kind of an account's holder.
@@ -261,6 +263,19 @@ impl fmt::Display for Date {
 }
 
 impl InstrumentCode {
+    /// Certified reductions.
+    pub const CCER: Self = Self(*b"CCER\0\0\0\0");
+
+    /// As the exchange publishes it: `CEA` for 2019 and 2020, which are one instrument, `CEA21`.
+    #[must_use]
+    pub fn published(&self) -> String {
+        match self.vintage() {
+            None => self.to_string(),
+            Some(..=2020) => "CEA".to_owned(),
+            Some(vintage) => format!("CEA{}", vintage % 100),
+        }
+    }
+
     /// Reads `CEA-` and a year of 2019 to 2099, or `CCER`.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {

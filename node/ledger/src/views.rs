@@ -2,6 +2,7 @@
 
 use crate::cash::{ControlAccounts, ReportedBalance};
 use crate::compliance::Retired;
+use crate::publication::Volume;
 use crate::receipt::{CashBalance, Holding};
 use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade, TradeStatus,
@@ -158,6 +159,7 @@ pub struct DailyPrice {
     pub block_quantity: Quantity,
     /// Block fen.
     pub block_amount: Fen,
+    pub auction: Volume,
     /// Whether the manifest agreed with the day's stream.
     pub settled: bool,
 }

@@ -252,6 +252,10 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::UnknownSurrender
         | Reason::UnknownPledge
         | Reason::UnknownRestriction
+        | Reason::UnknownOffset
+        | Reason::UnknownAuction
+        | Reason::UnknownApplication
+        | Reason::UnknownLock
         | Reason::UnknownFreeze => Code::NotFound,
         Reason::UnknownPlatform
         | Reason::UnknownInclusiveAccount
@@ -271,6 +275,9 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::ProvinceTaken
         | Reason::EmissionsRecorded
         | Reason::PaymentBooked
+        | Reason::OffsetConflict
+        | Reason::AuctionConflict
+        | Reason::FeesCharged
         | Reason::InclusiveAccountExists
         | Reason::NodeIdUsed => Code::AlreadyExists,
 
@@ -330,6 +337,16 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::AccountInUse
         | Reason::SecondPersonNeeded
         | Reason::WrongDeciders
+        | Reason::OffsetNotEligible
+        | Reason::NotIssuedHere
+        | Reason::NoGap
+        | Reason::OwedForTrades
+        | Reason::ReserveOwed
+        | Reason::DeadlineMissed
+        | Reason::FiguresDiffer
+        | Reason::ApplicationClosed
+        | Reason::LockState
+        | Reason::NoConsent
         | Reason::NotCounterparty
         | Reason::VintageExpiring
         | Reason::AccountFrozen

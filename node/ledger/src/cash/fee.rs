@@ -1,12 +1,21 @@
-//! Fees that accounts pay.
+//! Fees that accounts pay, and how the registry's own money leaves the market.
 
-use super::{ControlAccounts, into_pot, less_in, minus, plus};
-use crate::journal::{CashPosition, CashPot, EventKind};
+use std::ops::Bound;
+
+use super::{AMOUNT, ControlAccounts, into_pot, less_in, minus, out_of_pot, plus, positive_amount};
+use crate::account::overflow;
+use crate::amount::format_yuan;
+use crate::journal::{CashPosition, CashPot, EventKind, Posting};
 use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::parameters::Percent;
 use crate::receipt::{CashBalance, Receipt};
-use crate::rejection::Rejection;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
+use crate::settlement::price::divide_half_up;
 use crate::text;
-use crate::types::{AccountId, BankId, Fen};
+use crate::types::{AccountId, BankId, Date, DayState, Fen};
 
 impl Ledger {
     pub(crate) fn charge_fee(
@@ -16,8 +25,66 @@ impl Ledger {
         amount: Fen,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        let before = self.available_cash(account, bank, amount)?;
+        self.available_cash(account, bank, amount)?;
         text::check_line(document, "document")?;
+
+        let (after, postings) = self.take_fee(account, bank, amount)?;
+        self.record(EventKind::FeeCharged { document: document.to_owned() }, postings);
+        Ok(Receipt::Cash(bank, after))
+    }
+
+    /// What the parameter asks of the account's trades on the days that were not charged yet.
+    pub(crate) fn charge_trading_fees(
+        &mut self,
+        account: AccountId,
+        bank: BankId,
+        through: Date,
+    ) -> Result<Receipt, Rejection> {
+        const THROUGH: &str = "through_date";
+        self.require_rules(REAL_MARKET)?;
+        let before = self.known_balances(account, "account_id")?.cash(bank);
+        self.known_bank(bank, "bank_id")?;
+        self.known_day(through)
+            .and_then(|day| day.in_state(DayState::Final))
+            .map_err(|refused| Rejection { field: THROUGH.to_owned(), ..refused })?;
+        let charged = self.fees_charged.get(&account).copied();
+        if let Some(charged) = charged.filter(|charged| *charged >= through) {
+            let message =
+                format!("account {} has paid for its trades through {charged}", account.0);
+            return Err(Rejection::new(Reason::FeesCharged, THROUGH, message));
+        }
+        let fee = self.trading_fees(account, charged, through).ok_or_else(|| overflow(THROUGH))?;
+        let (mut balance, mut postings) = (before, Vec::new());
+        if fee.0 > 0 {
+            (balance, postings) = self.take_fee(account, bank, fee)?;
+        }
+
+        self.put(record::FeesCharged(account), through);
+        self.record(EventKind::TradingFeesCharged { account, through, fee }, postings);
+        Ok(MarketReceipt::FeesCharged { fee, bank, balance }.into())
+    }
+
+    /// Each day's share of what the account bought and sold, rounded half up to the fen.
+    fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
+        let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));
+        self.days.range(days).try_fold(Fen(0), |sum, (date, day)| {
+            // A day without a fee is not read back.
+            let Some(rate) = Some(self.trading_fee(*date)).filter(|rate| rate.0 > 0) else {
+                return Some(sum);
+            };
+            let parts = day.turnover(account).checked_mul(rate.0.into())?;
+            sum.checked_add(Fen(divide_half_up(parts, Percent::WHOLE.0.into())?))
+        })
+    }
+
+    /// Moves nothing when it refuses.
+    fn take_fee(
+        &mut self,
+        account: AccountId,
+        bank: BankId,
+        amount: Fen,
+    ) -> Result<(CashBalance, Vec<Posting>), Rejection> {
+        let before = self.available_cash(account, bank, amount)?;
         let after = CashBalance { available: minus(before.available, amount)?, ..before };
         let control_accounts = self.control_accounts(bank);
         let control_accounts =
@@ -29,7 +96,41 @@ impl Ledger {
             less_in(account, bank, CashPosition::Available, amount),
             into_pot(bank, CashPot::Fees, amount),
         ];
-        self.record(EventKind::FeeCharged { document: document.to_owned() }, postings);
-        Ok(Receipt::Cash(bank, after))
+        Ok((after, postings))
+    }
+
+    /// The registry's own money leaves the market: fees, or what the reserve has too much.
+    pub(crate) fn pay_out(
+        &mut self,
+        bank: BankId,
+        from_reserve: bool,
+        amount: Fen,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(REAL_MARKET)?;
+        let mut pots = self.known_bank(bank, "bank_id")?.own.control_accounts;
+        positive_amount(amount)?;
+        text::check_line(document, "document")?;
+        let (pot, there) = match from_reserve {
+            true => (CashPot::Reserve, &mut pots.reserve),
+            false => (CashPot::Fees, &mut pots.fees),
+        };
+        if *there < amount {
+            let message = format!(
+                "that control account at bank {} has {} yuan, {} were asked",
+                bank.0,
+                format_yuan(*there),
+                format_yuan(amount)
+            );
+            return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
+        }
+        *there = minus(*there, amount)?;
+        pots.withdrawn = plus(pots.withdrawn, amount)?;
+
+        self.set_control_accounts(bank, pots);
+        let postings =
+            vec![out_of_pot(bank, pot, amount), into_pot(bank, CashPot::Withdrawn, amount)];
+        self.record(EventKind::PaidOut { document: document.to_owned() }, postings);
+        Ok(Receipt::ControlAccounts(bank, pots))
     }
 }

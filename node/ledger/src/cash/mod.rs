@@ -92,7 +92,7 @@ impl Ledger {
     }
 
     /// The control accounts of a bank that was checked to be known.
-    fn control_accounts(&self, bank: BankId) -> ControlAccounts {
+    pub(crate) fn control_accounts(&self, bank: BankId) -> ControlAccounts {
         self.banks.get(bank).map(|bank| bank.own.control_accounts).unwrap_or_default()
     }
 

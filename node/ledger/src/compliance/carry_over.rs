@@ -6,7 +6,7 @@
 //! themselves need not keep it.
 
 use super::{
-    CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY,
+    CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY, Sector,
     into_pot, less_of, minus, more_of, plus,
 };
 use crate::account::{overflow, positive_quantity};
@@ -17,7 +17,7 @@ use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::SALES_CANNOT_CHANGE;
+use crate::rules::{REAL_MARKET, SALES_CANNOT_CHANGE};
 use crate::settlement::day::state_name;
 use crate::text;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Quantity};
@@ -52,7 +52,8 @@ impl Ledger {
         }
         let net_sold = self.net_sold(account, vintage.year(), *sold_from, *sold_to);
         let carried = self.compliance.carried_into(account, to);
-        let (limit, all) = (self.carry_over_limit(vintage, net_sold), plus(carried, quantity)?);
+        let (limit, all) =
+            (self.carry_over_limit(vintage, Sector::Power, net_sold), plus(carried, quantity)?);
         if i128::from(all.0) > limit {
             let message = format!(
                 "account {} would have carried {} t over into {to}; it sold {net_sold} t net, so \
@@ -60,6 +61,12 @@ impl Ledger {
                 account.0, all.0
             );
             return Err(Rejection::new(Reason::CarryOverLimit, QUANTITY, message));
+        }
+        if self.rules_version() >= REAL_MARKET {
+            self.require_may_carry_over(account, vintage)?;
+            if let Some(fixed) = self.carry_over_limits.get(&(account, to)) {
+                Self::check_carry_over_room(fixed, self.carry_over_used(account, to)?, quantity)?;
+            }
         }
         minted.issued = plus(minted.issued, quantity)?;
         minted.held = plus(minted.held, quantity)?;
@@ -103,7 +110,7 @@ impl Ledger {
     }
 
     /// The days are over, and nothing of them can change any more.
-    fn check_window(&self, from: Date, to: Date) -> Result<(), Rejection> {
+    pub(super) fn check_window(&self, from: Date, to: Date) -> Result<(), Rejection> {
         const FIELD: &str = "sold_to_date";
         let refuse = |reason, message| Err(Rejection::new(reason, FIELD, message));
         if from > to {
@@ -130,21 +137,24 @@ impl Ledger {
 
     /// What an account sold less what it bought on some final days, of all
     /// vintages before one.
-    fn net_sold(&self, account: AccountId, before: u16, from: Date, to: Date) -> i128 {
-        let days = self.days.range(from..=to);
+    pub(super) fn net_sold(&self, account: AccountId, before: u16, from: Date, to: Date) -> i128 {
+        let days = self.days.range(from..).take_while(|(date, _)| **date <= to);
         days.fold(0_i128, |net, (_, day)| net.saturating_add(day.net_sold(account, before)))
     }
 }
 
 impl Compliance {
     /// What an account has carried over into a vintage so far.
-    fn carried_into(&self, account: AccountId, to: InstrumentCode) -> Quantity {
+    pub(super) fn carried_into(&self, account: AccountId, to: InstrumentCode) -> Quantity {
         self.carried_into.get(&(account, to)).copied().unwrap_or_default()
     }
 }
 
 /// An allowance into one of a later vintage, which is answered.
-fn check_vintages(from: InstrumentCode, to: InstrumentCode) -> Result<ComplianceYear, Rejection> {
+pub(super) fn check_vintages(
+    from: InstrumentCode,
+    to: InstrumentCode,
+) -> Result<ComplianceYear, Rejection> {
     let refuse =
         |field: &str, message| Err(Rejection::new(Reason::VintageNotAllowed, field, message));
     match (from.vintage_year(), to.vintage_year()) {
@@ -172,7 +182,7 @@ mod tests {
         let into = ComplianceYear::from_year(2025).unwrap();
         for (net_sold, expected) in rows {
             assert_eq!(
-                Ledger::new().carry_over_limit(into, net_sold),
+                Ledger::new().carry_over_limit(into, Sector::Power, net_sold),
                 expected,
                 "{net_sold} t sold"
             );

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{AllocationKind, Compliance, Means, Retired, SurrenderState, YearLine};
+use super::{AllocationKind, CarryOverState, Compliance, Means, Retired, SurrenderState, YearLine};
 use crate::invariants::{BrokenInvariant, ensure};
 use crate::ledger::Ledger;
 use crate::types::{AccountKind, Quantity};
@@ -14,6 +14,7 @@ impl Ledger {
         let compliance = &self.compliance;
         compliance.check_sums()?;
         compliance.check_years()?;
+        compliance.check_offsets()?;
         let mut pending: BTreeMap<_, i128> = BTreeMap::new();
         for entry in compliance.surrenders.iter() {
             let listed = compliance.waiting.contains(&(entry.account, entry.number));
@@ -21,10 +22,18 @@ impl Ledger {
             ensure(listed == entry.decided_at.is_none() && of_holder == listed, || {
                 format!("surrender {} is {:?}, waiting: {listed}", entry.number, entry.state)
             })?;
-            if entry.state == SurrenderState::Pending {
+            if entry.state == SurrenderState::Pending && entry.offset().is_none() {
                 let sum = pending.entry((entry.holder().0, entry.instrument)).or_default();
                 *sum = sum.saturating_add(entry.quantity.0.into());
             }
+        }
+        let applied =
+            compliance.applications.iter().filter(|it| it.state == CarryOverState::Pending);
+        let applied = applied.map(|it| (it.account, it.from, it.quantity));
+        let locked = self.locks.iter().map(|it| (it.account, it.instrument, it.quantity));
+        for (account, instrument, quantity) in applied.chain(locked).filter(|it| it.2.0 != 0) {
+            let sum = pending.entry((account.0, instrument)).or_default();
+            *sum = sum.saturating_add(quantity.0.into());
         }
         for (number, balances) in (1_u32..).zip(self.balances.iter()) {
             for (instrument, holding) in &balances.holdings {
@@ -65,7 +74,7 @@ impl Compliance {
         }
         let approved =
             self.surrenders.iter().filter(|entry| entry.state == SurrenderState::Approved);
-        for entry in approved {
+        for entry in approved.filter(|entry| entry.offset().is_none()) {
             add(&mut retired.entry(entry.instrument).or_default().surrendered, entry.quantity);
         }
         for entry in self.cancellations.iter() {
@@ -81,6 +90,31 @@ impl Compliance {
         })?;
         ensure(carried_into == self.carried_into, || {
             format!("carried into {:?}, the entries give {carried_into:?}", self.carried_into)
+        })
+    }
+
+    /// Every tonne of an item is left, waits for a province, or is in one instruction; what is
+    /// used is what counts for obligations.
+    fn check_offsets(&self) -> Result<(), BrokenInvariant> {
+        let mut parts: BTreeMap<u64, [Quantity; 2]> = BTreeMap::new();
+        for instruction in self.instructions.iter() {
+            add(&mut parts.entry(instruction.offset).or_default()[0], instruction.quantity);
+        }
+        for entry in self.surrenders.iter() {
+            let Some(offset) = entry.offset() else { continue };
+            let [gone, used] = parts.entry(offset).or_default();
+            if entry.state == SurrenderState::Pending {
+                add(gone, entry.quantity);
+            } else if entry.state == SurrenderState::Approved {
+                add(used, entry.quantity);
+            }
+        }
+        self.offsets.iter().try_for_each(|offset| {
+            let [gone, used] = parts.get(&offset.number).copied().unwrap_or_default();
+            let is_whole = offset.left.checked_add(gone) == Some(offset.item.quantity);
+            ensure(is_whole && offset.left.0 >= 0 && used == offset.used, || {
+                format!("{gone:?} are gone and {used:?} used of {offset:?}")
+            })
         })
     }
 
@@ -100,7 +134,7 @@ impl Compliance {
                 format!("surrender {} has no obligation: {entry:?}", entry.number)
             })?;
             let means: Option<&mut Means> = match entry.state {
-                SurrenderState::Pending => Some(&mut line.pending),
+                SurrenderState::Pending | SurrenderState::Confirming => Some(&mut line.pending),
                 SurrenderState::Approved => Some(&mut line.surrendered),
                 SurrenderState::Declined | SurrenderState::Asked => None,
             };

@@ -10,12 +10,18 @@ mod allocation;
 mod book;
 mod cancellation;
 mod carry_over;
+mod carry_over_application;
+mod carry_over_limit;
+mod carry_over_types;
 mod command;
 mod emissions;
 mod entrusted;
 mod help;
 mod invariants;
 mod net_sales;
+mod offset;
+mod offset_instruction;
+mod offset_types;
 mod province;
 mod queries;
 mod receipt;
@@ -34,13 +40,22 @@ use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode, Quantity};
-use book::Book;
 
+pub(crate) use book::{Book, Entry};
+pub use carry_over_limit::CarryOverStanding;
+pub use carry_over_types::{
+    CARRY_OVERS_PER_ORDER, CarryOverApplication, CarryOverCommand, CarryOverFigures,
+    CarryOverLimit, CarryOverState, Sector,
+};
 pub use command::ComplianceCommand;
 pub use help::HELP_ASKED_LIMIT;
 pub(crate) use net_sales::NetSales;
+pub use offset_types::{
+    InstructionKind, InstructionState, Offset, OffsetCommand, OffsetInstruction, OffsetItem,
+    OffsetRefusal,
+};
 pub use receipt::ComplianceReceipt;
-pub use standing::YearStanding;
+pub use standing::{ObligationStatus, YearStanding};
 pub use types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, EntryFilter,
     Giver, Means, Obligation, ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState,
@@ -59,6 +74,9 @@ pub(crate) struct Compliance {
     pub(crate) surrenders: Book<Surrender>,
     pub(crate) cancellations: Book<Cancellation>,
     pub(crate) carry_overs: Book<CarryOver>,
+    pub(crate) applications: Book<CarryOverApplication>,
+    pub(crate) offsets: Book<Offset>,
+    pub(crate) instructions: Book<OffsetInstruction>,
 
     /// Index: the accounts that are the provinces' own.
     own_accounts: BTreeMap<ProvinceCode, AccountId>,
@@ -72,6 +90,12 @@ pub(crate) struct Compliance {
     retired: BTreeMap<InstrumentCode, Retired>,
     /// Index: what accounts have carried over into a vintage.
     carried_into: BTreeMap<(AccountId, InstrumentCode), Quantity>,
+    /// Index: the same of applications that wait.
+    applied_into: BTreeMap<(AccountId, InstrumentCode), Quantity>,
+    /// Index: offsets by what the other registry calls them.
+    offsets_by_reference: BTreeMap<String, u64>,
+    /// Index: instructions that wait for the other registry.
+    open_instructions: BTreeSet<u64>,
 }
 
 /// What a firm owes for a year.
@@ -86,6 +110,14 @@ struct YearLine {
 impl YearLine {
     fn shortfall(&self) -> Quantity {
         types::left_of(self.verified, self.surrendered.total())
+    }
+
+    /// What is surrendered and what waits, together.
+    fn asked(&self) -> Result<Means, Rejection> {
+        Ok(Means {
+            allowances: plus(self.surrendered.allowances, self.pending.allowances)?,
+            reductions: plus(self.surrendered.reductions, self.pending.reductions)?,
+        })
     }
 
     /// What is neither surrendered nor waits for a province.
@@ -153,7 +185,7 @@ impl Ledger {
     }
 
     /// What an account holds of an instrument, and that so much of it is registered.
-    fn registered(
+    pub(crate) fn registered(
         &self,
         account: AccountId,
         instrument: InstrumentCode,
@@ -219,7 +251,7 @@ fn negative(quantity: Quantity) -> Quantity {
 }
 
 /// More tonnes in a part of an account's holding.
-fn more_of(
+pub(crate) fn more_of(
     account: AccountId,
     instrument: InstrumentCode,
     position: Position,
@@ -229,7 +261,7 @@ fn more_of(
 }
 
 /// Less of them.
-fn less_of(
+pub(crate) fn less_of(
     account: AccountId,
     instrument: InstrumentCode,
     position: Position,

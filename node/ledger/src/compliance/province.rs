@@ -52,7 +52,7 @@ impl Ledger {
         Ok(Receipt::Done)
     }
 
-    pub(super) fn known_account(&self, id: AccountId, field: &str) -> Result<&Account, Rejection> {
+    pub(crate) fn known_account(&self, id: AccountId, field: &str) -> Result<&Account, Rejection> {
         self.known_balances(id, field)?;
         self.account_at(id).ok_or_else(|| {
             Rejection::new(Reason::UnknownAccount, field, format!("no account {}", id.0))

@@ -4,8 +4,9 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use super::province::same_province;
 use super::{
-    Allocation, Cancellation, CarryOver, ComplianceYear, Emissions, EntryFilter, Obligation,
-    ProvinceCode, ProvinceView, Surrender, YearLine,
+    Allocation, Cancellation, CarryOver, CarryOverApplication, ComplianceYear, Emissions,
+    EntryFilter, Obligation, Offset, OffsetInstruction, ProvinceCode, ProvinceView, Surrender,
+    YearLine,
 };
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -33,12 +34,28 @@ impl Ledger {
         cancellations_after: cancellations -> Cancellation;
         /// Carry-overs, the same way; they have no province.
         carry_overs_after: carry_overs -> CarryOver;
+        /// Applications to carry over, likewise.
+        applications_after: applications -> CarryOverApplication;
+        /// Offsets, likewise.
+        offsets_after: offsets -> Offset;
+        /// Instructions to the other registry; they have neither account nor province.
+        instructions_after: instructions -> OffsetInstruction;
     }
 
     /// The province of an account, if it has one.
     #[must_use]
     pub fn province_of(&self, account: AccountId) -> Option<ProvinceCode> {
         self.compliance.provinces.get(&account).copied()
+    }
+
+    /// # Errors
+    /// `OTHER_PROVINCE`, and what else makes the account no firm of this province.
+    pub fn require_firm_of(
+        &self,
+        province: ProvinceCode,
+        account: AccountId,
+    ) -> Result<(), Rejection> {
+        self.check_own_firm(province, account)
     }
 
     /// A province's account and how many firms it has.

@@ -1,14 +1,16 @@
 //! Records of yearly compliance.
 
-use super::Compliance;
 use super::types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, ProvinceCode,
     Surrender, SurrenderState,
 };
+use super::{
+    CarryOverApplication, CarryOverState, Compliance, InstructionState, Offset, OffsetInstruction,
+};
 use crate::codec::{Problem, Reader, Writer, known};
 use crate::journal::GoodsPot;
 use crate::ledger::Ledger;
-use crate::receipt::Holding;
+use crate::receipt::{CashBalance, Holding};
 use crate::records::{FORMAT, Marked, Record, Table, record};
 use crate::stored::{Stored, stored_struct};
 
@@ -33,6 +35,7 @@ impl Stored for ComplianceYear {
     }
 }
 
+stored_struct!(CashBalance: available, pending_out);
 stored_struct!(Holding: registered, trading, pending_in, pledged, frozen, pending_out);
 stored_struct!(Allocation:
     number, province, account, instrument, kind, quantity, document, decided_at);
@@ -148,6 +151,23 @@ books! {
         // At most what was issued.
         *sum = sum.checked_add(entry.quantity).unwrap_or_default();
         all.note_retired(entry.from, GoodsPot::CarriedOut, entry.quantity);
+    };
+    Offset: offsets, |all, _, entry| {
+        all.offsets_by_reference.insert(entry.item.reference.clone(), entry.number);
+    };
+    OffsetInstruction: instructions, |all, _, entry| {
+        match entry.state == InstructionState::Open {
+            true => all.open_instructions.insert(entry.number),
+            false => all.open_instructions.remove(&entry.number),
+        };
+    };
+    CarryOverApplication: applications, |all, before, entry| {
+        let waiting = |it: &CarryOverApplication| match it.state == CarryOverState::Pending {
+            true => it.quantity.0,
+            false => 0,
+        };
+        let sum = all.applied_into.entry((entry.account, entry.to)).or_default();
+        sum.0 = sum.0.saturating_sub(before.map_or(0, waiting)).saturating_add(waiting(entry));
     };
 }
 

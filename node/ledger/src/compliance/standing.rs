@@ -6,7 +6,7 @@ use super::{ComplianceYear, EntryFilter, Obligation, ProvinceCode, SurrenderStat
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
+use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// An obligation with what met it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,7 +20,42 @@ pub struct YearStanding {
     pub last_approved_at: Option<LedgerTime>,
 }
 
+/// What is public of an obligation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ObligationStatus {
+    /// There is still time, or what was applied for in time waits.
+    Open,
+    Met,
+    MetLate,
+    InArrears,
+}
+
 impl Ledger {
+    #[must_use]
+    pub fn obligation_status(&self, line: &Obligation, today: Date) -> ObligationStatus {
+        match (line.shortfall().0 == 0, self.has_missed(line, today)) {
+            (true, false) => ObligationStatus::Met,
+            (true, true) => ObligationStatus::MetLate,
+            (false, false) => ObligationStatus::Open,
+            (false, true) => ObligationStatus::InArrears,
+        }
+    }
+
+    /// The deadline is over, and what was applied for by then and not declined is too little.
+    pub(super) fn has_missed(&self, line: &Obligation, today: Date) -> bool {
+        let terms = self.surrender_terms_on(line.year, today);
+        if !terms.is_late {
+            return false;
+        }
+        let filter = EntryFilter { account: Some(line.account), province: None };
+        let in_time = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(|it| {
+            (it.account, it.year) == (line.account, line.year)
+                && it.applied_at < beijing_day_end(terms.deadline)
+                && !matches!(it.state, SurrenderState::Declined | SurrenderState::Asked)
+        });
+        in_time.fold(0_i64, |sum, it| sum.saturating_add(it.quantity.0)) < line.verified.0
+    }
+
     /// # Errors
     /// Those of [`Ledger::obligation`].
     pub fn year_standing(

@@ -55,7 +55,11 @@ impl Ledger {
         let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
         // Emissions may have been corrected since it was asked.
         let share = self.surrender_terms(year).ccer_share;
-        check_within(&line, line.surrendered, share, instrument, quantity, "surrender_id")?;
+        let decided = self.decided_means(account, year, line.surrendered)?;
+        check_within(&line, decided, share, instrument, quantity, "surrender_id")?;
+        if let Some(offset) = self.offset_of(&open) {
+            return Ok(self.decide_offset(&open, offset, None));
+        }
         let after = Holding { pending_out: minus(holding.pending_out, quantity)?, ..holding };
 
         let holder = open.holder();
@@ -82,6 +86,9 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let (open, holding) = self.pending_surrender(province, number)?;
         text::check_line(reason, "reason")?;
+        if let Some(offset) = self.offset_of(&open) {
+            return Ok(self.decide_offset(&open, offset, Some(reason)));
+        }
         let Surrender { account, instrument, quantity, .. } = open;
         let after = Holding {
             registered: plus(holding.registered, quantity)?,
@@ -104,6 +111,21 @@ impl Ledger {
         Ok(self.surrender_receipt(surrender, account))
     }
 
+    /// What is surrendered, with what only waits for the other registry.
+    fn decided_means(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+        mut means: Means,
+    ) -> Result<Means, Rejection> {
+        for waiting in self.surrenders_waiting(account, usize::MAX) {
+            if (waiting.year, waiting.state) == (year, SurrenderState::Confirming) {
+                means.reductions = plus(means.reductions, waiting.quantity)?;
+            }
+        }
+        Ok(means)
+    }
+
     /// That the firm's obligation takes so much of the instrument, beside all that waits.
     pub(super) fn check_application(
         &self,
@@ -115,11 +137,8 @@ impl Ledger {
     ) -> Result<(), Rejection> {
         self.check_vintage(year, instrument)?;
         let line = self.owed_line(account, year)?;
-        let mut asked = line.surrendered;
-        asked.allowances = plus(asked.allowances, line.pending.allowances)?;
-        asked.reductions = plus(asked.reductions, line.pending.reductions)?;
         let share = self.surrender_terms(year).ccer_share;
-        check_within(&line, asked, share, instrument, quantity, field)
+        check_within(&line, line.asked()?, share, instrument, quantity, field)
     }
 
     /// Reductions meet the obligation of any year, allowances that of the years that take them.
@@ -256,10 +275,14 @@ impl Compliance {
         let (instrument, quantity) = (surrender.instrument, surrender.quantity);
         let line = self.years.entry((surrender.year, surrender.account)).or_default();
         match surrender.state {
-            SurrenderState::Pending => more(&mut line.pending, instrument, quantity),
+            SurrenderState::Pending | SurrenderState::Confirming => {
+                more(&mut line.pending, instrument, quantity)
+            }
             SurrenderState::Approved => {
                 more(&mut line.surrendered, instrument, quantity);
-                self.note_retired(instrument, GoodsPot::Surrendered, quantity);
+                if surrender.offset().is_none() {
+                    self.note_retired(instrument, GoodsPot::Surrendered, quantity);
+                }
             }
             SurrenderState::Declined | SurrenderState::Asked => {}
         }
@@ -271,7 +294,7 @@ impl Compliance {
 
     /// An application waits no more for whom it waited.
     pub(super) fn uncount_waiting(&mut self, surrender: &Surrender) {
-        if surrender.state == SurrenderState::Pending
+        if matches!(surrender.state, SurrenderState::Pending | SurrenderState::Confirming)
             && let Some(line) = self.years.get_mut(&(surrender.year, surrender.account))
         {
             less(&mut line.pending, surrender.instrument, surrender.quantity);
@@ -305,7 +328,7 @@ pub(super) fn require_allowance(instrument: InstrumentCode) -> Result<(), Reject
 }
 
 /// Neither more than the obligation, nor too large a part of it in reductions.
-fn check_within(
+pub(super) fn check_within(
     line: &YearLine,
     before: Means,
     ccer_share: Percent,

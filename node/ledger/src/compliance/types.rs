@@ -95,10 +95,12 @@ pub enum SurrenderState {
     Declined,
     /// The helper has not answered; nothing is set aside.
     Asked,
+    /// Of an offset: approved, and the other registry has not answered.
+    Confirming,
 }
 
 stored_numbers!(SurrenderState, "state of a surrender":
-    Pending = 1, Approved = 2, Declined = 3, Asked = 4);
+    Pending = 1, Approved = 2, Declined = 3, Asked = 4, Confirming = 5);
 
 stored_enum! {
     /// Whose tonnes a surrender takes in place of the firm's own.
@@ -113,6 +115,10 @@ stored_enum! {
             account: AccountId,
             /// Reference of its decision.
             document: String,
+        }
+        /// The firm's, which the other registry keeps.
+        OtherRegistry = 3 {
+            offset: u64,
         }
     }
 }
@@ -202,9 +208,14 @@ impl Surrender {
     #[must_use]
     pub fn holder(&self) -> AccountId {
         match self.giver {
-            None => self.account,
+            None | Some(Giver::OtherRegistry { .. }) => self.account,
             Some(Giver::Helper { account } | Giver::Province { account, .. }) => account,
         }
+    }
+
+    #[must_use]
+    pub fn offset(&self) -> Option<u64> {
+        if let Some(Giver::OtherRegistry { offset }) = self.giver { Some(offset) } else { None }
     }
 
     #[must_use]

@@ -6,6 +6,7 @@
 //! they follow from the days' trades and from when each of them settled.
 
 mod balances;
+mod carry_over;
 mod days;
 mod entries;
 mod legs;
@@ -18,6 +19,7 @@ use crate::rejection::Rejection;
 use crate::types::Date;
 
 pub use balances::{AccountBalances, balances_at};
+pub use carry_over::held_for_carry_over;
 pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use moment::{Edge, End, Moment, through};
 pub use trade::{TradeStep, trade_events, trade_steps};

@@ -1,13 +1,14 @@
 //! The end of an account: only when it has and owes nothing, and for ever.
 
 use super::Closure;
+use crate::compliance::EntryFilter;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Slot;
 use crate::text;
-use crate::types::{AccountId, BankId, Date, DayState, FreezeId, TradeStatus};
+use crate::types::{AccountId, Date, DayState, FreezeId, TradeStatus};
 
 const ACCOUNT: &str = "account_id";
 
@@ -64,7 +65,7 @@ impl Ledger {
             let bank = bank.0;
             return Some(format!("account {id} still has money at bank {bank}; pay it out first"));
         }
-        if self.claims_after(account, BankId(0)).next().is_some_and(|(of, ..)| of == account) {
+        if self.owes_reserve(account) {
             return Some(format!("account {id} still owes the reserve"));
         }
         if self.freezes_after(Some(account), FreezeId(0)).next().is_some() {
@@ -81,6 +82,13 @@ impl Ledger {
         }
         if self.repos.waiting(account).next().is_some() {
             return Some(format!("a repo of account {id} is still offered or open"));
+        }
+        let own = EntryFilter { account: Some(account), province: None };
+        if self.offsets_after(own, 0, usize::MAX).iter().any(|offset| offset.left.0 > 0) {
+            return Some(format!("account {id} still has offsets; give them back first"));
+        }
+        if self.locks_after(Some(account), 0, usize::MAX).iter().any(|lock| lock.quantity.0 > 0) {
+            return Some(format!("tonnes are still locked for account {id}"));
         }
         let own_of = |province| self.province(province).account == Some(account);
         if self.province_of(account).is_some_and(own_of) {

@@ -91,10 +91,15 @@ impl Ledger {
         maker: &str,
         command: &Command,
     ) -> Result<(), Rejection> {
-        let Command::Compliance(ComplianceCommand::Transfer { succession, .. }) = command else {
-            return Ok(());
+        let named = if let Command::AnnounceAuction { province, .. } = command {
+            *province
+        } else if let Command::Compliance(ComplianceCommand::Transfer { succession, .. }) = command
+        {
+            succession.province
+        } else {
+            None
         };
-        let named = succession.province.filter(|_| self.rules_version() >= ACCOUNTS_LIVE);
+        let named = named.filter(|_| self.rules_version() >= ACCOUNTS_LIVE);
         let Some(province) = named.filter(|code| maker != format!("province/{code}")) else {
             return Ok(());
         };

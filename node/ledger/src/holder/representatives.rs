@@ -5,10 +5,11 @@ use super::restriction::SELLING;
 use super::{Allowance, HolderCommand, Restricted};
 use crate::amount::format_yuan;
 use crate::command::Command;
-use crate::compliance::ComplianceCommand;
+use crate::compliance::{ComplianceCommand, OffsetCommand};
 use crate::entry::Entry;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
+use crate::lock::LockCommand;
 use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -62,6 +63,7 @@ fn is_open_to_officers(command: &Command) -> bool {
             command,
             Command::RequestWithdrawal { .. }
                 | Command::Compliance(ComplianceCommand::ApplySurrender { .. })
+                | Command::Offset(OffsetCommand::Surrender { .. })
         )
 }
 
@@ -76,6 +78,7 @@ impl Ledger {
             return self.dispatch(entry, command);
         }
         self.check_bystanders(command)?;
+        self.check_committed(&entry.actor, command)?;
         // The rule refuses an account that is closed or unknown, and no second person would help.
         let is_open = |deed: &Deed| self.known_balances(deed.account, ACCOUNT).is_ok();
         let Some(deed) = self.deed(&entry.actor, command).filter(is_open) else {
@@ -110,6 +113,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::NotCounterparty, ACCOUNT, message));
         };
         self.check_bystanders(command)?;
+        self.check_committed(&entry.actor, command)?;
         self.require_unrestricted(account, deed.forbidden_by, ACCOUNT)?;
         self.dispatch(entry, command)
     }
@@ -215,8 +219,12 @@ impl Ledger {
             Command::RequestWithdrawal { account, amount, .. } => money(*account, *amount, CASH),
             Command::Compliance(ComplianceCommand::ApplySurrender {
                 account, quantity, ..
-            }) => tonnes(*account, *quantity, &[]),
-            Command::Compliance(ComplianceCommand::Cancel { account, quantity, .. }) => {
+            })
+            | Command::Offset(OffsetCommand::Surrender { account, quantity, .. }) => {
+                tonnes(*account, *quantity, &[])
+            }
+            Command::Compliance(ComplianceCommand::Cancel { account, quantity, .. })
+            | Command::Lock(LockCommand::Offer { account, quantity, .. }) => {
                 tonnes(*account, *quantity, UNITS)
             }
             Command::Compliance(ComplianceCommand::GiveHelp { helper, surrender }) => {

@@ -2,7 +2,10 @@
 
 use crate::cluster::ClusterChange;
 use crate::codec::{CorruptRecord, Problem, Reader, Writer};
-use crate::compliance::{AllocationKind, ComplianceYear, ProvinceCode, TransferCause};
+use crate::compliance::{
+    AllocationKind, CarryOverLimit, ComplianceYear, InstructionKind, OffsetItem, OffsetRefusal,
+    ProvinceCode, TransferCause,
+};
 use crate::freeze::FreezeTarget;
 use crate::holder::{Allowance, Authority, Restricted};
 use crate::inclusive::{Grams, InclusiveAccountId, PlatformId, VoucherId};
@@ -10,7 +13,9 @@ use crate::journal::posting::Posting;
 use crate::journal::salt::SALT_BYTES;
 use crate::parameters::ParameterName;
 use crate::pledge::{PledgeRef, PledgeTerms, Substitution};
+use crate::publication::EarlierTotals;
 use crate::repo::{RepoId, RepoShortage, RepoTerms};
+use crate::settlement::auction::AuctionNotice;
 use crate::stored::{Stored, stored_enum};
 use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, FreezeId, InstrumentCode, LedgerTime,
@@ -776,6 +781,143 @@ stored_enum! {
             seller: AccountId,
             buyer: AccountId,
         }
+        /// The registry's own money went into the reserve, for the cover that follows.
+        ReserveToppedUp = 73 {
+            date: Date,
+            trade: TradeNumber,
+        }
+        /// What a seller lacked came into its trading position.
+        TonnesCovered = 74 {
+            date: Date,
+            trade: TradeNumber,
+            account: AccountId,
+            instrument: InstrumentCode,
+            owed: Quantity,
+        }
+        /// A seller gave tonnes back to the reserve.
+        TonnesReturned = 75 {
+            account: AccountId,
+            instrument: InstrumentCode,
+            owed: Quantity,
+        }
+        /// Fees, or money of the reserve, left the market.
+        PaidOut = 76 {
+            document: String,
+        }
+        /// An account paid for its trades up to a day.
+        TradingFeesCharged = 77 {
+            account: AccountId,
+            through: Date,
+            fee: Fen,
+        }
+        /// A notice was entered, or replaced the one with its number.
+        AuctionAnnounced = 78 {
+            auction: u32,
+            notice: Box<AuctionNotice>,
+        }
+        /// An instrument got the base of its limits after a gap.
+        PreviousCloseSet = 79 {
+            date: Date,
+            instrument: InstrumentCode,
+            price: Price,
+            document: String,
+        }
+        /// What was traded before the first day was entered.
+        EarlierTotalsSet = 80 {
+            totals: Box<EarlierTotals>,
+        }
+        /// A holder set tonnes aside for a clearing house.
+        LockOffered = 81 {
+            lock: u64,
+            account: AccountId,
+            house: AccountId,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+            reference: String,
+        }
+        /// From now on the house alone decides.
+        LockAccepted = 82 {
+            lock: u64,
+            account: AccountId,
+            house: AccountId,
+        }
+        /// Locked or offered tonnes went back.
+        LockReleased = 83 {
+            lock: u64,
+            account: AccountId,
+            house: AccountId,
+            left: Quantity,
+        }
+        /// The house took locked tonnes; who got them is in the postings.
+        LockTaken = 84 {
+            lock: u64,
+            account: AccountId,
+            house: AccountId,
+            left: Quantity,
+            document: String,
+        }
+        /// A firm let a bank see its emissions until a day, or no longer.
+        ConsentSet = 85 {
+            account: AccountId,
+            bank: BankId,
+            until: Option<Date>,
+        }
+        /// The other registry froze an item; a refused one is released next.
+        OffsetReceived = 106 {
+            offset: u64,
+            item: Box<OffsetItem>,
+            refusal: Option<OffsetRefusal>,
+        }
+        /// A firm asked to surrender a part of an offset.
+        OffsetApplied = 107 {
+            surrender: u64,
+            offset: u64,
+            account: AccountId,
+            province: ProvinceCode,
+            year: ComplianceYear,
+            quantity: Quantity,
+        }
+        /// The other registry is to cancel or release; with a surrender, its province decided.
+        OffsetInstructed = 108 {
+            instruction: u64,
+            offset: u64,
+            account: Option<AccountId>,
+            part: u32,
+            kind: InstructionKind,
+            quantity: Quantity,
+            surrender: Option<u64>,
+            reason: String,
+        }
+        /// The other registry answered; a surrender that waited for it is decided.
+        OffsetAnswered = 109 {
+            instruction: u64,
+            account: Option<AccountId>,
+            is_refused: bool,
+            answer: String,
+        }
+        /// A firm got its limit.
+        CarryOverLimitFixed = 110 {
+            limit: Box<CarryOverLimit>,
+        }
+        /// Tonnes were set aside for a carry-over.
+        CarryOverApplied = 111 {
+            application: u64,
+            account: AccountId,
+            from: InstrumentCode,
+            to: InstrumentCode,
+            quantity: Quantity,
+        }
+        /// They became those of the later vintage.
+        CarryOverProcessed = 112 {
+            application: u64,
+            carry_over: u64,
+            document: String,
+        }
+        /// They went back.
+        CarryOverDeclined = 113 {
+            application: u64,
+            reason: String,
+        }
         /// The cluster that keeps this ledger changed.
         ClusterChanged = 140 {
             change: ClusterChange,
@@ -1039,7 +1181,42 @@ impl EventKind {
                 vec![Subject::Bank(bank), Subject::Platform(platform)]
             }
             Self::VoucherRedeemed { bank, .. } => vec![Subject::Bank(bank)],
-            Self::VouchersExpired { .. } => Vec::new(),
+            Self::VouchersExpired { .. }
+            | Self::PaidOut { .. }
+            | Self::CarryOverApplied { .. }
+            | Self::CarryOverProcessed { .. }
+            | Self::CarryOverDeclined { .. }
+            | Self::OffsetReceived { refusal: Some(OffsetRefusal::NotBound), .. } => Vec::new(),
+            Self::ReserveToppedUp { date, .. } | Self::TonnesCovered { date, .. } => {
+                vec![Subject::Day(date)]
+            }
+            Self::TonnesReturned { account, .. }
+            | Self::TradingFeesCharged { account, .. }
+            | Self::OffsetApplied { account, .. } => vec![Subject::Account(account)],
+            // Not of its day, whose first event is its opening.
+            Self::AuctionAnnounced { ref notice, .. } => {
+                vec![Subject::Account(notice.applicant), Subject::Instrument(notice.instrument)]
+            }
+            Self::PreviousCloseSet { date, instrument, .. } => {
+                vec![Subject::Day(date), Subject::Instrument(instrument)]
+            }
+            Self::EarlierTotalsSet { ref totals } => vec![Subject::Instrument(totals.instrument)],
+            Self::LockOffered { account, house, .. }
+            | Self::LockAccepted { account, house, .. }
+            | Self::LockReleased { account, house, .. }
+            | Self::LockTaken { account, house, .. } => {
+                vec![Subject::Account(account), Subject::Account(house)]
+            }
+            Self::ConsentSet { account, bank, .. } => {
+                vec![Subject::Account(account), Subject::Bank(bank)]
+            }
+            Self::OffsetReceived { ref item, .. } => vec![Subject::Account(item.account)],
+            Self::OffsetInstructed { account, .. } | Self::OffsetAnswered { account, .. } => {
+                account.map(Subject::Account).into_iter().collect()
+            }
+            Self::CarryOverLimitFixed { ref limit } => {
+                vec![Subject::Account(limit.figures.account)]
+            }
             Self::RepoProposed { repo, ref terms, .. } => vec![
                 Subject::Account(terms.seller),
                 Subject::Account(terms.buyer),

@@ -3,6 +3,7 @@
 //! A row is never edited, and none can begin on a day that was decided already: whoever applies
 //! the log again finds the row that was in force. `terms` has what the rules ask of them.
 
+mod lists;
 mod table;
 mod terms;
 mod value;
@@ -18,12 +19,13 @@ use crate::records::{Table, record};
 use crate::rejection::{Reason, Rejection};
 use crate::stored::Stored;
 use crate::text;
-use crate::types::{Date, LedgerTime};
+use crate::types::{AccountId, AccountKind, Date, LedgerTime};
 use table::Dated;
 
+pub use lists::{Source, Sources, Weights};
 pub use table::{ParameterName, Scope, Scoped};
-pub(crate) use terms::TradingTerms;
-pub use terms::{PriceLimits, SurrenderTerms};
+pub use terms::{CarryOverTerms, PriceLimits, SurrenderTerms};
+pub(crate) use terms::{CoverTerms, TradingTerms};
 pub use value::{Hours, Percent, Value, Vintages, YearDays};
 
 /// Rows of all parameters together, so that one answer can list them.
@@ -109,6 +111,7 @@ impl Ledger {
         if let Scope::Instrument(instrument) = setting.scope {
             self.known_instrument(instrument, "instrument")?;
         }
+        self.check_reserve_account(setting)?;
         text::check_line(document, "document")?;
         let valid_from = self.beginning(setting.name, valid_from)?;
         if self.parameters.rows.len() >= PARAMETER_ROWS_LIMIT {
@@ -137,6 +140,20 @@ impl Ledger {
         };
         self.record(what, Vec::new());
         Ok(Receipt::Parameter(Box::new(row)))
+    }
+
+    /// The reserve lends what this account has, so it is no firm's and no authority's.
+    fn check_reserve_account(&self, setting: &Setting) -> Result<(), Rejection> {
+        let (ParameterName::ReserveAccount, Value::Whole(number @ 1..)) =
+            (setting.name, &setting.value)
+        else {
+            return Ok(());
+        };
+        if self.known_account(AccountId(*number), "value")?.kind == AccountKind::Institution {
+            return Ok(());
+        }
+        let message = format!("account {number} is no institution's; open one for the reserve");
+        Err(Rejection::new(Reason::AccountKind, "value", message))
     }
 
     /// The day on which a new row begins: none that was decided by the rows before it.
@@ -192,7 +209,7 @@ impl Ledger {
     pub fn parameter(&self, name: ParameterName, scope: Scope, on: Date) -> Value {
         match self.parameter_row(name, scope, on) {
             Some(row) => row.setting.value.clone(),
-            None => name.default_of(scope.year().map_or(0, |year| year.year())),
+            None => name.default_of(scope.year().map_or(0, |year| year.year()), on),
         }
     }
 }

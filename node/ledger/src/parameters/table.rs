@@ -6,9 +6,10 @@
 
 use std::fmt;
 
+use super::lists::{Source, Sources, Weights};
 use super::value::{Form, Hours, Percent, Value, Vintages, YearDays};
 use crate::compliance::ComplianceYear;
-use crate::rules::{ACCOUNTS_LIVE, MARKET_RULES};
+use crate::rules::{ACCOUNTS_LIVE, MARKET_RULES, REAL_MARKET};
 use crate::stored::stored_numbers;
 use crate::types::{Date, InstrumentCode, Quantity};
 
@@ -44,7 +45,7 @@ macro_rules! parameters {
     ($(
         $(#[$doc:meta])+
         $number:literal $name:ident $code:literal: $form:expr, $scoped:ident, $dated:ident,
-            |$year:pat_param| $default:expr;
+            |$year:pat_param $(, $on:pat_param)?| $default:expr;
     )+) => {
         /// Something that an authority sets, and changes from time to time.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,12 +76,17 @@ macro_rules! parameters {
             }
 
             /// What stands without a row.
-            pub(super) fn default_of(self, year: u16) -> Value {
-                match (self, year) { $((Self::$name, $year) => $default,)+ }
+            pub(super) fn default_of(self, year: u16, on: Date) -> Value {
+                match (self, year, on) { $((Self::$name, $year, $($on,)? ..) => $default,)+ }
             }
         }
     };
 }
+
+/// Up to seven days.
+const MINUTES: Form = Form::Whole(0, 10_080);
+const MONEY: [Source; 2] = [Source::Reserve, Source::Fees];
+const TONNES: [Source; 2] = [Source::Registered, Source::Reserve];
 
 parameters! {
     /// How far a listed trade's price may be from the previous close.
@@ -133,13 +139,67 @@ parameters! {
     15 SecondPerson "second-person": Form::Switch, Never, ByToday, |_| Value::Switch(false);
     /// Whether persons get accounts.
     16 Persons "persons": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    /// Whether certified reductions come from the other registry, and none is issued here.
+    17 CcerBridge "ccer-bridge": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    /// The first day of registration of reductions that a year takes.
+    18 CcerRegisteredFrom "ccer-registered-from": Form::Day, AlwaysByYear, ByToday,
+        |year| if year <= 2024 { day(1990, 1, 1) } else { day(2024, 1, 22) };
+    /// Reductions that were registered before it are of the old scheme.
+    19 OldCcerBefore "old-ccer-before": Form::Day, Never, ByToday, |_| day(2017, 3, 14);
+    /// The last day to apply with those.
+    20 OldCcerUntil "old-ccer-until": Form::Day, Never, ByToday, |_| last_day_of(2024);
+    /// How long after delivery a buyer may top up, if that is longer than the day's window.
+    21 BuyerDeadline "buyer-deadline": MINUTES, Never, ByTradeDate, |_| Value::Whole(0);
+    /// The same of a seller.
+    22 SellerDeadline "seller-deadline": MINUTES, Never, ByTradeDate, |_| Value::Whole(0);
+    /// Where the money comes from that a buyer lacks after that.
+    23 BuyerCover "buyer-cover": Form::Sources(MONEY), Never, ByToday,
+        |_| Value::Sources(Sources(MONEY.to_vec()));
+    /// The same of a seller's tonnes.
+    24 SellerCover "seller-cover": Form::Sources(TONNES), Never, ByToday,
+        |_| Value::Sources(Sources(TONNES.to_vec()));
+    /// The account that has the reserve's tonnes; 0 for none.
+    25 ReserveAccount "reserve-account": Form::Whole(0, u32::MAX), Never, ByToday,
+        |_| Value::Whole(0);
+    /// Whether a trade that lacks money stays held until it can be covered.
+    26 MustCover "must-cover": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    /// What buyer and seller each pay of a trade's amount.
+    27 TradingFee "trading-fee": Form::Percent(0, 1_000), Never, ByTradeDate, |_| percent(0);
+    /// The base of carry-over for steel, cement and aluminium.
+    28 CarryOverBaseIndustry "carry-over-base-industry": Form::Tonnes(0), ByYear, ByToday,
+        |_| Value::Tonnes(Quantity(100_000));
+    /// The first day whose trades count for a carry-over into a vintage.
+    29 CarryOverSalesFrom "carry-over-sales-from": Form::Day, AlwaysByYear, ByToday,
+        |year| day(year.saturating_sub(1), 1, 1);
+    /// The last of them; what is held at its end bounds the carry-over.
+    30 CarryOverCutOff "carry-over-cut-off": Form::Day, AlwaysByYear, ByToday,
+        |year| last_day_of(year);
+    /// The last day to apply. No rule is known but for 2025, so other years leave no time.
+    31 CarryOverDeadline "carry-over-deadline": Form::Day, AlwaysByYear, ByToday,
+        |year| if year == 2025 { day(2026, 6, 10) } else { last_day_of(year) };
+    /// Who missed the deadline of one of these years carries nothing over.
+    32 CarryOverYears "carry-over-years": Form::Vintages, AlwaysByYear, ByToday,
+        |year| vintages(year.saturating_sub(2).max(2019), year.saturating_sub(1).max(2019));
+    /// What the composite index is made of.
+    33 IndexWeights "index-weights": Form::Weights, Never, ByTradeDate,
+        |_, on| Value::Weights(Weights(match on.yyyymmdd() {
+            ..20_230_828 => vec![(2020, Percent::WHOLE)],
+            20_260_105.. => vec![(2025, Percent::WHOLE)],
+            _ => Vec::new(),
+        }));
+    /// Fewest firms whose tonnes are published as a sum.
+    34 MinimumGroup "minimum-group": Form::Whole(3, 10_000), Never, ByToday, |_| Value::Whole(10);
 }
 
 impl ParameterName {
     /// The version of the rules that brings it.
     #[must_use]
     pub fn since(self) -> u32 {
-        if self < Self::SecondPerson { MARKET_RULES } else { ACCOUNTS_LIVE }
+        match self as u8 {
+            ..=14 => MARKET_RULES,
+            15 | 16 => ACCOUNTS_LIVE,
+            _ => REAL_MARKET,
+        }
     }
 
     /// The value that a text is of this parameter, if any.
@@ -170,6 +230,10 @@ fn period_end(year: u16) -> u16 {
         2021..=2022 => 2022,
         _ => year,
     }
+}
+
+fn day(year: u16, month: u32, day: u32) -> Value {
+    Date::from_ymd(year.into(), month, day).map_or_else(|| last_day_of(year), Value::Day)
 }
 
 fn last_day_of(year: u16) -> Value {

@@ -1,14 +1,14 @@
 //! What the rules ask of the parameters, each in its own type.
 
 use super::ParameterName as Name;
-use super::{Hours, Percent, Scope, Value, Vintages, YearDays};
+use super::{Hours, Percent, Scope, Source, Sources, Value, Vintages, Weights, YearDays};
 use crate::calendar::is_weekend;
-use crate::compliance::ComplianceYear;
+use crate::compliance::{ComplianceYear, Sector};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::MARKET_RULES;
 use crate::settlement::price::limits;
-use crate::types::{AccountKind, Date, InstrumentCode, Price, Quantity};
+use crate::types::{AccountId, AccountKind, Date, InstrumentCode, Price, Quantity};
 
 /// Lowest and highest price of each method on a day; none where it is beyond what a price can be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +37,35 @@ pub struct SurrenderTerms {
     pub ccer_share: Percent,
 }
 
+/// Which certified reductions a year takes, by the day of their registration.
+pub(crate) struct OffsetTerms {
+    pub(crate) registered_from: Date,
+    pub(crate) old_before: Date,
+    pub(crate) old_until: Date,
+}
+
+/// How a default of a settlement day is covered.
+pub(crate) struct CoverTerms {
+    pub(crate) buyer_deadline_ms: i64,
+    pub(crate) seller_deadline_ms: i64,
+    pub(crate) buyer_cover: Vec<Source>,
+    pub(crate) seller_cover: Vec<Source>,
+    /// One that is open.
+    pub(crate) reserve_account: Option<AccountId>,
+    pub(crate) must_cover: bool,
+}
+
+/// The days of a carry-over into a vintage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CarryOverTerms {
+    pub sold_from: Date,
+    pub cut_off: Date,
+    /// The last day to apply.
+    pub deadline: Date,
+    /// Years whose deadlines a firm must have kept.
+    pub years: Vintages,
+}
+
 /// A parameter has values of one form only: `Setting::parse` and its default see to that.
 macro_rules! typed {
     ($($getter:ident: $form:ident -> $type:ty;)+) => {$(
@@ -57,6 +86,13 @@ impl Ledger {
         hours: Hours -> Hours;
         year_days: Days -> YearDays;
         switch: Switch -> bool;
+        whole: Whole -> u32;
+        sources: Sources -> Sources;
+        weights: Weights -> Weights;
+    }
+
+    fn date(&self, name: Name, scope: Scope, on: Date) -> Date {
+        if let Value::Day(date) = self.parameter(name, scope, on) { date } else { on }
     }
 
     /// Of an instrument with this previous close.
@@ -106,8 +142,7 @@ impl Ledger {
     #[must_use]
     pub fn surrender_terms_on(&self, year: ComplianceYear, today: Date) -> SurrenderTerms {
         let scope = Scope::Year(year);
-        let deadline = self.parameter(Name::SurrenderDeadline, scope, today);
-        let deadline = if let Value::Day(last) = deadline { last } else { today };
+        let deadline = self.date(Name::SurrenderDeadline, scope, today);
         let is_late = today > deadline;
         let vintages = match (self.rules_version() >= MARKET_RULES, is_late) {
             (false, _) => year.era(),
@@ -123,10 +158,87 @@ impl Ledger {
     }
 
     /// Most that an account carries over into a vintage, rounded down.
-    pub(crate) fn carry_over_limit(&self, into: ComplianceYear, net_sold: i128) -> i128 {
+    pub(crate) fn carry_over_limit(
+        &self,
+        into: ComplianceYear,
+        sector: Sector,
+        net_sold: i128,
+    ) -> i128 {
         let (scope, today) = (Scope::Year(into), self.today());
         let of_sales = self.percent(Name::CarryOverShare, scope, today).of(net_sold.max(0));
-        of_sales.saturating_add(self.tonnes(Name::CarryOverBase, scope, today).0.into())
+        let base = match sector {
+            Sector::Power => Name::CarryOverBase,
+            Sector::Steel | Sector::Cement | Sector::Aluminium => Name::CarryOverBaseIndustry,
+        };
+        of_sales.saturating_add(self.tonnes(base, scope, today).0.into())
+    }
+
+    #[must_use]
+    pub fn carry_over_terms(&self, into: ComplianceYear) -> CarryOverTerms {
+        let (scope, today) = (Scope::Year(into), self.today());
+        CarryOverTerms {
+            sold_from: self.date(Name::CarryOverSalesFrom, scope, today),
+            cut_off: self.date(Name::CarryOverCutOff, scope, today),
+            deadline: self.date(Name::CarryOverDeadline, scope, today),
+            years: self.vintages(Name::CarryOverYears, scope, today),
+        }
+    }
+
+    pub(crate) fn offset_terms(&self, year: ComplianceYear) -> OffsetTerms {
+        let today = self.today();
+        OffsetTerms {
+            registered_from: self.date(Name::CcerRegisteredFrom, Scope::Year(year), today),
+            old_before: self.date(Name::OldCcerBefore, Scope::All, today),
+            old_until: self.date(Name::OldCcerUntil, Scope::All, today),
+        }
+    }
+
+    /// Instructions are answered, and offsets given back, all the same.
+    pub(crate) fn require_bridge(&self) -> Result<(), Rejection> {
+        if self.switch(Name::CcerBridge, Scope::All, self.today()) {
+            return Ok(());
+        }
+        let message = "the bridge is not in use; two officers set the parameter ccer-bridge to on";
+        Err(Rejection::new(Reason::SwitchedOff, "", message))
+    }
+
+    /// Reductions come over the bridge or are issued here, never both.
+    pub(crate) fn require_issued_here(
+        &self,
+        instrument: InstrumentCode,
+        field: &str,
+    ) -> Result<(), Rejection> {
+        if instrument != InstrumentCode::CCER || self.require_bridge().is_err() {
+            return Ok(());
+        }
+        let message = "the other registry keeps CCER; have them frozen there for an offset";
+        Err(Rejection::new(Reason::NotIssuedHere, field, message))
+    }
+
+    pub(crate) fn cover_terms(&self, date: Date) -> CoverTerms {
+        let today = self.today();
+        let ms = |name| i64::from(self.whole(name, Scope::All, date)).saturating_mul(60_000);
+        let reserve = AccountId(self.whole(Name::ReserveAccount, Scope::All, today));
+        CoverTerms {
+            buyer_deadline_ms: ms(Name::BuyerDeadline),
+            seller_deadline_ms: ms(Name::SellerDeadline),
+            buyer_cover: self.sources(Name::BuyerCover, Scope::All, today).0,
+            seller_cover: self.sources(Name::SellerCover, Scope::All, today).0,
+            reserve_account: Some(reserve).filter(|it| self.known_balances(*it, "").is_ok()),
+            must_cover: self.switch(Name::MustCover, Scope::All, today),
+        }
+    }
+
+    pub(crate) fn trading_fee(&self, date: Date) -> Percent {
+        self.percent(Name::TradingFee, Scope::All, date)
+    }
+
+    pub(crate) fn index_weights(&self, date: Date) -> Weights {
+        self.weights(Name::IndexWeights, Scope::All, date)
+    }
+
+    pub(crate) fn minimum_group(&self, today: Date) -> usize {
+        usize::try_from(self.whole(Name::MinimumGroup, Scope::All, today)).unwrap_or(usize::MAX)
     }
 
     pub(crate) fn needs_second_person(&self) -> bool {

@@ -7,7 +7,10 @@ use std::fmt;
 
 use smallvec::SmallVec;
 
+use super::lists::{Source, Sources, Weights};
+use crate::codec::{Problem, Reader, Writer, known};
 use crate::compliance::ComplianceYear;
+use crate::stored::Stored;
 use crate::types::{Date, Quantity};
 
 /// Stretches in one value: of a day's hours, of a year's days.
@@ -44,6 +47,9 @@ pub enum Value {
     Hours(Hours),
     Days(YearDays),
     Switch(bool),
+    Whole(u32),
+    Sources(Sources),
+    Weights(Weights),
 }
 
 /// Which values a parameter takes.
@@ -58,6 +64,11 @@ pub(super) enum Form {
     Hours,
     Days,
     Switch,
+    /// From and to.
+    Whole(u32, u32),
+    /// Some of these two.
+    Sources([Source; 2]),
+    Weights,
 }
 
 impl Percent {
@@ -69,7 +80,7 @@ impl Percent {
         whole.saturating_mul(self.0.into()) / 10_000
     }
 
-    fn parse(text: &str) -> Option<Self> {
+    pub(super) fn parse(text: &str) -> Option<Self> {
         let (whole, part) = text.split_once('.').unwrap_or((text, "0"));
         let part = match part.len() {
             1 => digits::<u32>(part)?.checked_mul(10)?,
@@ -94,7 +105,8 @@ impl Vintages {
 }
 
 impl Hours {
-    pub(super) fn all_day() -> Self {
+    #[must_use]
+    pub fn all_day() -> Self {
         Self(Spans::from_slice(&[(0, MINUTES_PER_DAY)]))
     }
 
@@ -105,7 +117,14 @@ impl Hours {
         self.0.iter().any(|(from, to)| (at(*from)..=at(*to)).contains(&second))
     }
 
-    fn parse(text: &str) -> Option<Self> {
+    /// Whether a second belongs to both.
+    pub(crate) fn overlap(&self, other: &Self) -> bool {
+        self.0.iter().any(|own| other.0.iter().any(|its| own.0 <= its.1 && its.0 <= own.1))
+    }
+
+    /// Reads `09:30-11:30,13:00-15:00`.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
         let minute = |text: &str| {
             let (hour, minute) = two_and_two(text, ':')?;
             let of_day = hour.checked_mul(60)?.checked_add(minute)?;
@@ -116,6 +135,17 @@ impl Hours {
             Some((minute(from)?, minute(to)?)).filter(|(from, to)| from < to)
         };
         spans(text, span).map(Self)
+    }
+}
+
+/// As its text.
+impl Stored for Hours {
+    fn write(&self, writer: &mut Writer) {
+        self.to_string().write(writer);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        known(Self::parse(&String::read(reader)?), "hours")
     }
 }
 
@@ -153,6 +183,11 @@ impl Form {
             Self::Hours => Hours::parse(text).map(Value::Hours),
             Self::Days => YearDays::parse(text).map(Value::Days),
             Self::Switch => ["on", "off"].contains(&text).then(|| Value::Switch(text == "on")),
+            Self::Whole(least, most) => {
+                digits(text).filter(|number| (least..=most).contains(number)).map(Value::Whole)
+            }
+            Self::Sources(allowed) => Sources::parse(text, allowed).map(Value::Sources),
+            Self::Weights => Weights::parse(text).map(Value::Weights),
         }
     }
 
@@ -179,6 +214,16 @@ impl Form {
                 format!("{name} is days of the year, in order, such as 01-01..01-03,04-06, or none")
             }
             Self::Switch => format!("{name} is on or off"),
+            Self::Whole(least, most) => format!("{name} is a whole number from {least} to {most}"),
+            Self::Sources([first, second]) => format!(
+                "{name} is {}, {}, both with a comma in the order of their use, or none",
+                first.word(),
+                second.word()
+            ),
+            Self::Weights => format!(
+                "{name} is vintages in order with per cent that come to 100, such as \
+                 2024=40,2025=60, or none"
+            ),
         }
     }
 }
@@ -231,12 +276,15 @@ impl fmt::Display for Value {
             Self::Hours(hours) => hours.fmt(f),
             Self::Days(days) => days.fmt(f),
             Self::Switch(is_on) => f.write_str(if *is_on { "on" } else { "off" }),
+            Self::Whole(number) => number.fmt(f),
+            Self::Sources(sources) => sources.fmt(f),
+            Self::Weights(weights) => weights.fmt(f),
         }
     }
 }
 
 /// A number without a sign.
-fn digits<N: std::str::FromStr>(text: &str) -> Option<N> {
+pub(super) fn digits<N: std::str::FromStr>(text: &str) -> Option<N> {
     text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
 }
 

@@ -82,6 +82,13 @@ impl Ledger {
         })
     }
 
+    /// Whether a day's closes can still be taken back, or the day stands still.
+    pub(super) fn is_unconfirmed(&self, date: Date) -> bool {
+        self.days.get(&date).is_some_and(|day| {
+            !matches!(day.state, DayState::Confirmed | DayState::Delivered | DayState::Final)
+        })
+    }
+
     /// Whether the trades of a day, and so its closes, are in dispute.
     pub(super) fn is_disputed(&self, date: Date) -> bool {
         let outlives_suspension = self.rules_version() >= DISPUTE_OUTLIVES_SUSPENSION;

@@ -13,7 +13,7 @@ use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ENFORCEMENT_CAN_END;
+use crate::rules::{ENFORCEMENT_CAN_END, REAL_MARKET};
 use crate::text;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 
@@ -46,6 +46,15 @@ impl Ledger {
             && self.now() < overdue(pledge)
         {
             let message = format!("the close of {date} is in dispute: the call may not stand");
+            return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
+        }
+        if let Some(date) = closed.filter(|date| self.is_unconfirmed(*date))
+            && self.now() < overdue(pledge)
+            && self.rules_version() >= REAL_MARKET
+        {
+            let message = format!(
+                "the close of {date} is not confirmed, or its day is suspended; wait for it"
+            );
             return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
         }
         let pledge = pledge.to_ref();

@@ -32,6 +32,7 @@ impl Ledger {
         }
         text::check_line(filing_reference, "filing_reference")?;
         self.refuse_overdue(pledge)?;
+        self.refuse_unsound(pledge)?;
         self.require_unfrozen(pledge.pledgor, FIELD)?;
         let (pledge, filing_reference) = (pledge.to_ref(), filing_reference.to_owned());
 

@@ -13,7 +13,7 @@ use crate::pledge::state::{Pledge, PledgeState, PledgeTerms};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::MATURITY_ENDS_OFFERS;
+use crate::rules::{MATURITY_ENDS_OFFERS, REAL_MARKET};
 use crate::span;
 use crate::text;
 use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
@@ -219,6 +219,19 @@ impl Ledger {
         Err(Rejection::new(Reason::OutOfRange, "maturity_date", message))
     }
 
+    /// Refuses a pledge that is not recognised yet while its close is in dispute, or when its
+    /// vintage has got a last day before the loan is due.
+    pub(super) fn refuse_unsound(&self, pledge: &Pledge) -> Result<(), Rejection> {
+        if self.rules_version() < REAL_MARKET {
+            return Ok(());
+        }
+        self.check_usable(pledge.instrument, pledge.terms.maturity, FIELD)?;
+        let closed = self.known_instrument(pledge.instrument, FIELD)?.last_close_date;
+        let Some(date) = closed.filter(|date| self.is_disputed(*date)) else { return Ok(()) };
+        let message = format!("the close of {date} is in dispute; wait until it is settled");
+        Err(Rejection::new(Reason::PriceStale, FIELD, message))
+    }
+
     pub(super) fn accept_pledge(
         &mut self,
         actor: &str,
@@ -233,6 +246,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::ProposalExpired, FIELD, message));
         }
         self.refuse_overdue(pledge)?;
+        self.refuse_unsound(pledge)?;
         self.require_unfrozen(pledge.pledgor, FIELD)?;
         let pledge = pledge.to_ref();
 

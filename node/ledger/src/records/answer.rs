@@ -190,6 +190,10 @@ fn write_receipt(writer: &mut Writer, receipt: &Receipt) {
             writer.u8(70);
             repo.write(writer);
         }
+        Receipt::Market(receipt) => {
+            writer.u8(80);
+            receipt.write(writer);
+        }
     }
 }
 
@@ -249,6 +253,7 @@ fn read_receipt(reader: &mut Reader<'_>, tag: u8) -> Result<Receipt, Problem> {
         40 => Receipt::Compliance(Box::new(Stored::read(reader)?)),
         60..=62 => Receipt::Inclusive(InclusiveReceipt::read(reader, tag)?),
         70 => Receipt::Repo(Box::new(Stored::read(reader)?)),
+        80 => Receipt::Market(Box::new(Stored::read(reader)?)),
         _ => return known(None, "receipt"),
     })
 }

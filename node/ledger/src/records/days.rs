@@ -6,6 +6,7 @@ use std::ops::{Deref, DerefMut};
 use super::kinds::record;
 use super::table::{Removable, Table};
 use crate::codec::{Problem, Reader, Writer, known};
+use crate::publication::Volume;
 use crate::receipt::{BankClearing, Clearing};
 use crate::settlement::day::{Day, DayHead, Totals};
 use crate::settlement::price::{PriceLine, PriceRange};
@@ -199,6 +200,9 @@ fn read_totals(reader: &mut Reader<'_>) -> Result<Totals, Problem> {
     })
 }
 
+/// Beside the flag of a price line: what version 9 of the rules added comes behind it.
+const MORE_FOLLOWS: u8 = 2;
+
 impl Stored for PriceLine {
     fn write(&self, writer: &mut Writer) {
         writer.i64(self.previous_close.0);
@@ -211,11 +215,15 @@ impl Stored for PriceLine {
         writer.i64(self.listed_amount.0);
         writer.i64(self.block_quantity.0);
         writer.i64(self.block_amount.0);
-        writer.flag(self.settled);
+        let has_more = self.opened_at.is_some() || self.auction != Volume::default();
+        writer.u8(u8::from(self.settled) | if has_more { MORE_FOLLOWS } else { 0 });
+        if has_more {
+            (self.auction, self.opened_at).write(writer);
+        }
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
-        Ok(Self {
+        let mut line = Self {
             previous_close: Price(reader.i64()?),
             range: reader.option(|reader| {
                 Ok(PriceRange {
@@ -228,8 +236,14 @@ impl Stored for PriceLine {
             listed_amount: Fen(reader.i64()?),
             block_quantity: Quantity(reader.i64()?),
             block_amount: Fen(reader.i64()?),
-            settled: reader.flag()?,
-        })
+            ..Self::new(Price(0))
+        };
+        let flags = known(Some(reader.u8()?).filter(|flags| *flags <= MORE_FOLLOWS | 1), "flag")?;
+        line.settled = flags & 1 != 0;
+        if flags & MORE_FOLLOWS != 0 {
+            (line.auction, line.opened_at) = Stored::read(reader)?;
+        }
+        Ok(line)
     }
 }
 

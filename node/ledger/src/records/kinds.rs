@@ -12,7 +12,7 @@ use crate::bank::Banks;
 use crate::cash::{OpenWithdrawals, PaymentKey, Payments};
 use crate::cluster::{self, Restoration};
 use crate::codec::{Problem, Reader, Writer};
-use crate::compliance::Compliance;
+use crate::compliance::{self, Book, Compliance};
 use crate::control::Counters;
 use crate::entry;
 use crate::freeze::Freezes;
@@ -21,16 +21,20 @@ use crate::inclusive::{Inclusive, InclusiveAccountId, PlatformId, VoucherId};
 use crate::instrument::Instrument;
 use crate::journal::Tree;
 use crate::ledger::Ledger;
+use crate::lock;
 use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
 use crate::proposals::Proposals;
+use crate::publication;
 use crate::records::FORMAT;
 use crate::repo::{RepoId, Repos};
 use crate::requests::Answers;
 use crate::segmented::Segmented;
+use crate::settlement::auction::AuctionNotice;
 use crate::stored::Stored;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, ProposalId,
+    Quantity,
 };
 
 records! {
@@ -81,6 +85,9 @@ records! {
     27 Claim(account: AccountId, bank: BankId) in claims: BTreeMap<(AccountId, BankId), Fen>;
     /// A payment whose bank's reference was given.
     28 Payment(payment: PaymentKey) in payments: Payments;
+    /// What was traded before the registry's first day.
+    29 EarlierTotals(instrument: InstrumentCode)
+        in earlier_totals: BTreeMap<InstrumentCode, publication::EarlierTotals>;
     /// The province that an account belongs to.
     30 Province(account: AccountId), by hand;
     31 Allocation(number: u64) in compliance: Compliance;
@@ -94,6 +101,20 @@ records! {
     38 InclusivePlatform(id: PlatformId) in inclusive: Inclusive;
     39 Reorganisation(number: u64) in reorganisations: BTreeMap<u64, holder::Reorganisation>;
     40 Repo(id: RepoId) in repos: Repos;
+    41 Offset(number: u64) in compliance: Compliance;
+    42 OffsetInstruction(number: u64) in compliance: Compliance;
+    43 Auction(date: Date, number: u32) in auctions: BTreeMap<(Date, u32), AuctionNotice>;
+    44 CarryOverLimit(account: AccountId, to: InstrumentCode)
+        in carry_over_limits: BTreeMap<(AccountId, InstrumentCode), compliance::CarryOverLimit>;
+    45 CarryOverApplication(number: u64) in compliance: Compliance;
+    46 Lock(number: u64) in locks: Book<lock::Lock>;
+    /// Its last day; one that was ended is no record.
+    47 Consent(account: AccountId, bank: BankId) in consents: BTreeMap<(AccountId, BankId), Date>;
+    /// What a seller owes the reserve; nothing is no record.
+    48 TonnesOwed(account: AccountId, instrument: InstrumentCode)
+        in tonnes_owed: BTreeMap<(AccountId, InstrumentCode), Quantity>;
+    /// The last day whose trades an account has paid fees for.
+    49 FeesCharged(account: AccountId) in fees_charged: BTreeMap<AccountId, Date>;
     /// The cluster, once it is not as the genesis made it.
     50 Topology(), by hand;
     /// What the registry was made of, if it is a restoration.

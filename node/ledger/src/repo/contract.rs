@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REPO_OPENS_BEFORE_ITS_RETURN;
+use crate::rules::{REAL_MARKET, REPO_OPENS_BEFORE_ITS_RETURN};
 use crate::span;
 use crate::text;
 use crate::types::{AccountId, LedgerTime};
@@ -89,8 +89,19 @@ impl Ledger {
         Ok(())
     }
 
-    /// The return date is today or later, and its time is not over.
+    /// The return date is today or later, its time is not over, and what comes back can still
+    /// be used.
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Rejection> {
+        let until = self.usable_until.get(&terms.instrument);
+        if let Some(until) = until.filter(|until| **until < terms.return_date)
+            && self.rules_version() >= REAL_MARKET
+        {
+            let message = format!(
+                "{} cannot be used after {until}; propose an earlier return",
+                terms.instrument
+            );
+            return Err(Rejection::new(Reason::VintageExpiring, "return_date", message));
+        }
         let today = day_number(terms.return_date) >= beijing_day_number(self.now());
         if today && terms.deadline() > self.now() {
             return Ok(());

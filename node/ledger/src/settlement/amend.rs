@@ -116,11 +116,8 @@ fn recomputed_lines(
     place: u32,
     amended: &Slot,
 ) -> Result<Vec<(InstrumentCode, PriceLine)>, Rejection> {
-    let mut lines: BTreeMap<_, _> = day
-        .prices
-        .iter()
-        .map(|(code, line)| (*code, PriceLine::new(line.previous_close)))
-        .collect();
+    let mut lines: BTreeMap<_, _> =
+        day.prices.iter().map(|(code, line)| (*code, line.emptied())).collect();
     for (at, slot) in (0_u32..).zip(day.trades.slots.iter()) {
         let slot = if at == place { amended } else { slot };
         if slot.status == TradeStatus::Voided {

@@ -6,6 +6,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
 use crate::settlement::day::Day;
 use crate::settlement::limits::HELD_TRADES_LIMIT;
 use crate::types::{Date, DayState, HeldReason, Trade, TradeNumber, TradeStatus};
@@ -20,7 +21,8 @@ impl Ledger {
         numbers: &[TradeNumber],
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
-        if let Some(deadline) = day.topup_deadline.filter(|deadline| self.now() > *deadline) {
+        let binding = day.topup_deadline.filter(|_| self.rules_version() < REAL_MARKET);
+        if let Some(deadline) = binding.filter(|deadline| self.now() > *deadline) {
             return Err(Rejection::new(
                 Reason::TopupDeadline,
                 "date",
@@ -54,6 +56,10 @@ impl Ledger {
         }
         let held = held_trades(day, numbers)?;
 
+        if self.rules_version() >= REAL_MARKET {
+            let held: Vec<_> = held.into_iter().map(|(place, trade, _)| (place, trade)).collect();
+            return Ok(Receipt::Trades(self.cover_or_fail(date, &held)));
+        }
         let mut results = Vec::with_capacity(held.len());
         for (place, trade, reason) in held {
             let status = TradeStatus::Failed(reason);
@@ -63,10 +69,11 @@ impl Ledger {
         self.record_tried(date, &results);
         Ok(Receipt::Trades(results))
     }
-}
 
-impl Ledger {
-    fn record_tried(&mut self, date: Date, results: &[TradeResult]) {
+    pub(super) fn record_tried(&mut self, date: Date, results: &[TradeResult]) {
+        if results.is_empty() {
+            return;
+        }
         let results = results.iter().map(|result| (result.number, result.status)).collect();
         self.record(EventKind::HeldTradesTried { date, results }, Vec::new());
     }

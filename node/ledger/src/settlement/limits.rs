@@ -10,3 +10,5 @@ pub const HELD_TRADES_LIMIT: usize = 1_000;
 pub const HOLIDAYS_LIMIT: usize = 400;
 /// Longest time for top-ups: seven days.
 pub const TOPUP_WINDOW_LIMIT_MS: i64 = 7 * 24 * 3_600 * 1_000;
+/// Objections of one account to one day, since version 9 of the rules: each holds up the market.
+pub const OBJECTIONS_LIMIT: u32 = 3;

@@ -2,9 +2,12 @@
 //! confirmation, delivery versus payment, held trades, statements, final.
 
 pub(crate) mod amend;
+pub(crate) mod auction;
 pub(crate) mod chunk;
 pub(crate) mod clearing;
+mod committed;
 pub(crate) mod day;
+mod default;
 pub(crate) mod delivery;
 pub(crate) mod held;
 pub(crate) mod immediate;
@@ -14,6 +17,7 @@ pub(crate) mod numbers;
 pub(crate) mod open;
 pub(crate) mod places;
 pub(crate) mod places_so_far;
+mod previous_close;
 pub(crate) mod price;
 pub(crate) mod statement;
 pub(crate) mod suspend;

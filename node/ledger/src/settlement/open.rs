@@ -6,11 +6,12 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
 use crate::settlement::day::{DayHead, state_name};
 use crate::settlement::limits::{HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS};
 use crate::settlement::price::PriceLine;
 use crate::span;
-use crate::types::{Date, DayState, Quantity};
+use crate::types::{Date, DayState, Price, Quantity};
 
 impl Ledger {
     pub(crate) fn set_holidays(&mut self, dates: &[Date]) -> Result<Receipt, Rejection> {
@@ -37,11 +38,15 @@ impl Ledger {
         self.put(record::Day(date), DayHead::new(topup_window_ms));
         let closes = self.instruments.iter().map(|(code, known)| (*code, known.last_close));
         for (code, close) in closes.collect::<Vec<_>>() {
-            self.put(record::Price(date, code), PriceLine::new(close));
+            self.put(record::Price(date, code), self.new_price_line(close));
         }
         self.release_pending_in();
         self.record(EventKind::DayOpened { date, topup_window_ms }, Vec::new());
         self.day_receipt(date)
+    }
+
+    pub(crate) fn new_price_line(&self, previous_close: Price) -> PriceLine {
+        PriceLine::opening(previous_close, self.rules_version() >= REAL_MARKET)
     }
 
     fn check_opening(&self, date: Date, topup_window_ms: i64) -> Result<(), Rejection> {
@@ -72,6 +77,12 @@ impl Ledger {
                     Reason::PreviousDayUnresolved,
                     format!("{last} is {state}; it must be FINAL before {date} opens"),
                 );
+            }
+            // Raised after it was made final, which version 9 of the rules allows.
+            let open = previous.open_objections();
+            if open > 0 {
+                let message = format!("{last} has {open} objections without an answer");
+                return refuse(Reason::ObjectionOpen, message);
             }
         }
         Ok(())

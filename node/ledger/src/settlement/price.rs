@@ -1,7 +1,8 @@
 //! The day's price line, from which the close and the next limits come.
 
 use crate::parameters::Percent;
-use crate::types::{Fen, Price, Quantity, Trade, TradeKind};
+use crate::publication::{Volume, Volumes};
+use crate::types::{Fen, LedgerTime, Price, Quantity, Trade, TradeKind};
 
 /// Open, high, low and sums of one instrument on one day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,6 +14,10 @@ pub(crate) struct PriceLine {
     pub(crate) listed_amount: Fen,
     pub(crate) block_quantity: Quantity,
     pub(crate) block_amount: Fen,
+    pub(crate) auction: Volume,
+    /// When the listed trade was made that opens the day; before any, the last time there is.
+    /// A line from before version 9 of the rules has none, and opens with the first to arrive.
+    pub(crate) opened_at: Option<LedgerTime>,
     /// Whether the manifest agreed with the stream.
     pub(crate) settled: bool,
 }
@@ -34,8 +39,32 @@ impl PriceLine {
             listed_amount: Fen(0),
             block_quantity: Quantity(0),
             block_amount: Fen(0),
+            auction: Volume::default(),
+            opened_at: None,
             settled: false,
         }
+    }
+
+    /// One that opens with the earliest trade, or with the first to arrive.
+    pub(crate) fn opening(previous_close: Price, by_time: bool) -> Self {
+        Self { opened_at: by_time.then_some(LedgerTime(i64::MAX)), ..Self::new(previous_close) }
+    }
+
+    /// As it was before its first trade.
+    pub(crate) fn emptied(&self) -> Self {
+        Self::opening(self.previous_close, self.opened_at.is_some())
+    }
+
+    pub(crate) fn volumes(&self) -> Volumes {
+        Volumes {
+            listed: Volume { quantity: self.listed_quantity, amount: self.listed_amount },
+            block: Volume { quantity: self.block_quantity, amount: self.block_amount },
+            auction: self.auction,
+        }
+    }
+
+    pub(crate) fn is_traded(&self) -> bool {
+        self.volumes().all().quantity.0 > 0
     }
 
     /// With one more trade, unless a sum overflows.
@@ -46,10 +75,14 @@ impl PriceLine {
                 let price = trade.price;
                 self.listed_quantity = self.listed_quantity.checked_add(trade.quantity)?;
                 self.listed_amount = self.listed_amount.checked_add(amount)?;
+                let opens = self.opened_at.is_some_and(|at| trade.traded_at < at);
+                if opens {
+                    self.opened_at = Some(trade.traded_at);
+                }
                 self.range = Some(match self.range {
                     None => PriceRange { open: price, high: price, low: price },
                     Some(range) => PriceRange {
-                        open: range.open,
+                        open: if opens { price } else { range.open },
                         high: range.high.max(price),
                         low: range.low.min(price),
                     },
@@ -58,6 +91,10 @@ impl PriceLine {
             TradeKind::Block => {
                 self.block_quantity = self.block_quantity.checked_add(trade.quantity)?;
                 self.block_amount = self.block_amount.checked_add(amount)?;
+            }
+            TradeKind::Auction => {
+                self.auction.quantity = self.auction.quantity.checked_add(trade.quantity)?;
+                self.auction.amount = self.auction.amount.checked_add(amount)?;
             }
         }
         Some(self)

@@ -5,7 +5,9 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
 use crate::settlement::day::Day;
+use crate::settlement::limits::OBJECTIONS_LIMIT;
 use crate::text;
 use crate::types::{AccountId, Date, DayState};
 
@@ -36,7 +38,13 @@ impl Ledger {
         text: &str,
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?;
-        if day.state == DayState::Final {
+        let until_next_opening = self.rules_version() >= REAL_MARKET;
+        let is_last = self.days.keys().next_back() == Some(&date);
+        if until_next_opening && !is_last {
+            let message = format!("the time to object to {date} ended when the next day opened");
+            return Err(Rejection::new(Reason::ObjectionLate, "date", message));
+        }
+        if day.state == DayState::Final && !until_next_opening {
             return day.wrong_state(Reason::ObjectionLate, "a day that is not FINAL yet");
         }
         require_statements(day)?;
@@ -64,6 +72,13 @@ impl Ledger {
             .next_back()
             .map_or(Some(1), |((_, number), _)| number.checked_add(1));
         let number = next.ok_or_else(|| crate::account::overflow("account_id"))?;
+        if until_next_opening && number > OBJECTIONS_LIMIT {
+            let message = format!(
+                "account {} has objected to {date} {OBJECTIONS_LIMIT} times, no more are allowed",
+                account.0
+            );
+            return Err(Rejection::new(Reason::TooManyRequests, "account_id", message));
+        }
 
         let objection = Objection { text: text.to_owned(), resolution: None };
         self.put(record::Objection(date, account, number), objection);

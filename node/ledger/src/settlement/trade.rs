@@ -1,5 +1,7 @@
 //! What makes a trade valid, however it came in.
 
+use std::collections::BTreeMap;
+
 use crate::account::overflow;
 use crate::amount::format_price;
 use crate::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
@@ -7,8 +9,9 @@ use crate::holder::Restricted;
 use crate::ledger::Ledger;
 use crate::parameters::TradingTerms;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
 use crate::settlement::day::Day;
-use crate::types::{InstrumentCode, Price, Trade, TradeKind};
+use crate::types::{InstrumentCode, Price, Quantity, Trade, TradeKind};
 
 /// Where in a request a trade stands, to name the field at fault.
 #[derive(Clone, Copy, Debug)]
@@ -70,6 +73,8 @@ pub(crate) struct TradeCheck<'a> {
     terms: Option<Terms>,
     /// The seller did not choose to sell, so its restrictions do not count.
     is_forced: bool,
+    /// Tonnes under the notices that were met so far, by their numbers.
+    auctioned: BTreeMap<u32, Quantity>,
 }
 
 /// What trades of one instrument must keep to.
@@ -81,7 +86,8 @@ struct Terms {
 
 impl<'a> TradeCheck<'a> {
     pub(crate) fn new(ledger: &'a Ledger, day: &'a Day) -> Self {
-        Self { ledger, day, day_number: day_number(day.date), terms: None, is_forced: false }
+        let (day_number, auctioned) = (day_number(day.date), BTreeMap::new());
+        Self { ledger, day, day_number, terms: None, is_forced: false, auctioned }
     }
 
     pub(crate) fn forced(self, is_forced: bool) -> Self {
@@ -150,6 +156,7 @@ impl<'a> TradeCheck<'a> {
         let (kind, size_fits, limits, hours) = match trade.kind {
             TradeKind::Listed => ("listed", quantity < *block_from, limits.listed, listed_hours),
             TradeKind::Block => ("block", quantity >= *block_from, limits.block, block_hours),
+            TradeKind::Auction => return self.auction(trade, place),
         };
         if !size_fits {
             return refuse(
@@ -184,11 +191,7 @@ impl<'a> TradeCheck<'a> {
             None => return Err(overflow(&place.field("price_yuan"))),
         }
         if beijing_day_number(trade.traded_at) != day_number {
-            return refuse(
-                Reason::TradeTime,
-                "traded_at_ms",
-                format!("traded_at_ms {} is not on {} in Beijing", trade.traded_at.0, day.date),
-            );
+            return Err(on_another_day(trade, day, place));
         }
         if !hours.contains(beijing_ms_of_day(trade.traded_at)) {
             return refuse(
@@ -202,4 +205,51 @@ impl<'a> TradeCheck<'a> {
         }
         Ok(())
     }
+
+    /// An auction has no threshold and no band, but its notice.
+    fn auction(&mut self, trade: &Trade, place: Place) -> Result<(), Rejection> {
+        let (ledger, date) = (self.ledger, self.day.date);
+        let refuse =
+            |reason, name, message| Err(Rejection::new(reason, place.field(name), message));
+        ledger.require_rules(REAL_MARKET)?;
+        if trade.amount().is_none() {
+            return Err(overflow(&place.field("quantity_tco2e")));
+        }
+        if beijing_day_number(trade.traded_at) != self.day_number {
+            return Err(on_another_day(trade, self.day, place));
+        }
+        let Some((number, notice)) = ledger.auctions_of(date).find(|(_, it)| it.has(trade)) else {
+            let message = format!(
+                "no auction of {} on {date} has this buyer or seller as its applicant at this \
+                 time; announce it first",
+                trade.instrument
+            );
+            return refuse(Reason::UnknownAuction, "kind", message);
+        };
+        if trade.price < notice.lowest || notice.highest.is_some_and(|most| trade.price > most) {
+            let price = format_price(trade.price);
+            let message =
+                format!("price {price} is outside the limits of auction {number} of {date}");
+            return refuse(Reason::PriceLimit, "price_yuan", message);
+        }
+        // A replacement takes the place of the trade with its number.
+        let sum = self.auctioned.entry(number);
+        let sum = sum.or_insert_with(|| ledger.auctioned(notice, Some(trade.number)));
+        match sum.checked_add(trade.quantity).filter(|all| *all <= notice.quantity) {
+            Some(all) => *sum = all,
+            None => {
+                let message = format!(
+                    "auction {number} of {date} is for {} t, of which {} t are traded",
+                    notice.quantity.0, sum.0
+                );
+                return refuse(Reason::TradeSize, "quantity_tco2e", message);
+            }
+        }
+        Ok(())
+    }
+}
+
+fn on_another_day(trade: &Trade, day: &Day, place: Place) -> Rejection {
+    let message = format!("traded_at_ms {} is not on {} in Beijing", trade.traded_at.0, day.date);
+    Rejection::new(Reason::TradeTime, place.field("traded_at_ms"), message)
 }

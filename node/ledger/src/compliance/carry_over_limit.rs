@@ -1,0 +1,207 @@
+//! Who may carry over, and how much: the least of what a firm held at the cut-off, and a base
+//! with a share of what it sold net.
+
+use std::collections::BTreeSet;
+
+use super::{
+    CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceYear, QUANTITY, plus,
+};
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::parameters::{CarryOverTerms, Vintages};
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::{AccountId, AccountKind, Date, InstrumentCode, Quantity};
+
+const ACCOUNT: &str = "account_id";
+
+/// Where an account stands with the carry-over into a vintage.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CarryOverStanding {
+    pub fixed: Option<CarryOverLimit>,
+    /// Carried over, or applied for.
+    pub used: Quantity,
+    pub terms: CarryOverTerms,
+    /// By the registry's own days.
+    pub net_sold: Quantity,
+    pub is_emitter: bool,
+    pub missed_years: Vec<ComplianceYear>,
+}
+
+impl Ledger {
+    /// # Errors
+    /// `UNKNOWN_ACCOUNT`, `WRONG_INSTRUMENT`, `VINTAGE_NOT_ALLOWED`.
+    pub fn carry_over_standing(
+        &self,
+        account: AccountId,
+        to: InstrumentCode,
+    ) -> Result<CarryOverStanding, Rejection> {
+        let kind = self.known_account(account, ACCOUNT)?.kind;
+        let vintage = self.later_vintage(to)?;
+        let terms = self.carry_over_terms(vintage);
+        let net_sold = self.net_sold(account, vintage.year(), terms.sold_from, terms.cut_off);
+        Ok(CarryOverStanding {
+            fixed: self.carry_over_limits.get(&(account, to)).cloned(),
+            used: self.carry_over_used(account, to)?,
+            terms,
+            net_sold: saturated(net_sold),
+            is_emitter: kind == AccountKind::Emitter,
+            missed_years: self.missed_years(account, terms.years),
+        })
+    }
+
+    pub(super) fn fix_carry_over_limits(
+        &mut self,
+        to: InstrumentCode,
+        cut_off: Date,
+        firms: &[CarryOverFigures],
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        const CUT_OFF: &str = "cut_off_date";
+        let vintage = self.later_vintage(to)?;
+        check_count(firms.len(), "firms")?;
+        text::check_line(document, "document")?;
+        let terms = self.carry_over_terms(vintage);
+        if cut_off != terms.cut_off {
+            let message = format!("the cut-off for {to} is {}, not {cut_off}", terms.cut_off);
+            return Err(Rejection::new(Reason::OutOfRange, CUT_OFF, message));
+        }
+        self.check_window(terms.sold_from, cut_off)
+            .map_err(|refused| Rejection { field: CUT_OFF.to_owned(), ..refused })?;
+        let (mut seen, mut limits) = (BTreeSet::new(), Vec::with_capacity(firms.len()));
+        for (index, figures) in firms.iter().enumerate() {
+            let limit = self.limit_from(figures, vintage, terms, &mut seen);
+            limits.push(CarryOverLimit {
+                figures: *figures,
+                to,
+                sold_from: terms.sold_from,
+                cut_off,
+                limit: limit.map_err(|refused| refused.inside(&format!("firms[{index}]")))?,
+                document: document.to_owned(),
+            });
+        }
+
+        for limit in &limits {
+            self.put(record::CarryOverLimit(limit.figures.account, to), limit.clone());
+            let what = EventKind::CarryOverLimitFixed { limit: Box::new(limit.clone()) };
+            self.record(what, Vec::new());
+        }
+        Ok(MarketReceipt::Limits { limits }.into())
+    }
+
+    fn limit_from(
+        &self,
+        figures: &CarryOverFigures,
+        vintage: ComplianceYear,
+        terms: CarryOverTerms,
+        seen: &mut BTreeSet<AccountId>,
+    ) -> Result<Quantity, Rejection> {
+        let CarryOverFigures { account, sector, held, net_sold, .. } = *figures;
+        let refuse = |reason, field: &str, message| Err(Rejection::new(reason, field, message));
+        self.require_may_carry_over(account, vintage)?;
+        if !seen.insert(account) {
+            let message = format!("account {} stands in this order twice", account.0);
+            return refuse(Reason::Malformed, ACCOUNT, message);
+        }
+        if held.0 < 0 {
+            let message = format!("held_tco2e is {} t, it must be at least 0 t", held.0);
+            return refuse(Reason::OutOfRange, "held_tco2e", message);
+        }
+        if figures.is_taken_over {
+            if self.days.keys().next().is_some_and(|first| *first <= terms.sold_from) {
+                let message = format!(
+                    "this registry has settled every day since {}; take its own figures",
+                    terms.sold_from
+                );
+                return refuse(Reason::FiguresDiffer, "taken_over", message);
+            }
+        } else {
+            let own = self.net_sold(account, vintage.year(), terms.sold_from, terms.cut_off);
+            if own != i128::from(net_sold.0) {
+                let message = format!(
+                    "account {} sold {own} t net by the registry's days, not {} t; compare them \
+                     with the exchange's",
+                    account.0, net_sold.0
+                );
+                return refuse(Reason::FiguresDiffer, "net_sold_tco2e", message);
+            }
+        }
+        Ok(held.min(saturated(self.carry_over_limit(vintage, sector, net_sold.0.into()))))
+    }
+
+    /// Key emitters only, and none that missed a deadline of the years before.
+    pub(super) fn require_may_carry_over(
+        &self,
+        account: AccountId,
+        vintage: ComplianceYear,
+    ) -> Result<(), Rejection> {
+        if self.known_account(account, ACCOUNT)?.kind != AccountKind::Emitter {
+            let message = format!("account {} is no emitter's", account.0);
+            return Err(Rejection::new(Reason::AccountKind, ACCOUNT, message));
+        }
+        let missed = self.missed_years(account, self.carry_over_terms(vintage).years);
+        let Some(year) = missed.first() else { return Ok(()) };
+        let message = format!(
+            "account {} missed the deadline for {year}, and carries nothing over",
+            account.0
+        );
+        Err(Rejection::new(Reason::DeadlineMissed, ACCOUNT, message))
+    }
+
+    fn missed_years(&self, account: AccountId, years: Vintages) -> Vec<ComplianceYear> {
+        let owed = self.obligations_of(account).into_iter();
+        let counted = owed.filter(|line| years.contains(line.year.year()));
+        counted.filter(|line| self.has_missed(line, self.today())).map(|line| line.year).collect()
+    }
+
+    /// That a limit has room for so much beside what is `used` of it.
+    pub(super) fn check_carry_over_room(
+        limit: &CarryOverLimit,
+        used: Quantity,
+        quantity: Quantity,
+    ) -> Result<(), Rejection> {
+        let all = plus(used, quantity)?;
+        if all <= limit.limit {
+            return Ok(());
+        }
+        let message = format!(
+            "account {} would carry {} t over into {}, its limit is {} t",
+            limit.figures.account.0, all.0, limit.to, limit.limit.0
+        );
+        Err(Rejection::new(Reason::CarryOverLimit, QUANTITY, message))
+    }
+
+    pub(super) fn carry_over_used(
+        &self,
+        account: AccountId,
+        to: InstrumentCode,
+    ) -> Result<Quantity, Rejection> {
+        let applied = self.compliance.applied_into.get(&(account, to)).copied();
+        plus(self.compliance.carried_into(account, to), applied.unwrap_or_default())
+    }
+
+    fn later_vintage(&self, to: InstrumentCode) -> Result<ComplianceYear, Rejection> {
+        const FIELD: &str = "to_instrument";
+        self.known_instrument(to, FIELD)?;
+        let message = || format!("{to} is no allowance");
+        to.vintage_year().ok_or_else(|| Rejection::new(Reason::VintageNotAllowed, FIELD, message()))
+    }
+}
+
+pub(super) fn check_count(count: usize, field: &str) -> Result<(), Rejection> {
+    if count == 0 {
+        return Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is missing")));
+    }
+    if count <= CARRY_OVERS_PER_ORDER {
+        return Ok(());
+    }
+    let message = format!("{field} has {count} lines, at most {CARRY_OVERS_PER_ORDER} are allowed");
+    Err(Rejection::new(Reason::TooLong, field, message))
+}
+
+fn saturated(tonnes: i128) -> Quantity {
+    Quantity(i64::try_from(tonnes).unwrap_or(if tonnes < 0 { i64::MIN } else { i64::MAX }))
+}

@@ -1,0 +1,201 @@
+//! Offsets (抵销): an item comes in, and its firm applies with parts of it or gives them back.
+//!
+//! An item that cannot be used is not rejected but recorded and released: a message that
+//! comes late must not bring back what the other registry has been told to let go.
+
+use super::surrender::check_within;
+use super::{
+    ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset, OffsetCommand, OffsetItem,
+    OffsetRefusal, QUANTITY, Surrender, minus,
+};
+use crate::account::positive_quantity;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::receipt::{Holding, Receipt};
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
+use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
+use crate::{text, uscc};
+
+const OFFSET: &str = "offset_id";
+
+impl Ledger {
+    pub(crate) fn carry_out_offset(
+        &mut self,
+        command: &OffsetCommand,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(REAL_MARKET)?;
+        match command {
+            OffsetCommand::Receive(item) => self.receive_offset(item),
+            OffsetCommand::Surrender { account, year, offset, quantity } => {
+                self.surrender_offset(*account, *year, *offset, *quantity)
+            }
+            OffsetCommand::Release { account, offset, quantity } => {
+                self.release_offset(*account, *offset, *quantity)
+            }
+            OffsetCommand::Answer { instruction, is_refused, answer } => {
+                self.answer_instruction(*instruction, *is_refused, answer)
+            }
+        }
+    }
+
+    fn receive_offset(&mut self, item: &OffsetItem) -> Result<Receipt, Rejection> {
+        let known = self.compliance.offsets_by_reference.get(&item.reference);
+        if let Some(known) = known.and_then(|number| self.compliance.offsets.get(*number)) {
+            if known.item == *item {
+                return Ok(MarketReceipt::Offset { offset: known.clone() }.into());
+            }
+            let message = format!(
+                "offset {} has this reference and other content; the two registries must compare \
+                 their books",
+                known.number
+            );
+            return Err(Rejection::new(Reason::OffsetConflict, "item.reference", message));
+        }
+        self.require_bridge()?;
+        check_item(item).map_err(|refused| refused.inside("item"))?;
+
+        let (number, refusal) = (self.compliance.offsets.next(), self.refusal_of(item));
+        let mut offset = Offset {
+            number,
+            item: item.clone(),
+            refusal,
+            left: if refusal.is_none() { item.quantity } else { Quantity(0) },
+            used: Quantity(0),
+            parts: 0,
+            received_at: self.now(),
+        };
+        self.put(record::Offset(number), offset.clone());
+        let received = Box::new(item.clone());
+        self.record(EventKind::OffsetReceived { offset: number, item: received, refusal }, vec![]);
+        if refusal.is_some() {
+            self.instruct(&mut offset, InstructionKind::Release, item.quantity, None);
+        }
+        Ok(MarketReceipt::Offset { offset }.into())
+    }
+
+    fn refusal_of(&self, item: &OffsetItem) -> Option<OffsetRefusal> {
+        if self.emitter_with(&item.uscc) != Some(item.account) || self.is_closed(item.account) {
+            return Some(OffsetRefusal::NotBound);
+        }
+        self.is_of_emitter(item).then_some(OffsetRefusal::EmittersProject)
+    }
+
+    fn is_of_emitter(&self, item: &OffsetItem) -> bool {
+        self.emitter_with(&item.owner_uscc).is_some_and(|owner| !self.is_closed(owner))
+    }
+
+    fn emitter_with(&self, code: &str) -> Option<AccountId> {
+        let account = self.by_uscc.get(&uscc::check(code).ok()?, &self.accounts)?;
+        (self.account_at(account)?.kind == AccountKind::Emitter).then_some(account)
+    }
+
+    /// A court's freeze of the account does not reach what the other registry keeps.
+    fn surrender_offset(
+        &mut self,
+        account: AccountId,
+        year: ComplianceYear,
+        number: u64,
+        quantity: Quantity,
+    ) -> Result<Receipt, Rejection> {
+        let instrument = InstrumentCode::CCER;
+        let province = self.province_of_firm(account, "account_id")?;
+        self.require_bridge()?;
+        let offset = self.offset_less(account, number, quantity)?;
+        self.check_eligible(&offset, year)?;
+        let line = self.owed_line(account, year)?;
+        let share = self.surrender_terms(year).ccer_share;
+        check_within(&line, line.asked()?, share, instrument, quantity, QUANTITY)?;
+
+        let surrender = Surrender {
+            giver: Some(Giver::OtherRegistry { offset: number }),
+            ..self.new_surrender(account, province, year, instrument, quantity)
+        };
+        self.put(record::Offset(number), offset);
+        self.put(record::Surrender(surrender.number), surrender.clone());
+        let what = EventKind::OffsetApplied {
+            surrender: surrender.number,
+            offset: number,
+            account,
+            province,
+            year,
+            quantity,
+        };
+        self.record(what, Vec::new());
+        Ok(ComplianceReceipt::Surrender { surrender, holding: Holding::default() }.into())
+    }
+
+    fn check_eligible(&self, offset: &Offset, year: ComplianceYear) -> Result<(), Rejection> {
+        let (number, registered) = (offset.number, offset.item.registered_on);
+        let terms = self.offset_terms(year);
+        let message = if registered < terms.registered_from {
+            format!(
+                "offset {number} was registered on {registered}; {year} takes those from {} on",
+                terms.registered_from
+            )
+        } else if registered < terms.old_before && self.today() > terms.old_until {
+            format!(
+                "offset {number} was registered before {}; such could be used until {}",
+                terms.old_before, terms.old_until
+            )
+        } else if self.is_of_emitter(&offset.item) {
+            format!("offset {number} is of a project whose owner is an emitter; give it back")
+        } else {
+            return Ok(());
+        };
+        Err(Rejection::new(Reason::OffsetNotEligible, OFFSET, message))
+    }
+
+    fn release_offset(
+        &mut self,
+        account: AccountId,
+        number: u64,
+        quantity: Quantity,
+    ) -> Result<Receipt, Rejection> {
+        self.known_balances(account, "account_id")?;
+        let mut offset = self.offset_less(account, number, quantity)?;
+
+        let instruction = self.instruct(&mut offset, InstructionKind::Release, quantity, None);
+        Ok(MarketReceipt::Instruction { instruction }.into())
+    }
+
+    /// A firm's offset with so much less left. Another's is unknown here.
+    fn offset_less(
+        &self,
+        account: AccountId,
+        number: u64,
+        quantity: Quantity,
+    ) -> Result<Offset, Rejection> {
+        let found = self.compliance.offsets.get(number);
+        let Some(offset) = found.filter(|offset| offset.holder() == Some(account)) else {
+            let message = format!("account {} has no offset {number}", account.0);
+            return Err(Rejection::new(Reason::UnknownOffset, OFFSET, message));
+        };
+        positive_quantity(quantity, QUANTITY)?;
+        if offset.left < quantity {
+            let message = format!(
+                "{} t are left of offset {number}, {} t were asked",
+                offset.left.0, quantity.0
+            );
+            return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
+        }
+        Ok(Offset { left: minus(offset.left, quantity)?, ..offset.clone() })
+    }
+}
+
+fn check_item(item: &OffsetItem) -> Result<(), Rejection> {
+    let texts = [
+        (&item.reference, "reference"),
+        (&item.uscc, "uscc"),
+        (&item.project, "project"),
+        (&item.project_name, "project_name"),
+        (&item.project_type, "project_type"),
+    ];
+    texts.into_iter().try_for_each(|(line, field)| text::check_line(line, field))?;
+    // A code that is written otherwise would hide an emitter.
+    uscc::check(&item.owner_uscc)
+        .map_err(|refused| Rejection { field: "owner_uscc".to_owned(), ..refused })?;
+    positive_quantity(item.quantity, QUANTITY)
+}

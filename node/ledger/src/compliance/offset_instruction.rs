@@ -1,0 +1,140 @@
+//! What the other registry is told, and what it answers. An obligation falls when it has
+//! confirmed that the tonnes are cancelled there, and not before.
+
+use super::{
+    ComplianceReceipt, InstructionKind, InstructionState, Offset, OffsetInstruction, Surrender,
+    SurrenderState,
+};
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::receipt::{Holding, Receipt};
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::Quantity;
+
+const INSTRUCTION: &str = "instruction_id";
+
+impl Ledger {
+    /// A province's yes, or with a reason its no, to an application that was checked.
+    pub(super) fn decide_offset(
+        &mut self,
+        open: &Surrender,
+        mut offset: Offset,
+        declined_for: Option<&str>,
+    ) -> Receipt {
+        let (surrender, kind) = match declined_for {
+            Some(reason) => {
+                (self.decide(open, SurrenderState::Declined, reason), InstructionKind::Release)
+            }
+            None => {
+                let approved = Surrender { state: SurrenderState::Confirming, ..open.clone() };
+                self.put(record::Surrender(open.number), approved.clone());
+                (approved, InstructionKind::Cancel)
+            }
+        };
+        self.instruct(&mut offset, kind, open.quantity, Some(&surrender));
+        ComplianceReceipt::Surrender { surrender, holding: Holding::default() }.into()
+    }
+
+    /// The offset that an application takes from, if it is of one.
+    pub(super) fn offset_of(&self, surrender: &Surrender) -> Option<Offset> {
+        self.compliance.offsets.get(surrender.offset()?).cloned()
+    }
+
+    /// Writes the offset as it is, with one part more.
+    pub(super) fn instruct(
+        &mut self,
+        offset: &mut Offset,
+        kind: InstructionKind,
+        quantity: Quantity,
+        surrender: Option<&Surrender>,
+    ) -> OffsetInstruction {
+        offset.parts = offset.parts.saturating_add(1);
+        let instruction = OffsetInstruction {
+            number: self.compliance.instructions.next(),
+            offset: offset.number,
+            reference: offset.item.reference.clone(),
+            part: offset.parts,
+            kind,
+            quantity,
+            surrender: surrender.map(|of| of.number),
+            state: InstructionState::Open,
+            answer: String::new(),
+            issued_at: self.now(),
+            answered_at: None,
+        };
+        self.put(record::Offset(offset.number), offset.clone());
+        self.put(record::OffsetInstruction(instruction.number), instruction.clone());
+        let what = EventKind::OffsetInstructed {
+            instruction: instruction.number,
+            offset: offset.number,
+            account: offset.holder(),
+            part: offset.parts,
+            kind,
+            quantity,
+            surrender: instruction.surrender,
+            reason: surrender.map(|of| of.reason.clone()).unwrap_or_default(),
+        };
+        self.record(what, Vec::new());
+        instruction
+    }
+
+    /// What is cancelled there counts here, whatever has changed since the approval.
+    pub(super) fn answer_instruction(
+        &mut self,
+        number: u64,
+        is_refused: bool,
+        answer: &str,
+    ) -> Result<Receipt, Rejection> {
+        let Some(known) = self.compliance.instructions.get(number) else {
+            let message = format!("no instruction {number}");
+            return Err(Rejection::new(Reason::UnknownOffset, INSTRUCTION, message));
+        };
+        text::check_line(answer, "answer")?;
+        let state = if is_refused { InstructionState::Refused } else { InstructionState::Done };
+        if known.state == state {
+            return Ok(MarketReceipt::Instruction { instruction: known.clone() }.into());
+        }
+        if known.state != InstructionState::Open {
+            let message = format!(
+                "instruction {number} was answered otherwise; the two registries must compare \
+                 their books"
+            );
+            return Err(Rejection::new(Reason::OffsetConflict, "refused", message));
+        }
+        let answer = answer.to_owned();
+        let answered_at = Some(self.now());
+        let instruction =
+            OffsetInstruction { state, answer: answer.clone(), answered_at, ..known.clone() };
+        let cancelled =
+            instruction.surrender.filter(|_| instruction.kind == InstructionKind::Cancel);
+        let waiting = cancelled.and_then(|of| self.compliance.surrenders.get(of)).cloned();
+        let account = self.compliance.offsets.get(instruction.offset).and_then(Offset::holder);
+
+        self.put(record::OffsetInstruction(number), instruction.clone());
+        match waiting {
+            Some(waiting) if is_refused => {
+                self.decide(&waiting, SurrenderState::Declined, &answer);
+            }
+            Some(waiting) => {
+                self.decide(&waiting, SurrenderState::Approved, "");
+                self.change(record::Offset(instruction.offset), |offset| {
+                    // Both are parts of the item.
+                    offset.used = offset.used.checked_add(waiting.quantity).unwrap_or_default();
+                });
+            }
+            None => {}
+        }
+        let what = EventKind::OffsetAnswered { instruction: number, account, is_refused, answer };
+        self.record(what, Vec::new());
+        Ok(MarketReceipt::Instruction { instruction }.into())
+    }
+
+    /// Instructions that wait for the other registry, in order, from the one after `after`.
+    pub fn open_instructions(&self, after: u64) -> impl Iterator<Item = &OffsetInstruction> {
+        let open = self.compliance.open_instructions.range(after.saturating_add(1)..);
+        open.filter_map(|number| self.compliance.instructions.get(*number))
+    }
+}

@@ -1,0 +1,60 @@
+//! What an account held at the cut-off of a carry-over.
+
+use super::days::every;
+use super::legs::own;
+use super::{Edge, End, Moment, Source, balances_at, through};
+use crate::calendar::beijing_day_end;
+use crate::journal::{EventKind, Position, Posting, Subject};
+use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+
+/// Tonnes of all vintages before `to` at the end of the cut-off in Beijing, or now if that is
+/// earlier: pledged, frozen and locked ones too, but none that were applied for.
+///
+/// # Errors
+/// When there is no such account, or something cannot be read.
+pub fn held_for_carry_over<S: Source>(
+    source: &S,
+    end: End,
+    account: AccountId,
+    to: InstrumentCode,
+    cut_off: Date,
+) -> Result<Quantity, S::Error> {
+    let over_at = beijing_day_end(cut_off);
+    let event = if end.now < over_at {
+        end.event
+    } else if source.event(1)?.ledger_time < over_at {
+        through(source, end, Moment::Date(cut_off), Edge::Closing, "cut_off_date")?
+    } else {
+        return Ok(Quantity(0));
+    };
+    let counts = |code: &InstrumentCode| code.vintage().is_some() && code.vintage() < to.vintage();
+    let mut held = 0_i64;
+    for (_, holding) in
+        balances_at(source, account, event)?.holdings.iter().filter(|it| counts(it.0))
+    {
+        let all = holding.total().unwrap_or_default();
+        held = held.saturating_add(all.0.saturating_sub(holding.pending_out.0));
+    }
+    if source.ledger(|ledger| ledger.locks_after(Some(account), 0, 1).is_empty()) {
+        return Ok(Quantity(held));
+    }
+    // What is locked lies among what is applied for.
+    for number in every(source, Subject::Account(account), 0, event)? {
+        let event = source.event(number)?;
+        let (EventKind::LockOffered { .. }
+        | EventKind::LockReleased { .. }
+        | EventKind::LockTaken { .. }) = event.what
+        else {
+            continue;
+        };
+        for posting in own(event.postings, account) {
+            if let Posting::Goods { instrument, position: Position::PendingOut, quantity, .. } =
+                posting
+                && counts(&instrument)
+            {
+                held = held.saturating_add(quantity.0);
+            }
+        }
+    }
+    Ok(Quantity(held))
+}

@@ -1,0 +1,288 @@
+//! Tonnes locked for a clearing house. They lie in the holder's `pending_out`, apart from what
+//! is pledged to banks; once the house has accepted, it alone releases or takes them.
+
+use crate::account::positive_quantity;
+use crate::codec::Problem;
+use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
+use crate::journal::{EventKind, Position};
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::receipt::Receipt;
+use crate::records::{Table, record};
+use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
+use crate::stored::{stored_numbers, stored_struct};
+use crate::text;
+use crate::types::{AccountId, AccountKind, InstrumentCode, LedgerTime, Quantity};
+
+const LOCK: &str = "lock_id";
+const HOUSE: &str = "house_account_id";
+const QUANTITY: &str = "quantity_tco2e";
+
+/// What holders and houses ask. A house is known by its account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LockCommand {
+    /// The holder sets registered tonnes aside.
+    Offer {
+        account: AccountId,
+        house: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        reference: String,
+    },
+    /// The holder takes an offer back.
+    Withdraw {
+        account: AccountId,
+        lock: u64,
+    },
+    Accept {
+        house: AccountId,
+        lock: u64,
+    },
+    Release {
+        house: AccountId,
+        lock: u64,
+        quantity: Quantity,
+    },
+    Take {
+        house: AccountId,
+        lock: u64,
+        quantity: Quantity,
+        to: AccountId,
+        document: String,
+    },
+}
+
+/// Where a lock stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LockState {
+    Offered,
+    Locked,
+    Ended,
+}
+
+/// One lock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lock {
+    /// From 1.
+    pub number: u64,
+    pub account: AccountId,
+    pub house: AccountId,
+    pub instrument: InstrumentCode,
+    /// What it still holds.
+    pub quantity: Quantity,
+    pub taken: Quantity,
+    pub state: LockState,
+    /// Of the contract or margin account at the house.
+    pub reference: String,
+    pub offered_at: LedgerTime,
+}
+
+stored_numbers!(LockState, "state of a lock": Offered = 1, Locked = 2, Ended = 3);
+stored_struct!(Lock:
+    number, account, house, instrument, quantity, taken, state, reference, offered_at);
+
+impl Ledger {
+    pub(crate) fn carry_out_lock(&mut self, command: &LockCommand) -> Result<Receipt, Rejection> {
+        self.require_rules(REAL_MARKET)?;
+        let lock = match command {
+            LockCommand::Offer { account, house, instrument, quantity, reference } => {
+                self.offer_lock(*account, *house, *instrument, *quantity, reference)?
+            }
+            LockCommand::Withdraw { account, lock } => {
+                let lock =
+                    self.lock_in(*lock, |it| it.account == *account, &[LockState::Offered])?;
+                self.release_lock(&lock, lock.quantity)?
+            }
+            LockCommand::Accept { house, lock } => {
+                let lock = self.lock_in(*lock, |it| it.house == *house, &[LockState::Offered])?;
+                self.accept_lock(lock)?
+            }
+            LockCommand::Release { house, lock, quantity } => {
+                let open = [LockState::Offered, LockState::Locked];
+                let lock = self.lock_in(*lock, |it| it.house == *house, &open)?;
+                self.release_lock(&lock, *quantity)?
+            }
+            LockCommand::Take { house, lock, quantity, to, document } => {
+                let lock = self.lock_in(*lock, |it| it.house == *house, &[LockState::Locked])?;
+                self.take_lock(&lock, *quantity, *to, document)?
+            }
+        };
+        self.put(record::Lock(lock.number), lock.clone());
+        Ok(MarketReceipt::Lock { lock }.into())
+    }
+
+    fn offer_lock(
+        &mut self,
+        account: AccountId,
+        house: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        reference: &str,
+    ) -> Result<Lock, Rejection> {
+        self.registered(account, instrument, quantity)?;
+        self.require_unfrozen(account, "account_id")?;
+        if self.known_account(house, HOUSE)?.kind != AccountKind::Institution || house == account {
+            let message = format!("account {} is no other institution's", house.0);
+            return Err(Rejection::new(Reason::AccountKind, HOUSE, message));
+        }
+        text::check_line(reference, "reference")?;
+
+        let (number, reference) = (self.locks.next(), reference.to_owned());
+        let postings = vec![
+            less_of(account, instrument, Position::Registered, quantity),
+            more_of(account, instrument, Position::PendingOut, quantity),
+        ];
+        let what = EventKind::LockOffered {
+            lock: number,
+            account,
+            house,
+            instrument,
+            quantity,
+            reference: reference.clone(),
+        };
+        self.post_and_record(what, postings);
+        let (taken, state, offered_at) = (Quantity(0), LockState::Offered, self.now());
+        Ok(Lock {
+            number,
+            account,
+            house,
+            instrument,
+            quantity,
+            taken,
+            state,
+            reference,
+            offered_at,
+        })
+    }
+
+    fn accept_lock(&mut self, lock: Lock) -> Result<Lock, Rejection> {
+        let Lock { number, account, house, .. } = lock;
+        self.require_unfrozen(account, LOCK)?;
+
+        self.record(EventKind::LockAccepted { lock: number, account, house }, Vec::new());
+        Ok(Lock { state: LockState::Locked, ..lock })
+    }
+
+    fn release_lock(&mut self, lock: &Lock, quantity: Quantity) -> Result<Lock, Rejection> {
+        let Lock { number, account, house, instrument, .. } = *lock;
+        let after = lock.less(quantity)?;
+
+        let postings = vec![
+            less_of(account, instrument, Position::PendingOut, quantity),
+            more_of(account, instrument, Position::Registered, quantity),
+        ];
+        let what = EventKind::LockReleased { lock: number, account, house, left: after.quantity };
+        self.post_and_record(what, postings);
+        Ok(after)
+    }
+
+    /// The rank against a court's freeze is unconfirmed, so nothing leaves a frozen account.
+    fn take_lock(
+        &mut self,
+        lock: &Lock,
+        quantity: Quantity,
+        to: AccountId,
+        document: &str,
+    ) -> Result<Lock, Rejection> {
+        const TO: &str = "to_account_id";
+        let Lock { number, account, house, instrument, .. } = *lock;
+        let after = lock.less(quantity)?;
+        self.known_balances(to, TO)?;
+        if to == account {
+            let message = format!("account {} would give to itself", account.0);
+            return Err(Rejection::new(Reason::SelfTransfer, TO, message));
+        }
+        self.require_unfrozen(account, LOCK)?;
+        text::check_line(document, "document")?;
+
+        let postings = vec![
+            less_of(account, instrument, Position::PendingOut, quantity),
+            more_of(to, instrument, Position::Registered, quantity),
+        ];
+        let (left, document) = (after.quantity, document.to_owned());
+        let what = EventKind::LockTaken { lock: number, account, house, left, document };
+        self.post_and_record(what, postings);
+        // Both are parts of what was offered.
+        Ok(Lock { taken: lock.taken.checked_add(quantity).unwrap_or_default(), ..after })
+    }
+
+    /// Another's is unknown here.
+    fn lock_in(
+        &self,
+        number: u64,
+        is_own: impl Fn(&Lock) -> bool,
+        states: &[LockState],
+    ) -> Result<Lock, Rejection> {
+        let Some(lock) = self.locks.get(number).filter(|lock| is_own(lock)) else {
+            let message = format!("no lock {number} of yours");
+            return Err(Rejection::new(Reason::UnknownLock, LOCK, message));
+        };
+        let message = match lock.state {
+            state if states.contains(&state) => return Ok(lock.clone()),
+            LockState::Offered => format!("lock {number} is not accepted yet"),
+            LockState::Locked => format!("lock {number} is accepted; its house alone releases it"),
+            LockState::Ended => format!("lock {number} holds nothing any more"),
+        };
+        Err(Rejection::new(Reason::LockState, LOCK, message))
+    }
+
+    /// Locks of a holder or a house, or all, in order of number, from the one after `after`.
+    #[must_use]
+    pub fn locks_after(&self, account: Option<AccountId>, after: u64, limit: usize) -> Vec<&Lock> {
+        self.locks.after(EntryFilter { account, province: None }, after, limit)
+    }
+}
+
+impl Lock {
+    fn less(&self, quantity: Quantity) -> Result<Self, Rejection> {
+        positive_quantity(quantity, QUANTITY)?;
+        let Some(left) = self.quantity.checked_sub(quantity).filter(|left| left.0 >= 0) else {
+            let message = format!(
+                "lock {} holds {} t, {} t were asked",
+                self.number, self.quantity.0, quantity.0
+            );
+            return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
+        };
+        let state = if left.0 == 0 { LockState::Ended } else { self.state };
+        Ok(Self { quantity: left, state, ..self.clone() })
+    }
+}
+
+impl Entry for Lock {
+    fn account(&self) -> AccountId {
+        self.account
+    }
+
+    fn province(&self) -> Option<ProvinceCode> {
+        None
+    }
+
+    fn other_account(&self) -> Option<AccountId> {
+        Some(self.house)
+    }
+}
+
+impl Table<record::Lock> for Book<Lock> {
+    type Value = Lock;
+
+    fn get(&self, record::Lock(number): record::Lock) -> Option<&Lock> {
+        Self::get(self, number)
+    }
+
+    fn put(&mut self, record::Lock(number): record::Lock, lock: Lock) {
+        Self::put(self, number, lock);
+    }
+
+    fn keys(&self) -> impl Iterator<Item = record::Lock> {
+        (1..=self.last()).map(record::Lock)
+    }
+
+    fn load(&mut self, record::Lock(number): record::Lock, lock: Lock) -> Result<(), Problem> {
+        if lock.number != number || self.next() != number {
+            return Err(format!("lock {} follows lock {}", lock.number, self.last()));
+        }
+        Self::put(self, number, lock);
+        Ok(())
+    }
+}

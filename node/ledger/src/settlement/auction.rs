@@ -1,0 +1,196 @@
+//! One-way auctions (单向竞价). A trade's bytes have no room for a notice's number, so it finds
+//! its notice by instrument, applicant and time; notices that it could mistake are refused.
+
+use crate::account::positive_quantity;
+use crate::amount::format_price;
+use crate::calendar::beijing_ms_of_day;
+use crate::compliance::{ProvinceCode, less_of, more_of};
+use crate::journal::{EventKind, Position, Posting};
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::parameters::Hours;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
+use crate::stored::{stored_numbers, stored_struct};
+use crate::text;
+use crate::types::{
+    AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
+    TradeNumber,
+};
+
+/// Notices of one day.
+pub const AUCTIONS_PER_DAY_LIMIT: u32 = 100;
+
+const ACCOUNT: &str = "account_id";
+
+/// What an auction's applicant does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AuctionSide {
+    Sell,
+    Buy,
+}
+
+/// What the exchange has published of an auction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AuctionNotice {
+    /// 1 to 200 bytes.
+    pub reference: String,
+    pub date: Date,
+    pub instrument: InstrumentCode,
+    pub side: AuctionSide,
+    pub applicant: AccountId,
+    /// Most that all its trades come to.
+    pub quantity: Quantity,
+    pub lowest: Price,
+    pub highest: Option<Price>,
+    pub hours: Hours,
+}
+
+stored_numbers!(AuctionSide, "side of an auction": Sell = 1, Buy = 2);
+stored_struct!(AuctionNotice:
+    reference, date, instrument, side, applicant, quantity, lowest, highest, hours);
+
+impl AuctionNotice {
+    pub(super) fn has(&self, trade: &Trade) -> bool {
+        let applicant = if self.side == AuctionSide::Sell { trade.seller } else { trade.buyer };
+        (trade.kind, trade.instrument, applicant)
+            == (TradeKind::Auction, self.instrument, self.applicant)
+            && self.hours.contains(beijing_ms_of_day(trade.traded_at))
+    }
+
+    /// Whether one trade could be of both.
+    fn collides_with(&self, other: &Self) -> bool {
+        let may_share = (self.side == other.side) == (self.applicant == other.applicant);
+        self.instrument == other.instrument && may_share && self.hours.overlap(&other.hours)
+    }
+
+    fn check(&self) -> Result<(), Rejection> {
+        text::check_line(&self.reference, "reference")?;
+        positive_quantity(self.quantity, "quantity_tco2e")?;
+        if self.lowest.0 > 0 && self.highest.is_none_or(|highest| highest >= self.lowest) {
+            return Ok(());
+        }
+        let message = format!(
+            "the lowest price {} must be at least 0.01, and not above the highest",
+            format_price(self.lowest)
+        );
+        Err(Rejection::new(Reason::OutOfRange, "lowest_price_yuan", message))
+    }
+}
+
+impl Ledger {
+    /// By the exchange, or with a `province` by that authority for its own account.
+    pub(crate) fn announce_auction(
+        &mut self,
+        notice: &AuctionNotice,
+        province: Option<ProvinceCode>,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(REAL_MARKET)?;
+        let inside = |refused: Rejection| refused.inside("notice");
+        let number = self.check_notice(notice).map_err(inside)?;
+        let postings = self.check_applicant(notice, province).map_err(inside)?;
+
+        self.put(record::Auction(notice.date, number), notice.clone());
+        let what =
+            EventKind::AuctionAnnounced { auction: number, notice: Box::new(notice.clone()) };
+        self.post_and_record(what, postings);
+        Ok(MarketReceipt::Auction { number, notice: notice.clone() }.into())
+    }
+
+    /// Answers the number that it gets, which is that of the notice it replaces.
+    fn check_notice(&self, notice: &AuctionNotice) -> Result<u32, Rejection> {
+        let refuse = |reason, field: &str, message| Err(Rejection::new(reason, field, message));
+        let date = notice.date;
+        notice.check()?;
+        self.known_instrument(notice.instrument, "instrument")?;
+        self.known_balances(notice.applicant, ACCOUNT)?;
+        self.require_trades_possible(date)?;
+        let same = |other: &AuctionNotice| {
+            (&other.reference, other.applicant) == (&notice.reference, notice.applicant)
+        };
+        let replaced = self.auctions_of(date).find(|(_, other)| same(other));
+        if let Some((number, _)) = replaced.filter(|(_, it)| self.auctioned(it, None).0 > 0) {
+            let message = format!("auction {number} of {date} has trades, and stays as it is");
+            return refuse(Reason::AuctionConflict, "reference", message);
+        }
+        let mut others = self.auctions_of(date).filter(|(_, other)| !same(other));
+        if let Some((number, _)) = others.find(|(_, other)| other.collides_with(notice)) {
+            let message = format!(
+                "a trade could be of this and of auction {number} of {date}; take other hours"
+            );
+            return refuse(Reason::AuctionConflict, "hours", message);
+        }
+        let last = self.auctions_of(date).last().map_or(0, |(number, _)| number);
+        match replaced {
+            Some((number, _)) => Ok(number),
+            None if last < AUCTIONS_PER_DAY_LIMIT => Ok(last.saturating_add(1)),
+            None => {
+                let message = format!("{date} has {last} auctions, no more are allowed");
+                refuse(Reason::TooLong, "date", message)
+            }
+        }
+    }
+
+    /// The day is to come, takes trades, or takes amendments.
+    fn require_trades_possible(&self, date: Date) -> Result<(), Rejection> {
+        if let Some(day) = self.days.get(&date) {
+            return match matches!(day.underlying_state(), DayState::Open | DayState::Disputed) {
+                true => Ok(()),
+                false => day.wrong_state(Reason::DayState, "OPEN or DISPUTED"),
+            };
+        }
+        if self.openable_day(date, date).is_some() {
+            return Ok(());
+        }
+        let message = format!("{date} is no trading day that can still be opened");
+        Err(Rejection::new(Reason::NotTradingDay, "date", message))
+    }
+
+    /// What makes an authority's tonnes ready to be sold; nothing for anybody else.
+    fn check_applicant(
+        &self,
+        notice: &AuctionNotice,
+        province: Option<ProvinceCode>,
+    ) -> Result<Vec<Posting>, Rejection> {
+        let AuctionNotice { applicant, instrument, quantity, .. } = *notice;
+        let is_authority = self.known_account(applicant, ACCOUNT)?.kind == AccountKind::Province;
+        let is_its_own = |province| self.province(province).account == Some(applicant);
+        match province {
+            None if !is_authority => return Ok(Vec::new()),
+            Some(province) if is_its_own(province) && notice.side == AuctionSide::Sell => {}
+            _ => {
+                let message = "an authority only sells, from its own account, and proposes that \
+                               itself";
+                return Err(Rejection::new(Reason::AccountKind, ACCOUNT, message));
+            }
+        }
+        self.require_unfrozen(applicant, ACCOUNT)?;
+        let trading = self.known_balances(applicant, ACCOUNT)?.holding(instrument).trading;
+        let Some(lacking) = quantity.checked_sub(trading).filter(|lacking| lacking.0 > 0) else {
+            return Ok(Vec::new());
+        };
+        self.registered(applicant, instrument, lacking)?;
+        Ok(vec![
+            less_of(applicant, instrument, Position::Registered, lacking),
+            more_of(applicant, instrument, Position::Trading, lacking),
+        ])
+    }
+
+    /// A day's notices with their numbers, in order.
+    pub fn auctions_of(&self, date: Date) -> impl Iterator<Item = (u32, &AuctionNotice)> {
+        let notices = self.auctions.range((date, 0)..=(date, u32::MAX));
+        notices.map(|((_, number), notice)| (*number, notice))
+    }
+
+    /// Tonnes of a notice's trades that are not voided, one of them left out.
+    #[must_use]
+    pub fn auctioned(&self, notice: &AuctionNotice, but: Option<TradeNumber>) -> Quantity {
+        let Some(day) = self.days.get(&notice.date) else { return Quantity(0) };
+        let own = day.whole().trades_of(notice.applicant).into_iter().map(|record| record.trade);
+        let counted = own.filter(|trade| notice.has(trade) && Some(trade.number) != but);
+        // At most the day's sum, which was checked.
+        Quantity(counted.fold(0, |sum, trade| sum.saturating_add(trade.quantity.0)))
+    }
+}

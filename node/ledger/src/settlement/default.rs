@@ -1,0 +1,238 @@
+//! Default (交收违约): once the deadline of whoever is short is over, the registry covers what
+//! lacks, from the sources and in the order that the parameters say, and has a claim on it.
+//! A trade fails only when they cannot cover all of it.
+
+use crate::cash::{ControlAccounts, into_pot, out_of_pot};
+use crate::compliance::{less_of, more_of};
+use crate::journal::{CashPot, EventKind, Position};
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::parameters::{CoverTerms, Source};
+use crate::receipt::{Receipt, TradeResult};
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
+use crate::types::{
+    AccountId, Date, Fen, HeldReason, InstrumentCode, Quantity, Trade, TradeStatus,
+};
+
+/// Stands for the document where the rules leave no choice.
+const BY_DUTY: &str = "default";
+
+/// What a trade needs, and where it comes from.
+#[derive(Clone, Copy, Default)]
+struct Cover {
+    /// The seller's own.
+    registered: Quantity,
+    lent: Option<(AccountId, Quantity)>,
+    /// All that the buyer lacks.
+    credit: Fen,
+    /// So much of that is the registry's own money.
+    fees: Fen,
+}
+
+/// Why a trade gets no cover.
+enum Uncovered {
+    Waits,
+    Fails,
+}
+
+impl Ledger {
+    /// Ends held trades, one after the other; says how each stands.
+    pub(super) fn cover_or_fail(&mut self, date: Date, held: &[(u32, Trade)]) -> Vec<TradeResult> {
+        let terms = self.cover_terms(date);
+        // Results that no event has yet. Each is written before the next cover, so that events
+        // are in the order in which money and tonnes moved.
+        let mut tried = Vec::new();
+        let mut results = Vec::with_capacity(held.len());
+        for (place, trade) in held {
+            let number = trade.number;
+            let cover = self.cover_of(date, trade, &terms);
+            if let Ok(cover) = &cover {
+                self.cover_tonnes(date, trade, cover, &mut tried);
+            }
+            let mut status = match (self.try_delivery(trade), &cover) {
+                (TradeStatus::Held(reason), Err(Uncovered::Fails)) => TradeStatus::Failed(reason),
+                (status, _) => status,
+            };
+            self.set_status(date, *place, status);
+            tried.push(TradeResult { number, status });
+            if let Some(cover) = cover.ok().filter(|cover| cover.credit.0 > 0) {
+                self.record_tried(date, &std::mem::take(&mut tried));
+                status = self.cover_money(date, trade, cover.fees);
+            }
+            results.push(TradeResult { number, status });
+        }
+        self.record_tried(date, &tried);
+        results
+    }
+
+    /// Reads only.
+    fn cover_of(&self, date: Date, trade: &Trade, terms: &CoverTerms) -> Result<Cover, Uncovered> {
+        if self.is_frozen(trade.seller) || self.is_frozen(trade.buyer) {
+            return Err(Uncovered::Fails);
+        }
+        let (seller, buyer) = (self.balances_at(trade.seller), self.balances_at(trade.buyer));
+        let held = seller.map(|it| it.holding(trade.instrument)).unwrap_or_default();
+        let cash = buyer.map(|it| it.cash(trade.buyer_bank)).unwrap_or_default();
+        let tonnes = trade.quantity.0.saturating_sub(held.trading.0).max(0);
+        let fen = trade.amount().unwrap_or_default().0.saturating_sub(cash.available.0).max(0);
+        if (tonnes > 0 && self.has_time(date, terms.seller_deadline_ms))
+            || (fen > 0 && self.has_time(date, terms.buyer_deadline_ms))
+        {
+            return Err(Uncovered::Waits);
+        }
+        let lender = terms.reserve_account.filter(|it| *it != trade.seller && !self.is_frozen(*it));
+        let in_reserve = lender.and_then(|lender| self.balances_at(lender));
+        let in_reserve = in_reserve.map_or(0, |it| it.holding(trade.instrument).registered.0);
+        let [registered, lent] = drawn(
+            tonnes,
+            &terms.seller_cover,
+            [(Source::Registered, held.registered.0), (Source::Reserve, in_reserve)],
+        )
+        .ok_or(Uncovered::Fails)?;
+        let pots = self.control_accounts(trade.buyer_bank);
+        let [_, fees] = drawn(
+            fen,
+            &terms.buyer_cover,
+            [(Source::Reserve, pots.reserve.0), (Source::Fees, pots.fees.0)],
+        )
+        .ok_or(if terms.must_cover { Uncovered::Waits } else { Uncovered::Fails })?;
+        Ok(Cover {
+            registered: Quantity(registered),
+            lent: lender.filter(|_| lent > 0).map(|lender| (lender, Quantity(lent))),
+            credit: Fen(fen),
+            fees: Fen(fees),
+        })
+    }
+
+    /// Whether a party's own time, counted like the day's window, is not over.
+    fn has_time(&self, date: Date, own_ms: i64) -> bool {
+        self.days.get(&date).is_some_and(|day| {
+            let longer = own_ms.saturating_sub(day.topup_window_ms);
+            day.topup_deadline.is_some_and(|end| self.now().0 <= end.0.saturating_add(longer))
+        })
+    }
+
+    fn cover_tonnes(
+        &mut self,
+        date: Date,
+        trade: &Trade,
+        cover: &Cover,
+        tried: &mut Vec<TradeResult>,
+    ) {
+        let Trade { seller, instrument, .. } = *trade;
+        let givers = [(seller, cover.registered)].into_iter().chain(cover.lent);
+        let postings =
+            givers.filter(|(_, quantity)| quantity.0 > 0).flat_map(|(giver, quantity)| {
+                [
+                    less_of(giver, instrument, Position::Registered, quantity),
+                    more_of(seller, instrument, Position::Trading, quantity),
+                ]
+            });
+        let postings: Vec<_> = postings.collect();
+        if postings.is_empty() {
+            return;
+        }
+        self.record_tried(date, &std::mem::take(tried));
+        let lent = cover.lent.map_or(0, |(_, lent)| lent.0);
+        let owed = Quantity(self.owed_tonnes(seller, instrument).0.saturating_add(lent));
+        self.set_owed_tonnes(seller, instrument, owed);
+        let what = EventKind::TonnesCovered {
+            date,
+            trade: trade.number,
+            account: seller,
+            instrument,
+            owed,
+        };
+        self.post_and_record(what, postings);
+    }
+
+    /// Own money goes through the reserve, so that the buyer has one debt.
+    fn cover_money(&mut self, date: Date, trade: &Trade, fees: Fen) -> TradeStatus {
+        let bank = trade.buyer_bank;
+        if fees.0 > 0 {
+            let pots = self.control_accounts(bank);
+            let pots = ControlAccounts {
+                fees: Fen(pots.fees.0.saturating_sub(fees.0)),
+                reserve: Fen(pots.reserve.0.saturating_add(fees.0)),
+                ..pots
+            };
+            self.set_control_accounts(bank, pots);
+            let postings =
+                vec![out_of_pot(bank, CashPot::Fees, fees), into_pot(bank, CashPot::Reserve, fees)];
+            self.record(EventKind::ReserveToppedUp { date, trade: trade.number }, postings);
+        }
+        match self.use_reserve(date, trade.number, BY_DUTY) {
+            Ok(_) => TradeStatus::Covered,
+            // A debt that no number can hold.
+            Err(_) => TradeStatus::Held(HeldReason::CashShort),
+        }
+    }
+
+    /// To the account that holds the reserve's tonnes today.
+    pub(crate) fn return_tonnes(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Result<Receipt, Rejection> {
+        const ACCOUNT: &str = "account_id";
+        self.require_rules(REAL_MARKET)?;
+        self.registered(account, instrument, quantity)?;
+        self.require_unfrozen(account, ACCOUNT)?;
+        let before = self.owed_tonnes(account, instrument);
+        let Some(owed) = before.checked_sub(quantity).filter(|owed| owed.0 >= 0) else {
+            let message = format!(
+                "account {} owes the reserve {} t of {instrument}, {} t were to be given back",
+                account.0, before.0, quantity.0
+            );
+            return Err(Rejection::new(Reason::ClaimExceeded, "quantity_tco2e", message));
+        };
+        let Some(lender) = self.cover_terms(self.today()).reserve_account else {
+            let message = "the reserve has no open account; two officers set reserve-account";
+            return Err(Rejection::new(Reason::SwitchedOff, "", message));
+        };
+
+        self.set_owed_tonnes(account, instrument, owed);
+        let postings = vec![
+            less_of(account, instrument, Position::Registered, quantity),
+            more_of(lender, instrument, Position::Registered, quantity),
+        ];
+        self.post_and_record(EventKind::TonnesReturned { account, instrument, owed }, postings);
+        Ok(MarketReceipt::TonnesReturned { owed }.into())
+    }
+
+    /// What an account owes the reserve in tonnes, in order of instrument.
+    pub fn tonnes_owed_by(
+        &self,
+        account: AccountId,
+    ) -> impl Iterator<Item = (InstrumentCode, Quantity)> {
+        let owed = self.instruments.keys().map(move |it| (*it, self.owed_tonnes(account, *it)));
+        owed.filter(|(_, owed)| owed.0 > 0)
+    }
+
+    fn owed_tonnes(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
+        self.tonnes_owed.get(&(account, instrument)).copied().unwrap_or_default()
+    }
+
+    fn set_owed_tonnes(&mut self, account: AccountId, instrument: InstrumentCode, owed: Quantity) {
+        if owed.0 == 0 {
+            self.remove(record::TonnesOwed(account, instrument));
+        } else {
+            self.put(record::TonnesOwed(account, instrument), owed);
+        }
+    }
+}
+
+/// What each of two sources gives, in this order, if they have enough together.
+fn drawn(mut lacking: i64, order: &[Source], sources: [(Source, i64); 2]) -> Option<[i64; 2]> {
+    let mut given = [0; 2];
+    for wanted in order {
+        for ((_, has), part) in sources.iter().zip(&mut given).filter(|(it, _)| it.0 == *wanted) {
+            *part = lacking.min(*has);
+            lacking = lacking.saturating_sub(*part);
+        }
+    }
+    (lacking == 0).then_some(given)
+}

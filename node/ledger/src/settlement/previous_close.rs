@@ -1,0 +1,56 @@
+//! An instrument that returns after a gap: the exchange names the base of its limits anew.
+
+use crate::amount::format_price;
+use crate::calendar::day_after;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::REAL_MARKET;
+use crate::text;
+use crate::types::{Date, InstrumentCode, Price};
+
+impl Ledger {
+    pub(crate) fn set_previous_close(
+        &mut self,
+        date: Date,
+        instrument: InstrumentCode,
+        price: Price,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        const FIELD: &str = "instrument";
+        self.require_rules(REAL_MARKET)?;
+        let day = self.day_for_trades(date)?;
+        self.known_instrument(instrument, FIELD)?;
+        if price.0 <= 0 {
+            let message = format!("price is {}, it must be at least 0.01", format_price(price));
+            return Err(Rejection::new(Reason::NotPositive, "price_yuan", message));
+        }
+        text::check_line(document, "document")?;
+        if day.prices.get(&instrument).is_none_or(|line| line.is_traded()) {
+            let message = format!("{instrument} was traded on {date} already, within its limits");
+            return Err(Rejection::new(Reason::NoGap, FIELD, message));
+        }
+        if let Some(last) = self.listed_without_gap(instrument, date) {
+            let message = format!(
+                "{instrument} had listed trades on {last}, the trading day before; that close stands"
+            );
+            return Err(Rejection::new(Reason::NoGap, FIELD, message));
+        }
+
+        self.change(record::Price(date, instrument), |line| line.previous_close = price);
+        let document = document.to_owned();
+        self.record(EventKind::PreviousCloseSet { date, instrument, price, document }, Vec::new());
+        self.day_receipt(date)
+    }
+
+    /// The settlement day before, if it had listed trades and no trading day lies between.
+    fn listed_without_gap(&self, instrument: InstrumentCode, date: Date) -> Option<Date> {
+        let (last, day) = self.days.range(..date).next_back()?;
+        day.prices.get(&instrument)?.range?;
+        let between = day_after(*last).yyyymmdd()..date.yyyymmdd();
+        let mut between = between.filter_map(Date::from_yyyymmdd);
+        (!between.any(|skipped| self.is_trading_day(skipped))).then_some(*last)
+    }
+}
