@@ -4,10 +4,10 @@ use registry_ledger::{
     BankId, BankReference, Command, Fen, Reason, Rejection, TradeNumber, amount,
 };
 use registry_proto::registry::{
-    AllocateSuspenseRequest, ChargeFeeRequest, ConfirmWithdrawalRequest, DepositRequest,
-    DepositToSuspenseRequest, FundReserveRequest, OpenBankRequest, RejectWithdrawalRequest,
-    RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest, ReserveUse,
-    ReturnSuspenseRequest,
+    AllocateSuspenseRequest, ChargeFeeRequest, ChargeTradingFeesRequest, ConfirmWithdrawalRequest,
+    DepositRequest, DepositToSuspenseRequest, FundReserveRequest, OpenBankRequest, Payout,
+    RejectWithdrawalRequest, RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest,
+    ReserveUse, ReturnSuspenseRequest, ReturnTonnesRequest,
 };
 
 use super::fields;
@@ -150,4 +150,29 @@ fn positive(text: &str) -> Result<Fen, Rejection> {
         return fields::not_positive(FIELD, amount.0);
     }
     Ok(amount)
+}
+
+pub(crate) fn trading_fees(message: &ChargeTradingFeesRequest) -> Result<Command, Rejection> {
+    Ok(Command::ChargeTradingFees {
+        account: fields::account(message.account_id, "account_id")?,
+        bank: fields::bank(message.bank_id, "bank_id")?,
+        through: fields::date(&message.through_date, "through_date")?,
+    })
+}
+
+pub(crate) fn return_tonnes(message: &ReturnTonnesRequest) -> Result<Command, Rejection> {
+    Ok(Command::ReturnTonnes {
+        account: fields::account(message.account_id, "account_id")?,
+        instrument: fields::instrument(&message.instrument, "instrument")?,
+        quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
+    })
+}
+
+pub(crate) fn payout(order: &Payout) -> Result<Command, Rejection> {
+    Ok(Command::PayOut {
+        bank: fields::bank(order.bank_id, "bank_id")?,
+        from_reserve: order.from_reserve,
+        amount: positive(&order.amount_yuan)?,
+        document: fields::line(&order.document, "document")?,
+    })
 }

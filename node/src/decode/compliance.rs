@@ -1,14 +1,14 @@
 //! Yearly compliance: what is asked directly, and what needs a checker.
 
 use registry_ledger::{
-    AllocationKind, Command, ComplianceCommand, Quantity, Reason, Rejection, Succession,
-    TransferCause,
+    AllocationKind, Command, ComplianceCommand, InstrumentCode, OffsetCommand, Quantity, Reason,
+    Rejection, Succession, TransferCause,
 };
 use registry_proto::registry::{
     self as proto, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest, AskHelpRequest,
     AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder, DeclineHelpRequest,
     DeclineSurrenderRequest, EmissionsCorrection, EntrustedSurrender, GiveHelpRequest,
-    NonTradeTransfer, RecallOrder, RecordEmissionsRequest,
+    NonTradeTransfer, RecallOrder, RecordEmissionsRequest, SetConsentRequest,
 };
 
 use super::fields;
@@ -38,12 +38,33 @@ pub(crate) fn record(message: &RecordEmissionsRequest) -> Result<Command, Reject
 }
 
 pub(crate) fn apply(message: &ApplySurrenderRequest) -> Result<Command, Rejection> {
-    Ok(Command::Compliance(ComplianceCommand::ApplySurrender {
+    let account = fields::account(message.account_id, "account_id")?;
+    let year = fields::year(message.year, "year")?;
+    let instrument = fields::instrument(&message.instrument, "instrument")?;
+    let quantity = fields::quantity(message.quantity_tco2e, QUANTITY)?;
+    match (message.offset_id, instrument) {
+        (0, _) => Ok(Command::Compliance(ComplianceCommand::ApplySurrender {
+            account,
+            year,
+            instrument,
+            quantity,
+        })),
+        (offset, InstrumentCode::CCER) => {
+            Ok(Command::Offset(OffsetCommand::Surrender { account, year, offset, quantity }))
+        }
+        _ => {
+            let message = "an offset is of CCER; name that, or leave the offset out";
+            Err(Rejection::new(Reason::Malformed, "instrument", message))
+        }
+    }
+}
+
+pub(crate) fn consent(message: &SetConsentRequest) -> Result<Command, Rejection> {
+    Ok(Command::SetConsent {
         account: fields::account(message.account_id, "account_id")?,
-        year: fields::year(message.year, "year")?,
-        instrument: fields::instrument(&message.instrument, "instrument")?,
-        quantity: fields::quantity(message.quantity_tco2e, QUANTITY)?,
-    }))
+        bank: fields::bank(message.bank_id, "bank_id")?,
+        until: fields::any_date(&message.until_date, "until_date")?,
+    })
 }
 
 pub(crate) fn approve(message: &ApproveSurrenderRequest) -> Result<Command, Rejection> {

@@ -42,6 +42,11 @@ pub(crate) fn date(text: &str, field: &str) -> Result<Date, Rejection> {
     })
 }
 
+/// The same where an empty text names none.
+pub(crate) fn any_date(text: &str, field: &str) -> Result<Option<Date>, Rejection> {
+    (!text.is_empty()).then(|| date(text, field)).transpose()
+}
+
 /// The code of an instrument that should exist.
 pub(crate) fn instrument(code: &str, field: &str) -> Result<InstrumentCode, Rejection> {
     if code.is_empty() {

@@ -8,7 +8,7 @@ use registry_proto::registry::{
     self as proto, AccountClosure, AccountLimits, AccountRestriction, FirmOrder, RestrictionLifting,
 };
 
-use super::{cash, compliance, fields, pledge, repo};
+use super::{cash, compliance, fields, lock, pledge, repo};
 
 type Decoded = Result<Command, Rejection>;
 
@@ -86,6 +86,7 @@ pub(crate) fn order(message: &FirmOrder) -> Decoded {
         Order::Repo(it) => ("repo", &it.request_id, repo::propose(it)),
         Order::RepoAcceptance(it) => ("repo_acceptance", &it.request_id, repo::accept(it)),
         Order::ClaimPayment(it) => ("claim_payment", &it.request_id, pledge::pay_claim(it)),
+        Order::Lock(it) => ("lock", &it.request_id, lock::offer(it)),
     };
     // It would promise what nothing keeps: the same id sent directly would book again.
     if !request_id.is_empty() {

@@ -3,6 +3,7 @@
 
 pub(crate) mod account;
 pub(crate) mod canonical;
+pub(crate) mod carry_over;
 pub(crate) mod cash;
 pub(crate) mod chunk;
 pub(crate) mod cluster;
@@ -11,11 +12,14 @@ pub(crate) mod fields;
 pub(crate) mod holder;
 pub(crate) mod inclusive;
 pub(crate) mod instrument;
+pub(crate) mod lock;
+pub(crate) mod offset;
 pub(crate) mod parameter;
 pub(crate) mod pledge;
 pub(crate) mod repo;
 pub(crate) mod settlement;
 mod trade;
+pub(crate) mod trading;
 mod wire;
 
 use registry_ledger::{Rejection, Trade};

@@ -74,6 +74,7 @@ fn kind(kind: i32) -> Result<TradeKind, Rejection> {
     match registry::TradeKind::try_from(kind) {
         Ok(registry::TradeKind::Listed) => Ok(TradeKind::Listed),
         Ok(registry::TradeKind::Block) => Ok(TradeKind::Block),
+        Ok(registry::TradeKind::Auction) => Ok(TradeKind::Auction),
         Ok(registry::TradeKind::Unspecified) => fields::missing("kind"),
         Err(_) => fields::unknown_value("kind", kind),
     }

@@ -7,19 +7,23 @@ use std::sync::LazyLock;
 use super::table;
 use crate::security::Role;
 use crate::security::policy::{
-    AUDITOR, BANK, BANK_OWN, DISPLAY, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, NODE, OPERATOR,
-    PLATFORM, PLATFORM_OWN, PROVINCE, PROVINCE_OWN, Port, REGISTRY, Rule, Scope, client, peer,
+    AUDITOR, BANK, BANK_OWN, BRIDGE, CLEARING, CLEARING_OWN, DISPLAY, EXCHANGE, EXCHANGE_OWN, FIRM,
+    FIRM_OWN, NODE, OPERATOR, PLATFORM, PLATFORM_OWN, PROVINCE, PROVINCE_OWN, Port, REGISTRY, Rule,
+    Scope, client, peer,
 };
 
-const EVERY_ROLE: &[(Role, Scope)] =
-    &[REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, AUDITOR, NODE, PROVINCE, PLATFORM, DISPLAY];
-const BUT_DISPLAYS: &[(Role, Scope)] =
-    &[REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, AUDITOR, NODE, PROVINCE, PLATFORM];
-const MARKET: &[(Role, Scope)] = &[REGISTRY, EXCHANGE, BANK, FIRM, AUDITOR, PROVINCE, DISPLAY];
+const EVERY_ROLE: &[(Role, Scope)] = &[
+    REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, AUDITOR, NODE, PROVINCE, PLATFORM, DISPLAY, BRIDGE,
+    CLEARING,
+];
+const MARKET: &[(Role, Scope)] =
+    &[REGISTRY, EXCHANGE, BANK, FIRM, AUDITOR, PROVINCE, DISPLAY, CLEARING];
 const COMPLIANCE_READERS: &[(Role, Scope)] = &[REGISTRY, AUDITOR, FIRM_OWN, PROVINCE_OWN];
 const HOLDERS: &[(Role, Scope)] = &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN];
-const PUBLIC: &[(Role, Scope)] =
-    &[REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, AUDITOR, PROVINCE, PLATFORM, DISPLAY];
+const PUBLIC: &[(Role, Scope)] = &[
+    REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, AUDITOR, PROVINCE, PLATFORM, DISPLAY, BRIDGE,
+    CLEARING,
+];
 const JOURNAL_READERS: &[(Role, Scope)] =
     &[REGISTRY, EXCHANGE, BANK, FIRM, AUDITOR, PROVINCE, PLATFORM];
 const DAY_READERS: &[(Role, Scope)] = &[REGISTRY, EXCHANGE, AUDITOR];
@@ -87,9 +91,27 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.ComplianceService/ListSurrenders", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListAllocations", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListCarryOvers", &[REGISTRY, AUDITOR, FIRM_OWN]),
-    client("registry.v1.ComplianceService/ListCancellations", BUT_DISPLAYS),
+    client("registry.v1.ComplianceService/ListCancellations", EVERY_ROLE),
     client("registry.v1.ComplianceService/ListReorganisations", PUBLIC),
     client("registry.v1.ParameterService/ListParameters", PUBLIC),
+    client("registry.v1.AuctionService/ListAuctions", DAY_READERS),
+    client(
+        "registry.v1.OffsetService/ListOffsets",
+        &[REGISTRY, AUDITOR, BRIDGE, FIRM_OWN, PROVINCE_OWN],
+    ),
+    client("registry.v1.OffsetService/ListOffsetInstructions", &[REGISTRY, AUDITOR, BRIDGE]),
+    client("registry.v1.CarryOverService/GetCarryOverLimit", &[REGISTRY, AUDITOR, FIRM_OWN]),
+    client(
+        "registry.v1.CarryOverService/ListCarryOverApplications",
+        &[REGISTRY, AUDITOR, FIRM_OWN],
+    ),
+    client("registry.v1.ConsentService/ListConsents", HOLDERS),
+    client("registry.v1.ConsentService/GetConsentedObligations", &[BANK_OWN]),
+    client("registry.v1.LockService/ListLocks", &[REGISTRY, AUDITOR, FIRM_OWN, CLEARING_OWN]),
+    client("registry.v1.PublicationService/GetDailyReport", PUBLIC),
+    client("registry.v1.PublicationService/ListCompositeIndex", PUBLIC),
+    client("registry.v1.PublicationService/ListSurrenderStatus", PUBLIC),
+    client("registry.v1.PublicationService/GetComplianceSummary", PUBLIC),
     client("registry.v1.QueryService/GetOverview", HOLDERS),
     client("registry.v1.QueryService/GetBalancesAt", HOLDERS),
     client("registry.v1.QueryService/GetPeriodStatement", HOLDERS),

@@ -90,8 +90,13 @@ fn a_display_reads_what_is_public_and_nothing_else_of_the_registry() {
         "PriceService/GetDailyPrice",
         "PriceService/ListDailyPrices",
         "PriceService/GetPriceBoard",
+        "ComplianceService/ListCancellations",
         "ComplianceService/ListReorganisations",
         "ParameterService/ListParameters",
+        "PublicationService/GetDailyReport",
+        "PublicationService/ListCompositeIndex",
+        "PublicationService/ListSurrenderStatus",
+        "PublicationService/GetComplianceSummary",
         "QueryService/ListInstrumentTotals",
         "QueryService/ListCandles",
     ];

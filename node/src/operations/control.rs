@@ -76,18 +76,29 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
 }
 
 /// What some content asks for, if this version knows it.
-fn content(bytes: &[u8]) -> Option<Content> {
+pub(crate) fn content(bytes: &[u8]) -> Option<Content> {
     ControlledCommand::decode(bytes).ok()?.command
 }
 
-/// Whether the content is a matter of operators.
-pub(crate) fn is_of_operators(bytes: &[u8]) -> bool {
-    content(bytes).as_ref().is_some_and(table::is_of_operators)
+/// Whose matter some content is.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Matter {
+    /// Who may propose it beside officers.
+    pub(crate) party: Option<Party>,
+    pub(crate) is_of_operators: bool,
 }
 
-/// Who may propose the content beside officers, because it is their own matter.
-pub(crate) fn party_of(bytes: &[u8]) -> Option<Party> {
-    content(bytes).as_ref().and_then(table::party)
+impl Matter {
+    pub(crate) fn of(content: Option<&Content>) -> Self {
+        content.map_or_else(Self::default, |content| Self {
+            party: table::party(content),
+            is_of_operators: table::is_of_operators(content),
+        })
+    }
+
+    pub(crate) fn of_bytes(bytes: &[u8]) -> Self {
+        Self::of(content(bytes).as_ref())
+    }
 }
 
 /// A leader proposes it when something has had its time.

@@ -15,7 +15,7 @@ mod table;
 use registry_ledger::{Command, Entry, LedgerTime, Reason, Rejection, Request};
 use registry_proto::storage::{LogBatch, LogCommand};
 
-pub(crate) use control::{is_of_operators, party_of};
+pub(crate) use control::{Matter, content};
 pub(crate) use table::{account_named, caller, takes_long};
 
 /// A command of a log entry as the ledger takes it.

@@ -18,7 +18,7 @@ pub(crate) struct Operation {
 /// what decodes the command, who may call it, whose matter it is, and the list that tests
 /// walk. The tag is the command's in `LogCommand`, `Name` there and in the service, unless
 /// the RPC has a name of its own. `of` names whose matter it is, an account's, a bank's,
-/// a province's or a platform's: without it the operation is about nobody in particular. An
+/// a clearing house's, a province's or a platform's: without it the operation is about nobody in particular. An
 /// operation `takes long` if its work grows with the accounts of the market, the trades of
 /// the day, or what one command may hold. `since` is the version of the rules that brings it;
 /// what the first release had goes without. `with request`: the decoder reads the client's
@@ -147,6 +147,9 @@ macro_rules! controlled {
 macro_rules! caller_of {
     (account, $call:ident, $id:expr) => {
         Caller::of_account($call, $id)
+    };
+    (house, $call:ident, $id:expr) => {
+        Caller::of_account_or_house($call, $id)
     };
     (bank, $call:ident, $id:expr) => {
         Caller::of_bank($call, $id)

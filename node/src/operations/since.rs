@@ -42,6 +42,14 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.AccountKind", numbers: &[4], since: 8 },
     Later { of: "registry.v1.NonTradeTransfer", numbers: &[8, 9], since: 8 },
     Later { of: "registry.v1.ParameterName", numbers: &[15, 16], since: 8 },
+    Later { of: "registry.v1.TradeKind", numbers: &[3], since: 9 },
+    Later { of: "registry.v1.ApplySurrenderRequest", numbers: &[6], since: 9 },
+    Later { of: "registry.v1.FirmOrder", numbers: &[12], since: 9 },
+    Later {
+        of: "registry.v1.ParameterName",
+        numbers: &[17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34],
+        since: 9,
+    },
 ];
 
 /// Commands say it in their own table.

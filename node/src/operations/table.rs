@@ -9,12 +9,12 @@ use super::request::request;
 use super::rows::{Operation, caller_of, controlled, decoded, operations, party, rpc, since};
 use super::{control, request as asked};
 use crate::decode::{
-    account, cash, cluster, compliance, holder, inclusive, instrument, parameter, pledge, repo,
-    settlement,
+    account, carry_over, cash, cluster, compliance, holder, inclusive, instrument, lock, offset,
+    parameter, pledge, repo, settlement, trading,
 };
 use crate::security::policy::{
-    BANK, BANK_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR, PLATFORM_OWN, PROVINCE_OWN,
-    REGISTRY, Rule, client,
+    BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
+    PLATFORM_OWN, PROVINCE_OWN, REGISTRY, Rule, client,
 };
 use crate::security::{AccessError, Caller, Party};
 
@@ -47,6 +47,9 @@ operations! {
             of account |asked| asked.account_id;
         79 ReportBalance: cash::report_balance, by &[REGISTRY, BANK_OWN],
             of bank |asked| asked.bank_id;
+        80 ReturnTonnes: cash::return_tonnes, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 9;
+        81 ChargeTradingFees: cash::trading_fees, by &[REGISTRY], takes long, since 9;
     }
     InstrumentService {
         15 RegisterInstrument: instrument::register, by &[REGISTRY];
@@ -114,6 +117,36 @@ operations! {
         93 DeclineHelp: compliance::decline_help, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id, since 7;
     }
+    AuctionService {
+        34 AnnounceAuction: trading::announce, by &[EXCHANGE], since 9;
+    }
+    OffsetService {
+        94 ReceiveOffset: offset::receive, by &[BRIDGE], since 9;
+        95 ReleaseOffset: offset::release, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 9;
+        96 AnswerInstruction: offset::answer, by &[BRIDGE], since 9;
+    }
+    CarryOverService {
+        97 ApplyCarryOver: carry_over::apply, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 9;
+        98 DeclineCarryOver: carry_over::decline, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 9;
+    }
+    ConsentService {
+        99 SetConsent: compliance::consent, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 9;
+    }
+    LockService {
+        100 OfferLock: lock::offer, by &[FIRM_OWN], of account |asked| asked.account_id, since 9;
+        101 WithdrawLock: lock::withdraw, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 9;
+        102 AcceptLock: lock::accept, by &[CLEARING_OWN],
+            of house |asked| asked.house_account_id, since 9;
+        103 ReleaseLock: lock::release, by &[CLEARING_OWN],
+            of house |asked| asked.house_account_id, since 9;
+        104 TakeLock: lock::take, by &[CLEARING_OWN],
+            of house |asked| asked.house_account_id, since 9;
+    }
     InclusiveService {
         120 OpenInclusiveAccounts: inclusive::open, by &[PLATFORM_OWN],
             of platform |asked| &asked.platform, takes long;
@@ -169,6 +202,12 @@ controlled! {
     24 NonTradeTransfer: compliance::transfer, of province |order| order.province;
     25 EntrustedSurrender: compliance::entrusted, of province |order| order.province,
         about account |order| order.account_id, since 7;
+    26 CarryOverLimits: carry_over::limits, since 9;
+    27 CarryOverProcessing: carry_over::processing, since 9;
+    28 AuthorityAuction: trading::authority_auction, of province |order| order.province, since 9;
+    29 PreviousClose: trading::previous_close, of exchange |_order| true, since 9;
+    30 EarlierTotals: trading::earlier_totals, since 9;
+    31 Payout: cash::payout, since 9;
     40 InclusiveQuota: inclusive::quota;
     50 CityLeave: cluster::city_leave, by operators;
     51 CityReturn: cluster::city_return, by operators;

@@ -33,8 +33,12 @@ pub(crate) enum Role {
     Province,
     /// An inclusive platform (碳普惠平台); credits its persons' grams.
     Platform,
-    /// A screen in a hall: reads prices, and nothing else.
+    /// A screen in a hall: reads what is public, and nothing else.
     Display,
+    /// Carries messages to and from the registry of CCER.
+    Bridge,
+    /// A clearing house; its name is its account id.
+    Clearing,
 }
 
 /// A role with a name: one certificate holder.
@@ -82,7 +86,7 @@ pub(crate) enum AccessError {
 
 impl Role {
     /// Every role, in the order of the access table.
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::Registry,
         Self::Exchange,
         Self::Bank,
@@ -93,6 +97,8 @@ impl Role {
         Self::Province,
         Self::Platform,
         Self::Display,
+        Self::Bridge,
+        Self::Clearing,
     ];
 
     /// The word in certificates and actors.
@@ -108,12 +114,14 @@ impl Role {
             Self::Province => "province",
             Self::Platform => "platform",
             Self::Display => "display",
+            Self::Bridge => "bridge",
+            Self::Clearing => "clearing",
         }
     }
 
     /// Names of these roles are numbers, so that they compare with ids.
     fn has_numeric_name(self) -> bool {
-        matches!(self, Self::Node | Self::Bank | Self::Firm | Self::Province)
+        matches!(self, Self::Node | Self::Bank | Self::Firm | Self::Province | Self::Clearing)
     }
 }
 
@@ -242,6 +250,18 @@ impl Caller {
             Scope::Own | Scope::All => Ok(caller),
             Scope::Names => Err(caller.denied("read accounts")),
         }
+    }
+
+    /// The same where a clearing house may call too, for its own account.
+    pub(crate) fn of_account_or_house(
+        extensions: &Extensions,
+        account_id: u64,
+    ) -> Result<Self, AccessError> {
+        let caller = Self::any(extensions)?;
+        if caller.is(Role::Clearing, account_id) {
+            return Ok(caller);
+        }
+        Self::of_account(extensions, account_id)
     }
 
     /// The caller of an RPC about one bank: a bank may ask for itself only.

@@ -58,6 +58,9 @@ pub(crate) const PROVINCE_OWN: (Role, Scope) = (Role::Province, Scope::Own);
 pub(crate) const NODE: (Role, Scope) = (Role::Node, Scope::All);
 pub(crate) const PLATFORM: (Role, Scope) = (Role::Platform, Scope::All);
 pub(crate) const PLATFORM_OWN: (Role, Scope) = (Role::Platform, Scope::Own);
+pub(crate) const BRIDGE: (Role, Scope) = (Role::Bridge, Scope::All);
+pub(crate) const CLEARING: (Role, Scope) = (Role::Clearing, Scope::All);
+pub(crate) const CLEARING_OWN: (Role, Scope) = (Role::Clearing, Scope::Own);
 pub(crate) const DISPLAY: (Role, Scope) = (Role::Display, Scope::All);
 
 impl Rule {

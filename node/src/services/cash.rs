@@ -29,6 +29,8 @@ impl CashService for Cash {
         return_suspense: ReturnSuspense(ReturnSuspenseRequest) -> PotsReply;
         fund_reserve: FundReserve(FundReserveRequest) -> PotsReply;
         repay_reserve: RepayReserve(RepayReserveRequest) -> RepayReserveReply;
+        charge_trading_fees: ChargeTradingFees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
+        return_tonnes: ReturnTonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
         report_balance: ReportBalance(ReportBalanceRequest) -> ReportBalanceReply;
     }
 

@@ -2,25 +2,28 @@
 
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
-    ComplianceReceipt, InclusiveReceipt, Proposal, ProposalId, Reason, Receipt, Rejection,
+    ComplianceReceipt, InclusiveReceipt, MarketReceipt, Proposal, ProposalId, Quantity, Reason,
+    Receipt, Rejection,
 };
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::control_service_server::ControlService;
+use registry_proto::registry::controlled_command::Command as Content;
 use registry_proto::registry::{
-    AccountsOpened, ApproveReply, ApproveRequest, Consistency, ControlReply, DeclineRequest,
-    EntrustedDone, ListProposalsReply, ListProposalsRequest, ProposeReply, ProposeRequest,
-    Topology, TradeCovered, WithdrawRequest,
+    AccountsOpened, ApproveReply, ApproveRequest, CarryOverLimitsFixed, CarryOversProcessed,
+    Consistency, ControlReply, DeclineRequest, EntrustedDone, ListProposalsReply,
+    ListProposalsRequest, ProposeReply, ProposeRequest, Topology, TradeCovered, WithdrawRequest,
 };
 use registry_proto::storage::Approve;
 use registry_proto::storage::log_command::Command;
 use tonic::{Request, Response, Status};
 
-use crate::operations::{is_of_operators, party_of};
+use crate::operations::{self, Matter};
 use crate::security::{AccessError, Caller, Role, Scope};
 use crate::services::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::writes::Reply as _;
 use crate::services::{
-    encode, encode_cluster, encode_compliance, encode_pledge, holder, inclusive, parameter, repo,
+    auction, carry_over, encode, encode_cluster, encode_compliance, encode_pledge, holder,
+    inclusive, lock, parameter, publication, repo,
 };
 
 /// Proposals of a page, at most and when the caller does not say.
@@ -38,7 +41,7 @@ impl ControlService for Control {
         request: Request<ProposeRequest>,
     ) -> Result<Response<ProposeReply>, Status> {
         let caller = Caller::of_party(request.extensions())?;
-        require_own_matter(&caller, &request.get_ref().content)?;
+        require_own_matter(&caller, Matter::of_bytes(&request.get_ref().content))?;
         let command = Command::Propose(request.into_inner());
         let (stamp, receipt) = self.0.write(&caller, command).await?;
         Ok(Response::new(ProposeReply::of(stamp, receipt)?))
@@ -58,8 +61,12 @@ impl ControlService for Control {
                 Ok(ledger.proposal(id).map(|open| open.content.clone()).unwrap_or_default())
             })
             .await?;
+        let decoded = operations::content(&content);
         if !content.is_empty() {
-            require_own_matter(&caller, &content)?;
+            require_own_matter(&caller, Matter::of(decoded.as_ref()))?;
+        }
+        if let Some(Content::CarryOverLimits(order)) = decoded {
+            carry_over::check_holdings(&self.0, order).await?;
         }
         let approve = Approve { request: Some(message), content: content.into() };
         let (stamp, receipt) = self.0.write(&caller, Command::Approve(approve)).await?;
@@ -91,6 +98,8 @@ impl ControlService for Control {
                 Approved::Platform(inclusive::encode_platform(&view))
             }
             Receipt::Parameter(row) => Approved::Parameter(parameter::row(&row)),
+            Receipt::ControlAccounts(bank, pots) => Approved::Pots(encode::pots(bank, &pots)),
+            Receipt::Market(receipt) => approved_of_market(*receipt)?,
             Receipt::Done => Approved::Topology(self.topology().await?),
             Receipt::Freeze { freeze, account, frozen, stayed } => {
                 Approved::Freeze(encode_pledge::freeze_step(freeze, account, frozen, &stayed))
@@ -103,7 +112,6 @@ impl ControlService for Control {
             | Receipt::Trade(_)
             | Receipt::Delivered { .. }
             | Receipt::Proposed { .. }
-            | Receipt::ControlAccounts(..)
             | Receipt::Repaid { .. }
             | Receipt::Proceeds { .. }
             | Receipt::Reported { .. }
@@ -121,7 +129,7 @@ impl ControlService for Control {
         let caller = Caller::of_party(request.extensions())?;
         let message = request.into_inner();
         let id = ProposalId(message.proposal_id);
-        let (_, content) = self
+        let (_, matter) = self
             .0
             .read(Consistency::Linearizable.into(), |ledger| {
                 // Whose matter it is can only be told once there is one.
@@ -129,11 +137,11 @@ impl ControlService for Control {
                     let message = format!("nothing was proposed under {} yet", id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
                 }
-                Ok(ledger.proposal(id).map(|open| open.content.clone()))
+                Ok(ledger.proposal(id).map(|open| Matter::of_bytes(&open.content)))
             })
             .await?;
-        if let Some(content) = content {
-            require_own_matter(&caller, &content)?;
+        if let Some(matter) = matter {
+            require_own_matter(&caller, matter)?;
         }
         self.done(&caller, Command::Decline(message)).await
     }
@@ -154,7 +162,8 @@ impl ControlService for Control {
         let caller = Caller::of_party(request.extensions())?;
         let own = (caller.scope == Scope::Own).then(|| caller.principal.actor());
         let decides = |open: &Proposal| {
-            caller.principal.role == Role::Firm && caller.is_party(party_of(&open.content))
+            caller.principal.role == Role::Firm
+                && caller.is_party(Matter::of_bytes(&open.content).party)
         };
         let operator = caller.principal.role == Role::Operator;
         let message = request.into_inner();
@@ -166,7 +175,7 @@ impl ControlService for Control {
                 let (mut page, mut bytes, mut more) = (Vec::new(), 0, false);
                 let visible = |open: &&Proposal| {
                     own.as_ref().is_none_or(|own| *own == open.maker || decides(open))
-                        && (!operator || is_of_operators(&open.content))
+                        && (!operator || Matter::of_bytes(&open.content).is_of_operators)
                 };
                 for open in ledger.proposals_after(after).filter(visible) {
                     bytes += open.content.len();
@@ -189,9 +198,34 @@ impl ControlService for Control {
 }
 
 /// Refuses content that is not the caller's to propose or decide.
-fn require_own_matter(caller: &Caller, content: &[u8]) -> Result<(), AccessError> {
-    caller.require_party(party_of(content))?;
-    caller.require_control_of_cluster(is_of_operators(content))
+fn require_own_matter(caller: &Caller, matter: Matter) -> Result<(), AccessError> {
+    caller.require_party(matter.party)?;
+    caller.require_control_of_cluster(matter.is_of_operators)
+}
+
+fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
+    Ok(match &receipt {
+        MarketReceipt::Limits { limits } => Approved::CarryOverLimits(CarryOverLimitsFixed {
+            limits: limits.iter().map(carry_over::limit).collect(),
+        }),
+        MarketReceipt::Processed { applications } => Approved::CarryOvers(CarryOversProcessed {
+            applications: applications.iter().map(carry_over::application).collect(),
+        }),
+        MarketReceipt::Auction { number, notice } => {
+            Approved::Auction(auction::auction(*number, notice, Quantity(0)))
+        }
+        MarketReceipt::EarlierTotals { totals } => {
+            Approved::EarlierTotals(publication::earlier_totals(totals))
+        }
+        MarketReceipt::Lock { lock } => Approved::Lock(lock::lock(lock)),
+        // No answer to what needs a checker.
+        MarketReceipt::Offset { .. }
+        | MarketReceipt::Instruction { .. }
+        | MarketReceipt::Application { .. }
+        | MarketReceipt::Consent { .. }
+        | MarketReceipt::TonnesReturned { .. }
+        | MarketReceipt::FeesCharged { .. } => return Err(unexpected(&receipt.into())),
+    })
 }
 
 impl Control {

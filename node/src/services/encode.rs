@@ -85,6 +85,7 @@ pub(super) fn instrument(view: &InstrumentView) -> proto::Instrument {
         cancelled_tco2e: view.retired.cancelled.0,
         carried_out_tco2e: view.retired.carried_out.0,
         recalled_tco2e: view.retired.recalled.0,
+        code: view.code.published(),
         usable_until_date: view.usable_until.map(|date| date.to_string()).unwrap_or_default(),
     }
 }
@@ -164,6 +165,7 @@ pub(super) fn trade(trade: &Trade) -> proto::Trade {
         kind: match trade.kind {
             TradeKind::Listed => proto::TradeKind::Listed,
             TradeKind::Block => proto::TradeKind::Block,
+            TradeKind::Auction => proto::TradeKind::Auction,
         }
         .into(),
         instrument: trade.instrument.to_string(),
@@ -244,6 +246,10 @@ pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
         listed_yuan: format_yuan(price.listed_amount),
         block_tco2e: price.block_quantity.0,
         block_yuan: format_yuan(price.block_amount),
+        auction_tco2e: price.auction.quantity.0,
+        auction_yuan: format_yuan(price.auction.amount),
+        opening_price_yuan: format_price(price.open.unwrap_or(price.previous_close)),
+        code: price.instrument.published(),
         settled: price.settled,
         ..proto::DailyPrice::default()
     }

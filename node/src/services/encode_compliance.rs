@@ -42,10 +42,11 @@ pub(super) fn surrender(entry: &Surrender) -> proto::Surrender {
         SurrenderState::Approved => proto::SurrenderState::Approved,
         SurrenderState::Declined => proto::SurrenderState::Declined,
         SurrenderState::Asked => proto::SurrenderState::Asked,
+        SurrenderState::Confirming => proto::SurrenderState::Confirming,
     };
     let entrusted_by = match &entry.giver {
         Some(Giver::Province { document, .. }) => Some(document.clone()),
-        Some(Giver::Helper { .. }) | None => None,
+        Some(Giver::Helper { .. } | Giver::OtherRegistry { .. }) | None => None,
     };
     proto::Surrender {
         surrender_id: entry.number,
@@ -61,6 +62,7 @@ pub(super) fn surrender(entry: &Surrender) -> proto::Surrender {
         helper_account_id: entry.helper().map_or(0, |helper| helper.0.into()),
         entrusted: entrusted_by.is_some(),
         document: entrusted_by.unwrap_or_default(),
+        offset_id: entry.offset().unwrap_or_default(),
     }
 }
 

@@ -212,6 +212,47 @@ events! {
     RepoReturnMissed { repo_id: repo, seller_account: seller, buyer_account: buyer, shortage: reason };
     RepoFailed { repo_id: repo, seller_account: seller, buyer_account: buyer, shortage: reason };
     RepoExpired { repo_id: repo, seller_account: seller, buyer_account: buyer };
+    ReserveToppedUp { date: date, trade_number: trade };
+    TonnesCovered {
+        date: date, trade_number: trade, account_id: account, instrument: instrument,
+        owed_tco2e: owed
+    };
+    TonnesReturned { account_id: account, instrument: instrument, owed_tco2e: owed };
+    PaidOut { document: document };
+    TradingFeesCharged { account_id: account, through_date: through, fee_yuan: fee };
+    AuctionAnnounced { auction_number: auction, notice: notice };
+    PreviousCloseSet { date: date, instrument: instrument, price_yuan: price, document: document };
+    EarlierTotalsSet { totals: totals };
+    LockOffered {
+        lock_id: lock, account_id: account, house_account_id: house, instrument: instrument,
+        quantity_tco2e: quantity, reference: reference
+    };
+    LockAccepted { lock_id: lock, account_id: account, house_account_id: house };
+    LockReleased { lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left };
+    LockTaken {
+        lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left,
+        document: document
+    };
+    ConsentSet { account_id: account, bank_id: bank, until_date: until };
+    OffsetReceived { offset_id: offset, item: item, refusal: refusal };
+    OffsetApplied {
+        surrender_id: surrender, offset_id: offset, account_id: account, province: province,
+        year: year, quantity_tco2e: quantity
+    };
+    OffsetInstructed {
+        instruction_id: instruction, offset_id: offset, account_id: account, part: part, kind: kind,
+        quantity_tco2e: quantity, surrender_id: surrender, reason: reason
+    };
+    OffsetAnswered {
+        instruction_id: instruction, account_id: account, refused: is_refused, answer: answer
+    };
+    CarryOverLimitFixed { limit: limit };
+    CarryOverApplied {
+        application_id: application, account_id: account, from_instrument: from, to_instrument: to,
+        quantity_tco2e: quantity
+    };
+    CarryOverProcessed { application_id: application, carry_over_id: carry_over, document: document };
+    CarryOverDeclined { application_id: application, reason: reason };
     ClusterChanged {
         change: change, node_id: node_id, city: city, recovery_epoch: recovery_epoch, note: note
     };

@@ -5,12 +5,15 @@
 
 mod account;
 mod alarms;
+mod auction;
 mod backup;
+mod carry_over;
 mod cash;
 mod cash_flow;
 mod cluster;
 mod compliance;
 mod compliance_document;
+mod consent;
 mod control;
 mod deliver_day;
 mod encode;
@@ -28,10 +31,14 @@ mod health;
 mod holder;
 mod inclusive;
 mod instrument;
+mod lock;
 pub(crate) mod metrics;
+mod offset;
+mod page;
 mod parameter;
 mod pledge;
 mod price;
+mod publication;
 mod query;
 mod reading;
 #[cfg(test)]
@@ -55,17 +62,23 @@ use std::time::Duration;
 use backup::Pins;
 use gateway::{Gateway, LONG_READS};
 use registry_proto::registry::account_service_server::AccountServiceServer;
+use registry_proto::registry::auction_service_server::AuctionServiceServer;
 use registry_proto::registry::backup_service_server::BackupServiceServer;
+use registry_proto::registry::carry_over_service_server::CarryOverServiceServer;
 use registry_proto::registry::cash_service_server::CashServiceServer;
 use registry_proto::registry::cluster_service_server::ClusterServiceServer;
 use registry_proto::registry::compliance_service_server::ComplianceServiceServer;
+use registry_proto::registry::consent_service_server::ConsentServiceServer;
 use registry_proto::registry::control_service_server::ControlServiceServer;
 use registry_proto::registry::event_service_server::EventServiceServer;
 use registry_proto::registry::inclusive_service_server::InclusiveServiceServer;
 use registry_proto::registry::instrument_service_server::InstrumentServiceServer;
+use registry_proto::registry::lock_service_server::LockServiceServer;
+use registry_proto::registry::offset_service_server::OffsetServiceServer;
 use registry_proto::registry::parameter_service_server::ParameterServiceServer;
 use registry_proto::registry::pledge_service_server::PledgeServiceServer;
 use registry_proto::registry::price_service_server::PriceServiceServer;
+use registry_proto::registry::publication_service_server::PublicationServiceServer;
 use registry_proto::registry::query_service_server::QueryServiceServer;
 use registry_proto::registry::recovery_service_server::RecoveryServiceServer;
 use registry_proto::registry::repo_service_server::RepoServiceServer;
@@ -102,6 +115,12 @@ const SERVICES: &[&str] = &[
     "registry.v1.InclusiveService",
     "registry.v1.RepoService",
     "registry.v1.ParameterService",
+    "registry.v1.AuctionService",
+    "registry.v1.CarryOverService",
+    "registry.v1.ConsentService",
+    "registry.v1.LockService",
+    "registry.v1.OffsetService",
+    "registry.v1.PublicationService",
 ];
 
 /// A chunk and more can be on its way while the log is busy, so that the
@@ -239,6 +258,12 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
     let repos = RepoServiceServer::new(repo::Repos(gateway.clone()));
     let inclusive = InclusiveServiceServer::new(inclusive::Inclusive(gateway.clone()));
     let backups = BackupServiceServer::new(backup::Backups::new(gateway.clone(), pins));
+    let auctions = AuctionServiceServer::new(auction::Auctions(gateway.clone()));
+    let carry_overs = CarryOverServiceServer::new(carry_over::CarryOvers(gateway.clone()));
+    let consents = ConsentServiceServer::new(consent::Consents(gateway.clone()));
+    let locks = LockServiceServer::new(lock::Locks(gateway.clone()));
+    let offsets = OffsetServiceServer::new(offset::Offsets(gateway.clone()));
+    let publications = PublicationServiceServer::new(publication::Publications(gateway.clone()));
     let routes = Routes::new(accounts.max_decoding_message_size(limit))
         .add_service(cash.max_decoding_message_size(limit))
         .add_service(instruments.max_decoding_message_size(limit))
@@ -254,6 +279,12 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
         .add_service(recovery.max_decoding_message_size(limit))
         .add_service(inclusive.max_decoding_message_size(limit))
         .add_service(backups.max_decoding_message_size(limit))
+        .add_service(auctions.max_decoding_message_size(limit))
+        .add_service(carry_overs.max_decoding_message_size(limit))
+        .add_service(consents.max_decoding_message_size(limit))
+        .add_service(locks.max_decoding_message_size(limit))
+        .add_service(offsets.max_decoding_message_size(limit))
+        .add_service(publications.max_decoding_message_size(limit))
         .add_service(repos.max_decoding_message_size(limit));
     Ok(reflection::add_to(routes)?)
 }

@@ -12,7 +12,7 @@ use crate::decode::fields;
 use crate::raft::now_ms;
 use crate::security::Caller;
 use crate::services::gateway::Gateway;
-use crate::services::price::{known_instrument, optional_date};
+use crate::services::price::known_instrument;
 use crate::services::wire_field::OnWire as _;
 
 pub(super) struct Parameters(pub(super) Gateway);
@@ -32,7 +32,7 @@ impl ParameterService for Parameters {
 
 fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParametersReply, Rejection> {
     ledger.require_market_rules()?;
-    let date = optional_date(&asked.date, "date")?.unwrap_or_else(|| today(ledger));
+    let date = fields::any_date(&asked.date, "date")?.unwrap_or_else(|| today(ledger));
     let instrument = match asked.instrument.as_str() {
         "" => Scope::All,
         code => Scope::Instrument(known_instrument(ledger, code)?),

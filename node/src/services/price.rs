@@ -51,8 +51,8 @@ impl PriceService for Prices {
             .0
             .read(message.consistency, |ledger| {
                 let instrument = known_instrument(ledger, &message.instrument)?;
-                let from = optional_date(&message.from_date, "from_date")?;
-                let to = optional_date(&message.to_date, "to_date")?;
+                let from = fields::any_date(&message.from_date, "from_date")?;
+                let to = fields::any_date(&message.to_date, "to_date")?;
                 let mut prices = ledger.daily_prices(instrument, from, to, limit + 1);
                 let next = prices.get(limit).map(|price| price.date.to_string());
                 prices.truncate(limit);
@@ -80,7 +80,7 @@ impl PriceService for Prices {
                     true => None,
                     false => Some(known_instrument(ledger, code)?),
                 };
-                let date = match optional_date(&message.date, "date")? {
+                let date = match fields::any_date(&message.date, "date")? {
                     Some(date) => date,
                     None => ledger.last_day_traded(instrument).ok_or_else(nothing_traded)?,
                 };
@@ -127,8 +127,4 @@ pub(super) fn known_instrument(ledger: &Ledger, code: &str) -> Result<Instrument
     }
     let message = format!("{instrument} is not registered");
     Err(Rejection::new(Reason::WrongInstrument, FIELD, message))
-}
-
-pub(super) fn optional_date(text: &str, field: &str) -> Result<Option<Date>, Rejection> {
-    if text.is_empty() { Ok(None) } else { fields::date(text, field).map(Some) }
 }

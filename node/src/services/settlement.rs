@@ -14,7 +14,6 @@ use crate::decode::fields;
 use crate::security::{Caller, Scope};
 use crate::services::account::unknown_account;
 use crate::services::gateway::{Gateway, page_size};
-use crate::services::price::optional_date;
 use crate::services::writes::writes;
 use crate::services::{deliver_day, encode, settle_trades, submit_trades};
 
@@ -146,7 +145,7 @@ impl SettlementService for Settlement {
         let (stamp, (mut days, more)) = self
             .0
             .read(message.consistency, |ledger| {
-                let before = optional_date(&message.before_date, "before_date")?;
+                let before = fields::any_date(&message.before_date, "before_date")?;
                 let mut days = ledger.days_before(before, limit + 1);
                 let more = days.len() > limit;
                 days.truncate(limit);

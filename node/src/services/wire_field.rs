@@ -3,15 +3,19 @@
 use bytes::Bytes;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
-    AccountId, AccountKind, AllocationKind, Allowance, Authority, BankId, ClusterChange,
-    ComplianceYear, Date, Fen, FreezeId, FreezeTarget, Grams, InclusiveAccountId, InstrumentCode,
-    LedgerTime, ParameterName, PlatformId, PledgeId, PledgeRef, Price, ProposalId, ProvinceCode,
-    Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Trade, TradeNumber, TradeResult,
-    TradeStatus, TransferCause, VoucherId,
+    AccountId, AccountKind, AllocationKind, Allowance, AuctionNotice, Authority, BankId,
+    CarryOverLimit, ClusterChange, ComplianceYear, Date, EarlierTotals, Fen, FreezeId,
+    FreezeTarget, Grams, InclusiveAccountId, InstructionKind, InstrumentCode, LedgerTime,
+    OffsetItem, OffsetRefusal, ParameterName, PlatformId, PledgeId, PledgeRef, Price, ProposalId,
+    ProvinceCode, Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Trade, TradeNumber,
+    TradeResult, TradeStatus, TransferCause, VoucherId,
 };
 use registry_proto::registry as proto;
 
-use crate::services::{encode, encode_compliance, encode_pledge, holder, repo};
+use crate::services::{
+    auction, carry_over, encode, encode_compliance, encode_pledge, holder, offset, publication,
+    repo,
+};
 
 /// A value as a field of this type.
 pub(super) trait OnWire<T> {
@@ -33,6 +37,7 @@ on_wire! {
     bool => bool: |value| *value;
     u32 => u32: |number| *number;
     u64 => u64: |number| *number;
+    Option<u64> => u64: |number| number.unwrap_or_default();
     i64 => i64: |number| *number;
     String => String: |text| text.clone();
     [u8; 32] => Bytes: |hash| encode::digest(*hash);
@@ -72,6 +77,12 @@ on_wire! {
     FreezeTarget => String: |target| encode_pledge::target_kind(target).to_owned();
     Trade => Option<proto::Trade>: |trade| Some(encode::trade(trade));
     Option<Trade> => Option<proto::Trade>: |trade| trade.as_ref().map(encode::trade);
+    InstructionKind => i32: |kind| offset::kind(*kind).into();
+    Option<OffsetRefusal> => i32: |refusal| offset::refusal(*refusal).into();
+    OffsetItem => Option<proto::OffsetItem>: |item| Some(offset::item(item));
+    AuctionNotice => Option<proto::AuctionNotice>: |notice| Some(auction::notice(notice));
+    CarryOverLimit => Option<proto::CarryOverLimit>: |limit| Some(carry_over::limit(limit));
+    EarlierTotals => Option<proto::EarlierTotals>: |of| Some(publication::earlier_totals(of));
     RepoTerms => Option<proto::RepoTerms>: |terms| Some(repo::terms(terms));
     PledgeRef => proto::PledgeParties: |pledge| encode_pledge::parties(pledge);
     PledgeRef => Option<proto::PledgeParties>: |pledge| Some(encode_pledge::parties(pledge));

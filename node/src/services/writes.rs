@@ -2,7 +2,7 @@
 //! reply.
 
 use registry_ledger::amount::format_yuan;
-use registry_ledger::{ComplianceReceipt, InclusiveReceipt, Receipt};
+use registry_ledger::{ComplianceReceipt, InclusiveReceipt, MarketReceipt, Quantity, Receipt};
 use registry_proto::registry as proto;
 use registry_proto::registry::Stamp;
 use registry_proto::storage::log_command::Command;
@@ -10,7 +10,10 @@ use tonic::{Request, Response, Status};
 
 use crate::operations;
 use crate::services::gateway::{Gateway, unexpected};
-use crate::services::{encode, encode_compliance, encode_pledge, inclusive, repo};
+use crate::services::{
+    auction, carry_over, consent, encode, encode_compliance, encode_pledge, inclusive, lock,
+    offset, repo,
+};
 
 /// A reply that says what a receipt says.
 pub(super) trait Reply: Sized {
@@ -88,6 +91,44 @@ replies! {
         voucher: Some(inclusive::voucher(&step))
     };
     RepoReply: Receipt::Repo(step) => { repo: Some(repo::repo(&step)) };
+}
+
+/// The same of a [`MarketReceipt`].
+macro_rules! market_replies {
+    ($($name:ident: $receipt:ident $fields:tt => {$($field:ident: $value:expr),*};)+) => {$(
+        impl Reply for proto::$name {
+            fn of(stamp: Stamp, receipt: Receipt) -> Result<Self, Status> {
+                if let Receipt::Market(market) = &receipt
+                    && let MarketReceipt::$receipt $fields = &**market
+                {
+                    return Ok(Self { stamp: Some(stamp), $($field: $value),* });
+                }
+                Err(unexpected(&receipt))
+            }
+        }
+    )+};
+}
+
+market_replies! {
+    OffsetReply: Offset { offset } => { offset: Some(offset::offset(offset)) };
+    OffsetInstructionReply: Instruction { instruction } => {
+        instruction: Some(offset::instruction(instruction))
+    };
+    CarryOverApplicationReply: Application { application } => {
+        application: Some(carry_over::application(application))
+    };
+    AnnounceAuctionReply: Auction { number, notice } => {
+        auction: Some(auction::auction(*number, notice, Quantity(0)))
+    };
+    LockReply: Lock { lock } => { lock: Some(lock::lock(lock)) };
+    SetConsentReply: Consent { account, bank, until } => {
+        consent: Some(consent::consent(*account, *bank, *until))
+    };
+    ReturnTonnesReply: TonnesReturned { owed } => { owed_tco2e: owed.0 };
+    ChargeTradingFeesReply: FeesCharged { fee, bank, balance } => {
+        fee_yuan: format_yuan(*fee),
+        balance: Some(encode::cash(*bank, balance))
+    };
 }
 
 /// The day as it then stands; none after a step that is about no day.

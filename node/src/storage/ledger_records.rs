@@ -11,8 +11,8 @@ use std::thread;
 use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
-    ACCOUNTS_LIVE, Changes, CorruptRecord, Date, Ledger, Loader, MARKET_RULES, is_dense,
-    record_hash,
+    ACCOUNTS_LIVE, Changes, CorruptRecord, Date, Ledger, Loader, MARKET_RULES, REAL_MARKET,
+    is_dense, record_hash,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
@@ -29,8 +29,10 @@ use crate::env::simulation;
 const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
 /// Latest format of the store that this version writes and reads: it has the records and
-/// answers of version 8 of the rules. Programs without them would take them for damage.
-pub(crate) const MARK_FORMAT: u32 = 6;
+/// answers of version 9 of the rules. Programs without them would take them for damage.
+pub(crate) const MARK_FORMAT: u32 = 7;
+/// The same up to version 8.
+const MARK_FORMAT_WITH_HOLDERS: u32 = 6;
 /// The same with those of version 7 alone.
 const MARK_FORMAT_WITH_PARAMETERS: u32 = 5;
 /// The same without them, and with records of payments.
@@ -325,7 +327,8 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 /// The earliest format that has everything of a ledger: whoever reads that can read it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     match (ledger.rules_version(), ledger.has_payments()) {
-        (ACCOUNTS_LIVE.., _) => MARK_FORMAT,
+        (REAL_MARKET.., _) => MARK_FORMAT,
+        (ACCOUNTS_LIVE, _) => MARK_FORMAT_WITH_HOLDERS,
         (MARKET_RULES, _) => MARK_FORMAT_WITH_PARAMETERS,
         (_, true) => MARK_FORMAT_WITH_PAYMENTS,
         (_, false) => MARK_FORMAT_BEFORE_PAYMENTS,

@@ -59,6 +59,11 @@ impl Day {
         self.sum_of(account, |line| line.turnover)
     }
 
+    /// Whether the next question reads the day back.
+    pub(crate) fn lacks_sums(&self) -> bool {
+        matches!(&self.trades, Kept::Away(away) if away.sales.get().is_none())
+    }
+
     fn sum_of(&self, account: AccountId, part: impl Fn(&Line) -> i64) -> i128 {
         match &self.trades {
             Kept::Here(trades) => {

@@ -2,10 +2,35 @@
 
 use super::days::every;
 use super::legs::own;
-use super::{Edge, End, Moment, Source, balances_at, through};
+use super::{Edge, End, Moment, Source, balances_at, fetch, through};
 use crate::calendar::beijing_day_end;
+use crate::compliance::CarryOverStanding;
 use crate::journal::{EventKind, Position, Posting, Subject};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+
+/// As [`crate::Ledger::carry_over_standing`], without making others wait for the disk: finished
+/// days are added up one after the other before.
+///
+/// # Errors
+/// The same, or when something cannot be read.
+pub fn carry_over_standing<S: Source>(
+    source: &S,
+    account: AccountId,
+    to: InstrumentCode,
+) -> Result<CarryOverStanding, S::Error> {
+    let dates: Vec<_> = source.ledger(|ledger| {
+        let terms = to.vintage_year().map(|vintage| ledger.carry_over_terms(vintage));
+        let counts =
+            |date: &Date| terms.is_some_and(|it| (it.sold_from..=it.cut_off).contains(date));
+        let days = ledger.days.iter().filter(|(date, day)| counts(date) && day.lacks_sums());
+        days.map(|(date, _)| *date).collect()
+    });
+    for date in dates {
+        fetch(source, date)?;
+        source.ledger(|ledger| ledger.days.get(&date).map(|day| day.turnover(account)));
+    }
+    Ok(source.ledger(|ledger| ledger.carry_over_standing(account, to))?)
+}
 
 /// Tonnes of all vintages before `to` at the end of the cut-off in Beijing, or now if that is
 /// earlier: pledged, frozen and locked ones too, but none that were applied for.

@@ -19,7 +19,7 @@ use crate::rejection::Rejection;
 use crate::types::Date;
 
 pub use balances::{AccountBalances, balances_at};
-pub use carry_over::held_for_carry_over;
+pub use carry_over::{carry_over_standing, held_for_carry_over};
 pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use moment::{Edge, End, Moment, through};
 pub use trade::{TradeStep, trade_events, trade_steps};

@@ -83,6 +83,8 @@ codes! {
     DayLate "DAY_LATE" "day-late";
     /// The exchange's clearing of a settlement day is not the registry's.
     DayDisputed "DAY_DISPUTED" "day-late";
+    /// The registry of CCER has not answered for long.
+    BridgeWaits "BRIDGE_WAITS" "bridge-waits";
     /// Every node knows later rules than those in force.
     RulesBehind "RULES_BEHIND" "rolling-upgrade";
 }

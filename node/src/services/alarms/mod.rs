@@ -7,13 +7,15 @@ mod code;
 mod days;
 mod members;
 mod node;
+mod offsets;
 
 pub(crate) use code::Code;
 pub(super) use node::disk;
+use registry_ledger::LedgerTime;
 use registry_proto::registry as proto;
 
 use crate::config::Config;
-use crate::raft::{RaftStatus, Replica};
+use crate::raft::{RaftStatus, Replica, now_ms};
 use crate::security::Certificates;
 
 /// One thing that is wrong.
@@ -45,7 +47,10 @@ pub(super) async fn of(
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
     // Whoever writes does not wait while disks are looked at.
-    let last_day = replica.ledger().read().await.ledger.last_day();
+    let (last_day, instruction) = {
+        let ledger = &replica.ledger().read().await.ledger;
+        (ledger.last_day(), ledger.open_instructions(0).next().cloned())
+    };
     let directory = replica.directory();
     let mut alarms = members::of_epochs(directory);
     // What a retired node knows of the cluster is of the day when it was retired.
@@ -60,6 +65,7 @@ pub(super) async fn of(
     if let Replica::Member(consensus) = replica {
         alarms.extend(node::of_copies(consensus.copies()));
         alarms.extend(last_day.iter().flat_map(days::of));
+        alarms.extend(instruction.and_then(|oldest| offsets::of(&oldest, LedgerTime(now_ms()))));
     }
     alarms
 }

@@ -27,7 +27,7 @@ use crate::services::account::unknown_account;
 use crate::services::find_accounts::is_customer;
 use crate::services::gateway::{Gateway, page_size};
 use crate::services::holder;
-use crate::services::price::{known_instrument, optional_date};
+use crate::services::price::known_instrument;
 use crate::services::reading::Basis;
 use crate::services::{encode, status};
 
@@ -179,8 +179,8 @@ impl QueryService for Queries {
             .0
             .read(message.consistency, |ledger| {
                 let instrument = known_instrument(ledger, &message.instrument)?;
-                let from = optional_date(&message.from_date, "from_date")?;
-                let to = optional_date(&message.to_date, "to_date")?;
+                let from = fields::any_date(&message.from_date, "from_date")?;
+                let to = fields::any_date(&message.to_date, "to_date")?;
                 if from.zip(to).is_some_and(|(from, to)| from > to) {
                     let text = format!("{} is later than {}", message.from_date, message.to_date);
                     return Err(Rejection::new(Reason::PeriodReversed, "to_date", text));

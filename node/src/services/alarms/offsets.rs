@@ -1,0 +1,47 @@
+//! The bridge: while the other registry does not answer, no obligation falls.
+
+use registry_ledger::{LedgerTime, OffsetInstruction};
+
+use super::{Alarm, Code};
+
+/// Longer than a restart of the bridge or of the other registry takes.
+const PATIENCE_MS: i64 = 3_600_000;
+
+/// Of the oldest instruction that is open.
+pub(super) fn of(oldest: &OffsetInstruction, now: LedgerTime) -> Option<Alarm> {
+    let waited_ms = now.0.saturating_sub(oldest.issued_at.0);
+    (waited_ms > PATIENCE_MS).then(|| {
+        let (number, minutes) = (oldest.number, waited_ms / 60_000);
+        let text = format!(
+            "the registry of CCER has not answered instruction {number} for {minutes} minutes: offsets that provinces approved do not count yet"
+        );
+        Alarm::new(Code::BridgeWaits, text)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_ledger::{InstructionKind, InstructionState, Quantity};
+
+    use super::*;
+
+    #[test]
+    fn an_instruction_is_an_alarm_after_an_hour_without_an_answer() {
+        let open = OffsetInstruction {
+            number: 7,
+            offset: 1,
+            reference: "F-1".to_owned(),
+            part: 1,
+            kind: InstructionKind::Cancel,
+            quantity: Quantity(10),
+            surrender: Some(1),
+            state: InstructionState::Open,
+            answer: String::new(),
+            issued_at: LedgerTime(1_000),
+            answered_at: None,
+        };
+        assert_eq!(of(&open, LedgerTime(1_000 + PATIENCE_MS)), None);
+        let alarm = of(&open, LedgerTime(1_001 + PATIENCE_MS)).expect("an alarm");
+        assert!(alarm.text.contains("instruction 7 for 60 minutes"), "{}", alarm.text);
+    }
+}

@@ -1,0 +1,60 @@
+//! Locks for a clearing house.
+
+use registry_ledger::{Lock, LockState};
+use registry_proto::registry as proto;
+use registry_proto::registry::lock_service_server::LockService;
+use tonic::{Request, Response, Status};
+
+use crate::decode::fields;
+use crate::security::Caller;
+use crate::services::gateway::Gateway;
+use crate::services::page::Page;
+use crate::services::wire_field::OnWire as _;
+use crate::services::writes::writes;
+
+pub(super) struct Locks(pub(super) Gateway);
+
+#[tonic::async_trait]
+impl LockService for Locks {
+    writes! {
+        offer_lock: OfferLock(OfferLockRequest) -> LockReply;
+        withdraw_lock: WithdrawLock(WithdrawLockRequest) -> LockReply;
+        accept_lock: AcceptLock(AcceptLockRequest) -> LockReply;
+        release_lock: ReleaseLock(ReleaseLockRequest) -> LockReply;
+        take_lock: TakeLock(TakeLockRequest) -> LockReply;
+    }
+
+    async fn list_locks(
+        &self,
+        request: Request<proto::ListLocksRequest>,
+    ) -> Result<Response<proto::ListLocksReply>, Status> {
+        let asked = *request.get_ref();
+        let _caller = Caller::of_account_or_house(request.extensions(), asked.account_id)?;
+        let number = |lock: &proto::Lock| lock.lock_id;
+        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
+            let account = fields::any_account(asked.account_id, "account_id")?;
+            Ok(ledger.locks_after(account, asked.after_id, limit).into_iter().map(lock).collect())
+        });
+        let Page { stamp, entries: locks, next_after: next_after_id } = page.await?;
+        Ok(Response::new(proto::ListLocksReply { stamp, locks, next_after_id }))
+    }
+}
+
+pub(super) fn lock(lock: &Lock) -> proto::Lock {
+    let state = match lock.state {
+        LockState::Offered => proto::LockState::Offered,
+        LockState::Locked => proto::LockState::Locked,
+        LockState::Ended => proto::LockState::Ended,
+    };
+    proto::Lock {
+        lock_id: lock.number,
+        account_id: lock.account.on_wire(),
+        house_account_id: lock.house.on_wire(),
+        instrument: lock.instrument.on_wire(),
+        quantity_tco2e: lock.quantity.0,
+        taken_tco2e: lock.taken.0,
+        state: state.into(),
+        reference: lock.reference.clone(),
+        offered_at_ms: lock.offered_at.0,
+    }
+}

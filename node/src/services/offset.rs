@@ -1,0 +1,136 @@
+//! Offsets, and the instructions that the bridge carries to the other registry.
+
+use registry_ledger::{
+    EntryFilter, InstructionKind, InstructionState, Offset, OffsetInstruction, OffsetItem,
+    OffsetRefusal,
+};
+use registry_proto::registry as proto;
+use registry_proto::registry::offset_service_server::OffsetService;
+use tonic::{Request, Response, Status};
+
+use crate::decode::fields;
+use crate::security::Caller;
+use crate::services::gateway::Gateway;
+use crate::services::page::Page;
+use crate::services::wire_field::OnWire as _;
+use crate::services::writes::writes;
+
+pub(super) struct Offsets(pub(super) Gateway);
+
+#[tonic::async_trait]
+impl OffsetService for Offsets {
+    writes! {
+        receive_offset: ReceiveOffset(ReceiveOffsetRequest) -> OffsetReply;
+        release_offset: ReleaseOffset(ReleaseOffsetRequest) -> OffsetInstructionReply;
+        answer_instruction: AnswerInstruction(AnswerInstructionRequest) -> OffsetInstructionReply;
+    }
+
+    async fn list_offsets(
+        &self,
+        request: Request<proto::ListOffsetsRequest>,
+    ) -> Result<Response<proto::ListOffsetsReply>, Status> {
+        let asked = *request.get_ref();
+        let _caller =
+            Caller::of_account_in_province(request.extensions(), asked.account_id, asked.province)?;
+        let number = |offset: &proto::Offset| offset.offset_id;
+        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
+            if asked.province != 0 {
+                let province = fields::province(asked.province, "province")?;
+                ledger
+                    .require_firm_of(province, fields::account(asked.account_id, "account_id")?)?;
+            }
+            let account = fields::any_account(asked.account_id, "account_id")?;
+            let filter = EntryFilter { account, province: None };
+            Ok(ledger
+                .offsets_after(filter, asked.after_id, limit)
+                .into_iter()
+                .map(offset)
+                .collect())
+        });
+        let Page { stamp, entries, next_after } = page.await?;
+        Ok(Response::new(proto::ListOffsetsReply {
+            stamp,
+            offsets: entries,
+            next_after_id: next_after,
+        }))
+    }
+
+    async fn list_offset_instructions(
+        &self,
+        request: Request<proto::ListOffsetInstructionsRequest>,
+    ) -> Result<Response<proto::ListOffsetInstructionsReply>, Status> {
+        let _caller = Caller::of(request.extensions())?;
+        let asked = request.into_inner();
+        let number = |entry: &proto::OffsetInstruction| entry.instruction_id;
+        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
+            let found = match asked.only_open {
+                true => ledger.open_instructions(asked.after_id).take(limit).collect(),
+                false => ledger.instructions_after(EntryFilter::default(), asked.after_id, limit),
+            };
+            Ok(found.into_iter().map(instruction).collect())
+        });
+        let Page { stamp, entries: instructions, next_after: next_after_id } = page.await?;
+        Ok(Response::new(proto::ListOffsetInstructionsReply { stamp, instructions, next_after_id }))
+    }
+}
+
+pub(super) fn offset(offset: &Offset) -> proto::Offset {
+    proto::Offset {
+        offset_id: offset.number,
+        item: Some(item(&offset.item)),
+        refusal: refusal(offset.refusal).into(),
+        left_tco2e: offset.left.0,
+        used_tco2e: offset.used.0,
+        received_at_ms: offset.received_at.0,
+    }
+}
+
+pub(super) fn item(item: &OffsetItem) -> proto::OffsetItem {
+    proto::OffsetItem {
+        reference: item.reference.clone(),
+        account_id: item.account.on_wire(),
+        uscc: item.uscc.clone(),
+        project: item.project.clone(),
+        project_name: item.project_name.clone(),
+        project_type: item.project_type.clone(),
+        owner_uscc: item.owner_uscc.clone(),
+        registered_date: item.registered_on.on_wire(),
+        quantity_tco2e: item.quantity.0,
+    }
+}
+
+pub(super) fn refusal(refusal: Option<OffsetRefusal>) -> proto::OffsetRefusal {
+    match refusal {
+        None => proto::OffsetRefusal::Unspecified,
+        Some(OffsetRefusal::NotBound) => proto::OffsetRefusal::NotBound,
+        Some(OffsetRefusal::EmittersProject) => proto::OffsetRefusal::EmittersProject,
+    }
+}
+
+pub(super) fn instruction(entry: &OffsetInstruction) -> proto::OffsetInstruction {
+    let state = match entry.state {
+        InstructionState::Open => proto::OffsetInstructionState::Open,
+        InstructionState::Done => proto::OffsetInstructionState::Done,
+        InstructionState::Refused => proto::OffsetInstructionState::Refused,
+    };
+    proto::OffsetInstruction {
+        instruction_id: entry.number,
+        offset_id: entry.offset,
+        reference: entry.reference.clone(),
+        part: entry.part,
+        kind: kind(entry.kind).into(),
+        quantity_tco2e: entry.quantity.0,
+        surrender_id: entry.surrender.on_wire(),
+        state: state.into(),
+        answer: entry.answer.clone(),
+        issued_at_ms: entry.issued_at.0,
+        answered_at_ms: entry.answered_at.map_or(0, |time| time.0),
+    }
+}
+
+pub(super) fn kind(kind: InstructionKind) -> proto::OffsetInstructionKind {
+    match kind {
+        InstructionKind::Cancel => proto::OffsetInstructionKind::Cancel,
+        InstructionKind::Release => proto::OffsetInstructionKind::Release,
+    }
+}
