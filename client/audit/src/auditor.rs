@@ -7,7 +7,7 @@ use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
-use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS};
+use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, WHOLE_MARKET};
 use super::code::{Date, HolderKind, ParameterName, beijing_days};
 use super::compliance::{self, Compliance, InForce};
 use super::day::{Day, State};
@@ -530,6 +530,27 @@ impl Auditor {
                 let banks = &self.books.banks;
                 self.persons.take(event, |bank| banks.contains_key(&bank))?;
             }
+            EventKind::ReserveToppedUp { .. }
+            | EventKind::TonnesCovered { .. }
+            | EventKind::TonnesReturned { .. }
+            | EventKind::PaidOut { .. }
+            | EventKind::TradingFeesCharged { .. }
+            | EventKind::AuctionAnnounced { .. }
+            | EventKind::PreviousCloseSet { .. }
+            | EventKind::EarlierTotalsSet { .. }
+            | EventKind::LockOffered { .. }
+            | EventKind::LockAccepted { .. }
+            | EventKind::LockReleased { .. }
+            | EventKind::LockTaken { .. }
+            | EventKind::ConsentSet { .. }
+            | EventKind::OffsetReceived { .. }
+            | EventKind::OffsetApplied { .. }
+            | EventKind::OffsetInstructed { .. }
+            | EventKind::OffsetAnswered { .. }
+            | EventKind::CarryOverLimitFixed { .. }
+            | EventKind::CarryOverApplied { .. }
+            | EventKind::CarryOverProcessed { .. }
+            | EventKind::CarryOverDeclined { .. } => {}
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
             EventKind::RepoProposed { .. }
             | EventKind::RepoOpened { .. }
@@ -563,6 +584,30 @@ impl Auditor {
     fn check_in_force(&self, what: &EventKind) -> Checked {
         let since = match what {
             EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
+            EventKind::ParameterSet { name, .. } if *name >= ParameterName::CcerBridge => {
+                WHOLE_MARKET
+            }
+            EventKind::ReserveToppedUp { .. }
+            | EventKind::TonnesCovered { .. }
+            | EventKind::TonnesReturned { .. }
+            | EventKind::PaidOut { .. }
+            | EventKind::TradingFeesCharged { .. }
+            | EventKind::AuctionAnnounced { .. }
+            | EventKind::PreviousCloseSet { .. }
+            | EventKind::EarlierTotalsSet { .. }
+            | EventKind::LockOffered { .. }
+            | EventKind::LockAccepted { .. }
+            | EventKind::LockReleased { .. }
+            | EventKind::LockTaken { .. }
+            | EventKind::ConsentSet { .. }
+            | EventKind::OffsetReceived { .. }
+            | EventKind::OffsetApplied { .. }
+            | EventKind::OffsetInstructed { .. }
+            | EventKind::OffsetAnswered { .. }
+            | EventKind::CarryOverLimitFixed { .. }
+            | EventKind::CarryOverApplied { .. }
+            | EventKind::CarryOverProcessed { .. }
+            | EventKind::CarryOverDeclined { .. } => WHOLE_MARKET,
             EventKind::AccountOpened { holder: HolderKind::Person, .. }
             | EventKind::ParameterSet {
                 name: ParameterName::SecondPerson | ParameterName::Persons,

@@ -134,6 +134,7 @@ pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaite
         EventKind::SurrenderEntrusted { province, .. } => {
             Some(Awaited::Approval { province: Some(*province), by_operators: false })
         }
+        EventKind::PreviousCloseSet { .. } => Some(Awaited::ApprovalForExchange),
         what if needs_checker(what) => {
             let by_operators = is_of_operators(what);
             Some(Awaited::Approval { province: None, by_operators })
@@ -170,6 +171,9 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::Frozen { .. }
         | EventKind::FreezeLifted { .. }
         | EventKind::FreezeExecuted { .. }
+        | EventKind::PaidOut { .. }
+        | EventKind::PreviousCloseSet { .. }
+        | EventKind::EarlierTotalsSet { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needed_for(*change),
         // A court orders it with a document; the pledgee alone needs none.
@@ -177,6 +181,10 @@ fn needs_checker(what: &EventKind) -> bool {
         // Who proposes depends on whose restriction it is: `holders` awaits these approvals,
         // and those of deeds.
         EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,
+        // Many share one approval, or it depends on whose they are: their books await it.
+        EventKind::AuctionAnnounced { .. }
+        | EventKind::CarryOverLimitFixed { .. }
+        | EventKind::CarryOverProcessed { .. } => false,
 
         EventKind::Founded { .. }
         | EventKind::Restored { .. }
@@ -242,6 +250,21 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::HelpApproved { .. }
         | EventKind::HelpDeclined { .. }
         | EventKind::UnitsCancelled { .. } => false,
+        EventKind::ReserveToppedUp { .. }
+        | EventKind::TonnesCovered { .. }
+        | EventKind::TonnesReturned { .. }
+        | EventKind::TradingFeesCharged { .. }
+        | EventKind::LockOffered { .. }
+        | EventKind::LockAccepted { .. }
+        | EventKind::LockReleased { .. }
+        | EventKind::LockTaken { .. }
+        | EventKind::ConsentSet { .. }
+        | EventKind::OffsetReceived { .. }
+        | EventKind::OffsetApplied { .. }
+        | EventKind::OffsetInstructed { .. }
+        | EventKind::OffsetAnswered { .. }
+        | EventKind::CarryOverApplied { .. }
+        | EventKind::CarryOverDeclined { .. } => false,
         EventKind::InclusiveAccountsOpened { .. }
         | EventKind::InclusiveCredited { .. }
         | EventKind::VoucherIssued { .. }

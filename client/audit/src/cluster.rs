@@ -25,7 +25,7 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
 }
 
 /// Newest version of the ledger's rules that this audit knows.
-pub(crate) const RULES_KNOWN: u32 = 8;
+pub(crate) const RULES_KNOWN: u32 = 9;
 
 /// Since this version parameters are dated rows, a year takes the vintages that they name,
 /// a pre-allocation has a limit, and others surrender for a firm.
@@ -34,6 +34,10 @@ pub(crate) const DATED_PARAMETERS: u32 = 7;
 /// Since this version an account has representatives, limits, restrictions and an end, persons
 /// have accounts, mergers are published, and an enforcement can end without a sale.
 pub(crate) const ACCOUNTS_LIVE: u32 = 8;
+
+/// Since this version there are offsets, auctions, a default that is covered, trading fees,
+/// carry-over by application, locks and consents.
+pub(crate) const WHOLE_MARKET: u32 = 9;
 
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;

@@ -46,7 +46,7 @@ codes! {
         Pledged = 4 "pledged";
         /// Frozen.
         Frozen = 5 "frozen";
-        /// Surrender or cancellation that waits for approval.
+        /// A surrender or carry-over that waits, or locked for a clearing house.
         PendingOut = 6 "pending out";
     }
     /// A control account of an instrument: where its tonnes come from and go to.
@@ -263,6 +263,42 @@ codes! {
         SecondPerson = 15 "second-person";
         /// Whether persons open accounts.
         Persons = 16 "persons";
+        /// Whether offsets are taken, and no reductions issued.
+        CcerBridge = 17 "ccer-bridge";
+        /// Reductions that a year takes are registered since then.
+        CcerRegisteredFrom = 18 "ccer-registered-from";
+        /// Reductions from before it are old ones.
+        OldCcerBefore = 19 "old-ccer-before";
+        /// The last day on which old ones are used.
+        OldCcerUntil = 20 "old-ccer-until";
+        /// How long a buyer has to pay.
+        BuyerDeadline = 21 "buyer-deadline";
+        /// How long a seller has to deliver.
+        SellerDeadline = 22 "seller-deadline";
+        /// What pays for a buyer, in order.
+        BuyerCover = 23 "buyer-cover";
+        /// What delivers for a seller, in order.
+        SellerCover = 24 "seller-cover";
+        /// Who keeps the reserve's tonnes.
+        ReserveAccount = 25 "reserve-account";
+        /// Whether a trade that lacks money waits for the reserve.
+        MustCover = 26 "must-cover";
+        /// What both sides pay of a trade.
+        TradingFee = 27 "trading-fee";
+        /// The base of steel, cement and aluminium.
+        CarryOverBaseIndustry = 28 "carry-over-base-industry";
+        /// The first day whose trades count for a carry-over.
+        CarryOverSalesFrom = 29 "carry-over-sales-from";
+        /// The last one, and that of the holdings.
+        CarryOverCutOff = 30 "carry-over-cut-off";
+        /// The last day to apply.
+        CarryOverDeadline = 31 "carry-over-deadline";
+        /// Years whose deadlines a firm must have kept.
+        CarryOverYears = 32 "carry-over-years";
+        /// What the composite index is made of.
+        IndexWeights = 33 "index-weights";
+        /// The fewest firms whose sums are published.
+        MinimumGroup = 34 "minimum-group";
     }
     /// How a trade was made.
     TradeWay {
@@ -270,6 +306,40 @@ codes! {
         Listed = 1 "listed";
         /// 大宗
         Block = 2 "block";
+        /// 单向竞价
+        Auction = 3 "auction";
+    }
+    /// What the applicant of an auction does.
+    AuctionSide {
+        /// Others bid for its tonnes.
+        Sells = 1 "sells";
+        /// Others offer it tonnes.
+        Buys = 2 "buys";
+    }
+    /// Why an item of the other registry can never be used.
+    OffsetRefusal {
+        /// No open emitter has its account number and credit code.
+        NotBound = 1 "not bound";
+        /// The project's owner is an emitter.
+        EmittersProject = 2 "an emitter's project";
+    }
+    /// What the other registry is to do with tonnes.
+    InstructionKind {
+        /// They are used.
+        Cancel = 1 "cancel";
+        /// Their holder has them back.
+        Release = 2 "release";
+    }
+    /// What an emitter makes.
+    Sector {
+        /// 发电
+        Power = 1 "power";
+        /// 钢铁
+        Steel = 2 "steel";
+        /// 水泥
+        Cement = 3 "cement";
+        /// 铝冶炼
+        Aluminium = 4 "aluminium";
     }
 }
 

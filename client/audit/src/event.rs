@@ -2,12 +2,16 @@
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
-    AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, Instrument,
-    ParameterName, RestrictionScope, Shortage, TradeStatus, TransferCause,
+    AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, InstructionKind,
+    Instrument, OffsetRefusal, ParameterName, RestrictionScope, Shortage, TradeStatus,
+    TransferCause,
 };
 use super::posting::Posting;
 use super::repos::RepoTerms;
-use super::terms::{DailyLimits, FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
+use super::terms::{
+    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms,
+};
 use super::trade::TradeLine;
 
 /// Formats: without and with a salt at the end.
@@ -273,6 +277,32 @@ kinds! {
     71 PaymentReferenced { bank: u64, reference: String, }
     /// The pledgor paid on the pledgee's claim.
     72 ClaimPaid { parties: PledgeParties, fen: i64, left_fen: i64, }
+    /// Fees went into the reserve, which the next event uses.
+    73 ReserveToppedUp { date: Date, trade: u64, }
+    /// What a seller lacked is in its trading position; the trade is tried next.
+    74 TonnesCovered { date: Date, trade: u64, seller: u64, instrument: Instrument, owed: i64, }
+    /// A seller gave back tonnes that the reserve delivered for it.
+    75 TonnesReturned { account: u64, instrument: Instrument, owed: i64, }
+    /// The registry's own money left the market.
+    76 PaidOut { document: String, }
+    /// An account paid for its trades through a day.
+    77 TradingFeesCharged { account: u64, through: Date, fen: i64, }
+    /// The notice of an auction was entered or replaced.
+    78 AuctionAnnounced { auction: u64, notice: AuctionNotice, }
+    /// An instrument that returns after a gap has a base for its limits.
+    79 PreviousCloseSet { date: Date, instrument: Instrument, price_fen: i64, document: String, }
+    /// What was traded before the registry's first day.
+    80 EarlierTotalsSet { totals: EarlierTotals, }
+    /// A holder set tonnes aside for a clearing house.
+    81 LockOffered { parties: LockParties, instrument: Instrument, tonnes: i64, reference: String, }
+    /// The house agreed.
+    82 LockAccepted { parties: LockParties, }
+    /// Tonnes went back.
+    83 LockReleased { parties: LockParties, left: i64, }
+    /// The house took tonnes.
+    84 LockTaken { parties: LockParties, left: i64, document: String, }
+    /// A bank may see a firm's obligations through a day, or no longer.
+    85 ConsentSet { account: u64, bank: u64, until: Option<Date>, }
     /// An account came to a province.
     90 ProvinceAssigned { account: u64, province: u8, document: String, }
     /// A province's tonnes went to a firm, or some were recalled.
@@ -318,6 +348,29 @@ kinds! {
         surrender: u64, account: u64, province: u8, year: u64, instrument: Instrument,
         tonnes: i64, allocation: u64, document: String,
     }
+    /// The other registry has frozen an item.
+    106 OffsetReceived { offset: u64, item: OffsetItem, refusal: Option<OffsetRefusal>, }
+    /// Tonnes of an offset wait to be surrendered.
+    107 OffsetApplied {
+        surrender: u64, offset: u64, account: u64, province: u8, year: u64, tonnes: i64,
+    }
+    /// The other registry is to cancel or release tonnes.
+    108 OffsetInstructed {
+        instruction: u64, offset: u64, account: Option<u64>, part: u64, kind: InstructionKind,
+        tonnes: i64, surrender: Option<u64>, reason: String,
+    }
+    /// It has done so, or never will.
+    109 OffsetAnswered { instruction: u64, account: Option<u64>, refused: bool, answer: String, }
+    /// A firm may carry over so much.
+    110 CarryOverLimitFixed { limit: CarryOverLimit, }
+    /// Tonnes wait to be carried over.
+    111 CarryOverApplied {
+        application: u64, account: u64, from: Instrument, to: Instrument, tonnes: i64,
+    }
+    /// They are of the later vintage now.
+    112 CarryOverProcessed { application: u64, carry_over: u64, document: String, }
+    /// The firm has them back.
+    113 CarryOverDeclined { application: u64, reason: String, }
     /// A platform may credit more.
     120 InclusiveQuotaGranted { platform: u64, name: String, grams: i64, document: String, }
     /// Persons got accounts.

@@ -63,9 +63,10 @@ pub use auditor::{AuditCounts, Auditor};
 pub use bytes::{DecodeError, Reader, Wire};
 pub use checkpoint::Checkpoint;
 pub use code::{
-    AllocationKind, Authority, CashPart, CashPot, ClusterChange, Date, FreePart, GoodsPot,
-    HolderKind, Instrument, ParameterName, PositionPart, RepoState, RestrictionScope, Shortage,
-    TradeStatus, TradeWay, TransferCause, VoucherState,
+    AllocationKind, AuctionSide, Authority, CashPart, CashPot, ClusterChange, Date, FreePart,
+    GoodsPot, HolderKind, InstructionKind, Instrument, OffsetRefusal, ParameterName, PositionPart,
+    RepoState, RestrictionScope, Sector, Shortage, TradeStatus, TradeWay, TransferCause,
+    VoucherState,
 };
 pub use event::{Event, EventKind};
 // The names that programs know them by.
@@ -81,6 +82,9 @@ pub use posting::Posting;
 pub use registry::{Answer, Registry};
 pub use repos::RepoTerms;
 pub use state::{AuditState, StateError};
-pub use terms::{DailyLimits, FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
+pub use terms::{
+    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms,
+};
 pub use trade::{TradeLine, TradeRange};
 pub use tree::{Tree, leaf_hash};

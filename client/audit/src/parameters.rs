@@ -75,7 +75,7 @@ impl Parameters {
     pub(crate) fn band_bp(&self, way: TradeWay, of: Instrument, day: i64) -> i64 {
         let (name, default) = match way {
             TradeWay::Listed => (Name::ListedBand, 1_000),
-            TradeWay::Block => (Name::BlockBand, 3_000),
+            TradeWay::Block | TradeWay::Auction => (Name::BlockBand, 3_000),
         };
         self.number(name, (Some(of), None), day).unwrap_or(default)
     }
@@ -89,7 +89,7 @@ impl Parameters {
     pub(crate) fn hours(&self, way: TradeWay, of: Instrument, day: i64) -> &[Stretch] {
         let name = match way {
             TradeWay::Listed => Name::ListedHours,
-            TradeWay::Block => Name::BlockHours,
+            TradeWay::Block | TradeWay::Auction => Name::BlockHours,
         };
         self.stretches(name, (Some(of), None), day).unwrap_or(&[(0, 86_400)])
     }
@@ -197,13 +197,35 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
         | Name::BlockThreshold
         | Name::ListedHours
         | Name::BlockHours => ("an instrument, or all", year.is_none()),
-        Name::ClosedDays | Name::SurrenderDeadline | Name::Vintages | Name::ArrearsVintages => {
-            ("a year", instrument.is_none() && year.is_some())
-        }
-        Name::CcerShare | Name::PreAllocationShare | Name::CarryOverBase | Name::CarryOverShare => {
-            ("a year, or all", instrument.is_none())
-        }
-        Name::Repos | Name::SecondPerson | Name::Persons => ("none", (instrument, year) == ALL),
+        Name::ClosedDays
+        | Name::SurrenderDeadline
+        | Name::Vintages
+        | Name::ArrearsVintages
+        | Name::CcerRegisteredFrom
+        | Name::CarryOverSalesFrom
+        | Name::CarryOverCutOff
+        | Name::CarryOverDeadline
+        | Name::CarryOverYears => ("a year", instrument.is_none() && year.is_some()),
+        Name::CcerShare
+        | Name::PreAllocationShare
+        | Name::CarryOverBase
+        | Name::CarryOverShare
+        | Name::CarryOverBaseIndustry => ("a year, or all", instrument.is_none()),
+        Name::Repos
+        | Name::SecondPerson
+        | Name::Persons
+        | Name::CcerBridge
+        | Name::OldCcerBefore
+        | Name::OldCcerUntil
+        | Name::BuyerDeadline
+        | Name::SellerDeadline
+        | Name::BuyerCover
+        | Name::SellerCover
+        | Name::ReserveAccount
+        | Name::MustCover
+        | Name::TradingFee
+        | Name::IndexWeights
+        | Name::MinimumGroup => ("none", (instrument, year) == ALL),
     };
     if fits {
         return Ok(());
@@ -216,7 +238,11 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
 
 /// No row begins on a day that is decided.
 fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64) -> Checked {
-    let goes_by_trade_date = name <= Name::ClosedDays;
+    let goes_by_trade_date = name <= Name::ClosedDays
+        || matches!(
+            name,
+            Name::BuyerDeadline | Name::SellerDeadline | Name::TradingFee | Name::IndexWeights
+        );
     let expected = match last_opened {
         Some(last) if goes_by_trade_date && from <= last => format!("one after {last}"),
         _ if !goes_by_trade_date && from.days() < today => "today or later".to_owned(),

@@ -118,7 +118,26 @@ fn fits(event: &Event) -> bool {
         | EventKind::RepoDeclined { .. }
         | EventKind::RepoReturnMissed { .. }
         | EventKind::RepoFailed { .. }
-        | EventKind::RepoExpired { .. } => postings.is_empty(),
+        | EventKind::RepoExpired { .. }
+        | EventKind::PreviousCloseSet { .. }
+        | EventKind::EarlierTotalsSet { .. }
+        | EventKind::LockAccepted { .. }
+        | EventKind::ConsentSet { .. }
+        | EventKind::OffsetReceived { .. }
+        | EventKind::OffsetApplied { .. }
+        | EventKind::OffsetInstructed { .. }
+        | EventKind::OffsetAnswered { .. }
+        | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
+        // Which exactly follows from the books that judge them.
+        EventKind::TonnesCovered { .. }
+        | EventKind::TonnesReturned { .. }
+        | EventKind::AuctionAnnounced { .. }
+        | EventKind::LockOffered { .. }
+        | EventKind::LockReleased { .. }
+        | EventKind::LockTaken { .. }
+        | EventKind::CarryOverApplied { .. }
+        | EventKind::CarryOverProcessed { .. }
+        | EventKind::CarryOverDeclined { .. } => true,
         // Which exactly, `pledges.rs` and `freezes.rs` say.
         EventKind::PledgeProposed { .. }
         | EventKind::PledgeAccepted { .. }
@@ -154,6 +173,16 @@ fn fits(event: &Event) -> bool {
         }
         EventKind::WithdrawalRejected { .. } => moves(postings, PENDING_OUT, AVAILABLE),
         EventKind::FeeCharged { .. } => moves(postings, AVAILABLE, Place::Pot(CashPot::Fees)),
+        EventKind::TradingFeesCharged { fen: 0, .. } => postings.is_empty(),
+        EventKind::TradingFeesCharged { .. } => {
+            moves(postings, AVAILABLE, Place::Pot(CashPot::Fees))
+        }
+        EventKind::ReserveToppedUp { .. } => {
+            moves(postings, Place::Pot(CashPot::Fees), Place::Pot(CashPot::Reserve))
+        }
+        EventKind::PaidOut { .. } => [CashPot::Fees, CashPot::Reserve]
+            .into_iter()
+            .any(|own| moves(postings, Place::Pot(own), Place::Pot(CashPot::Withdrawn))),
         EventKind::SuspenseDeposited { .. } => {
             moves(postings, OUTSIDE, Place::Pot(CashPot::Suspense))
         }

@@ -1,7 +1,7 @@
-//! What the events of pledges, freezes and limits are about.
+//! What the events of pledges, freezes, limits, offsets, auctions and locks are about.
 
 use super::bytes::{DecodeError, Reader, Wire};
-use super::code::{Date, FreePart, Instrument};
+use super::code::{AuctionSide, Date, FreePart, Instrument, Sector};
 
 /// Values that are their fields in order.
 macro_rules! fields {
@@ -38,6 +38,29 @@ fields! {
     }
     /// What all who act alone may commit of an account in a day.
     + Copy DailyLimits { tonnes: i64, fen: i64, }
+    /// Tonnes of one project that the other registry has frozen for a firm.
+    OffsetItem {
+        reference: String, account: u64, uscc: String, project: String, project_name: String,
+        project_type: String, owner_uscc: String, registered_on: Date, tonnes: i64,
+    }
+    /// What the trades of an auction keep to.
+    AuctionNotice {
+        reference: String, date: Date, instrument: Instrument, side: AuctionSide, applicant: u64,
+        tonnes: i64, lowest_price_fen: i64, highest_price_fen: Option<i64>, hours: String,
+    }
+    /// How much a firm may carry over into a vintage, and what that follows from.
+    CarryOverLimit {
+        account: u64, sector: Sector, held_tonnes: i64, net_sold_tonnes: i64, taken_over: bool,
+        own_deadline: Option<Date>, instrument: Instrument, sold_from: Date, cut_off: Date,
+        limit_tonnes: i64, document: String,
+    }
+    /// Tonnes and fen that were traded in each way before the registry's first day.
+    EarlierTotals {
+        instrument: Instrument, through: Date, listed: (i64, i64), block: (i64, i64),
+        auction: (i64, i64), document: String,
+    }
+    /// A lock and its two parties.
+    + Copy LockParties { lock: u64, holder: u64, house: u64, }
 }
 
 /// What a court freezes.

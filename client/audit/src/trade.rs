@@ -12,7 +12,7 @@ use registry_core::formats::ReadTrade;
 pub struct TradeLine {
     /// The exchange's number.
     pub number: u64,
-    /// Listed or block.
+    /// Listed, block or auction.
     pub way: TradeWay,
     /// What is traded.
     pub instrument: Instrument,
@@ -50,7 +50,8 @@ impl TradeLine {
             way: match trade.kind() {
                 TradeKind::Listed => TradeWay::Listed,
                 TradeKind::Block => TradeWay::Block,
-                TradeKind::Unspecified => return Err(bad("neither listed nor block")),
+                TradeKind::Auction => TradeWay::Auction,
+                TradeKind::Unspecified => return Err(bad("neither listed nor block nor auction")),
             },
             instrument: Instrument::from_text(&trade.instrument)
                 .ok_or_else(|| bad("no instrument"))?,
@@ -71,6 +72,7 @@ impl TradeLine {
             kind: match self.way {
                 TradeWay::Listed => 1,
                 TradeWay::Block => 2,
+                TradeWay::Auction => 3,
             },
             instrument: self.instrument.bytes(),
             buyer_account: self.buyer,
@@ -91,6 +93,7 @@ impl TradeLine {
             kind: match self.way {
                 TradeWay::Listed => TradeKind::Listed.into(),
                 TradeWay::Block => TradeKind::Block.into(),
+                TradeWay::Auction => TradeKind::Auction.into(),
             },
             instrument: self.instrument.to_string(),
             buyer_account: self.buyer,

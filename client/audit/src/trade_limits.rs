@@ -19,11 +19,11 @@ struct Limits<'p> {
 }
 
 /// Holds trades against their day. Limits are looked up once for all trades that share
-/// them, so that a trade costs a few comparisons.
+/// them, so that a trade costs a few comparisons. Those of an auction have its notice instead.
 pub(crate) fn check(day: &Day, parameters: &Parameters, trades: &[TradeLine]) -> Checked {
     let midnight_ms = day.date.midnight_ms();
     let mut known: Vec<Limits<'_>> = Vec::new();
-    for trade in trades {
+    for trade in trades.iter().filter(|trade| trade.way != TradeWay::Auction) {
         let of = (trade.instrument, trade.way);
         let place = known.iter().position(|limits| limits.of == of).unwrap_or_else(|| {
             known.push(Limits::on(day, parameters, of));
@@ -46,7 +46,7 @@ impl<'p> Limits<'p> {
         let threshold = parameters.block_threshold_tonnes(instrument, date);
         let tonnes = match way {
             TradeWay::Listed => 1..=threshold - 1,
-            TradeWay::Block => threshold..=i64::MAX,
+            TradeWay::Block | TradeWay::Auction => threshold..=i64::MAX,
         };
         Self { of, price_fen, tonnes, hours: parameters.hours(way, instrument, date) }
     }
@@ -63,7 +63,7 @@ impl<'p> Limits<'p> {
         if !self.tonnes.contains(&trade.tonnes) {
             let expected = match trade.way {
                 TradeWay::Listed => format!("1 to {}", self.tonnes.end()),
-                TradeWay::Block => format!("{} or more", self.tonnes.start()),
+                TradeWay::Block | TradeWay::Auction => format!("{} or more", self.tonnes.start()),
             };
             return wrong("tonnes", expected, trade.tonnes);
         }

@@ -52,8 +52,8 @@ pub enum FormatError {
         /// Its instrument.
         instrument: String,
     },
-    /// Neither listed nor block.
-    #[error("trade {0}: kind is neither LISTED nor BLOCK")]
+    /// Of no known kind.
+    #[error("trade {0}: kind is neither LISTED nor BLOCK nor AUCTION")]
     Kind(u64),
     /// Price x quantity, or a sum, is too large.
     #[error("trade {0}: an amount or sum is out of range")]
@@ -99,6 +99,7 @@ impl TradesHasher {
         let kind = match trade.kind() {
             TradeKind::Listed => 1,
             TradeKind::Block => 2,
+            TradeKind::Auction => 3,
             TradeKind::Unspecified => return Err(FormatError::Kind(trade.trade_number)),
         };
         self.add_read(&ReadTrade { kind, ..ReadTrade::of(trade)? })
@@ -150,7 +151,7 @@ impl TradesHasher {
 #[derive(Clone, Copy, Debug)]
 pub struct ReadTrade {
     pub trade_number: u64,
-    /// 1 for listed, 2 for block; clearing does not look at it.
+    /// 1 for listed, 2 for block, 3 for auction; clearing does not look at it.
     pub kind: u8,
     pub instrument: [u8; 8],
     pub buyer_account: u64,

@@ -4,15 +4,17 @@ use super::{Stretch, WHOLE_BP};
 use crate::code::{Date, ParameterName as Name};
 
 const MAX_STRETCHES: usize = 40;
+const WEEK_MINUTES: i64 = 10_080;
 /// Has every day that any year has.
 const LEAP_YEAR: u32 = 2000;
 
 /// What a row says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Value {
-    /// Basis points, tonnes, a day since 1970, or 0 for off and 1 for on.
+    /// Basis points, tonnes, minutes, firms, an account, a day since 1970, or 0 for off and 1 for on.
     Number(i64),
-    /// Seconds of a day, days of a year as MMDD, or vintages.
+    /// Seconds of a day, days of a year as MMDD, or vintages. Of a cover the sources in
+    /// their order, 1 for the reserve and 0 for the other; of an index vintage and weight.
     Stretches(Vec<Stretch>),
 }
 
@@ -25,17 +27,45 @@ impl Value {
             Name::CcerShare | Name::PreAllocationShare => Self::Number(share(0, WHOLE_BP)?),
             Name::CarryOverShare => Self::Number(share(0, 10 * WHOLE_BP)?),
             Name::BlockThreshold => Self::Number(whole(text).filter(|tonnes| *tonnes >= 1)?),
-            Name::CarryOverBase => Self::Number(whole(text)?),
-            Name::SurrenderDeadline => Self::Number(Date::from_text(text)?.days()),
-            Name::Repos | Name::SecondPerson | Name::Persons => Self::Number(match text {
+            Name::TradingFee => Self::Number(share(0, WHOLE_BP / 10)?),
+            Name::BuyerDeadline | Name::SellerDeadline => {
+                Self::Number(whole(text).filter(|minutes| *minutes <= WEEK_MINUTES)?)
+            }
+            Name::MinimumGroup => {
+                Self::Number(whole(text).filter(|firms| (3..=10_000).contains(firms))?)
+            }
+            Name::CarryOverBase | Name::CarryOverBaseIndustry | Name::ReserveAccount => {
+                Self::Number(whole(text)?)
+            }
+            Name::SurrenderDeadline
+            | Name::CcerRegisteredFrom
+            | Name::OldCcerBefore
+            | Name::OldCcerUntil
+            | Name::CarryOverSalesFrom
+            | Name::CarryOverCutOff
+            | Name::CarryOverDeadline => Self::Number(Date::from_text(text)?.days()),
+            Name::Repos
+            | Name::SecondPerson
+            | Name::Persons
+            | Name::CcerBridge
+            | Name::MustCover => Self::Number(match text {
                 "off" => 0,
                 "on" => 1,
                 _ => return None,
             }),
             Name::ListedHours | Name::BlockHours => Self::Stretches(in_order(text, hours)?),
-            Name::ClosedDays if text == "none" => Self::Stretches(Vec::new()),
+            Name::ClosedDays | Name::BuyerCover | Name::SellerCover | Name::IndexWeights
+                if text == "none" =>
+            {
+                Self::Stretches(Vec::new())
+            }
             Name::ClosedDays => Self::Stretches(in_order(text, days)?),
-            Name::Vintages | Name::ArrearsVintages => Self::Stretches(vec![vintages(text)?]),
+            Name::BuyerCover => Self::Stretches(sources(text, "fees")?),
+            Name::SellerCover => Self::Stretches(sources(text, "registered")?),
+            Name::IndexWeights => Self::Stretches(weights(text)?),
+            Name::Vintages | Name::ArrearsVintages | Name::CarryOverYears => {
+                Self::Stretches(vec![vintages(text)?])
+            }
         })
     }
 }
@@ -89,6 +119,27 @@ fn days(text: &str) -> Option<Stretch> {
         Some((first, last)) => day(first).zip(day(last)).filter(|(first, last)| first < last),
         None => day(text).map(|day| (day, day)),
     }
+}
+
+/// `reserve,fees`: the reserve and one other source, each once at most.
+fn sources(text: &str, other: &str) -> Option<Vec<Stretch>> {
+    let source = |name| [(other, 0), ("reserve", 1)].into_iter().find(|(known, _)| *known == name);
+    let all: Vec<Stretch> = text
+        .split(',')
+        .map(|name| source(name).map(|(_, code)| (code, code)))
+        .collect::<Option<_>>()?;
+    (all.len() == 1 || all.len() == 2 && all[0] != all[1]).then_some(all)
+}
+
+/// `2024=40,2025=60`
+fn weights(text: &str) -> Option<Vec<Stretch>> {
+    let weight = |text: &str| {
+        let (vintage, per_cent) = text.split_once('=')?;
+        digits(vintage, 4).zip(basis_points(per_cent).filter(|bp| *bp <= WHOLE_BP))
+    };
+    let all: Vec<Stretch> = text.split(',').map(weight).collect::<Option<_>>()?;
+    let in_order = all.windows(2).all(|pair| pair[0].0 < pair[1].0);
+    (in_order && all.iter().map(|(_, bp)| bp).sum::<i64>() == WHOLE_BP).then_some(all)
 }
 
 /// `2025-2026`
