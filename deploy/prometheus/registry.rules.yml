@@ -242,6 +242,15 @@ groups:
           summary: "The exchange disputes the clearing of a settlement day"
           runbook: docs/runbooks/day-late.md
 
+      - alert: RegistryBridgeWaits
+        expr: max by (job) (registry_alarm{code="BRIDGE_WAITS"}) == 1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The registry of CCER has not answered for an hour"
+          runbook: docs/runbooks/bridge-waits.md
+
       - alert: RegistryRulesBehind
         expr: max by (job) (registry_alarm{code="RULES_BEHIND"}) == 1
         for: 7d
