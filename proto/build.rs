@@ -5,6 +5,9 @@ use std::{env, fs};
 
 use prost::Message as _;
 
+/// No node serves it, so reflection does not tell of it.
+const OF_THE_OTHER_REGISTRY: &str = "ccer/v1/reductions.proto";
+
 const PROTOS: &[&str] = &[
     "registry/v1/account.proto",
     "registry/v1/auction.proto",
@@ -32,15 +35,18 @@ const PROTOS: &[&str] = &[
     "registry/v1/signed.proto",
     "peer/v1/raft.proto",
     "storage/v1/log.proto",
+    OF_THE_OTHER_REGISTRY,
 ];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    for folder in ["registry", "peer", "storage"] {
+    for folder in ["registry", "peer", "storage", "ccer"] {
         println!("cargo:rerun-if-changed={folder}");
     }
     let descriptors = protox::compile(PROTOS, ["."])?;
     let out = PathBuf::from(env::var("OUT_DIR")?);
-    fs::write(out.join("descriptors.bin"), descriptors.encode_to_vec())?;
+    let mut served = descriptors.clone();
+    served.file.retain(|file| file.name() != OF_THE_OTHER_REGISTRY);
+    fs::write(out.join("descriptors.bin"), served.encode_to_vec())?;
     let mut names = tonic_prost_build::Config::new();
     // What shows messages finds their descriptors by these.
     names.enable_type_names();

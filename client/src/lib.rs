@@ -73,6 +73,7 @@ pub mod journal;
 mod leader;
 #[cfg(test)]
 mod leader_tests;
+mod market;
 #[cfg(test)]
 mod meant_tests;
 mod operator;
@@ -124,6 +125,7 @@ pub use firm::FirmClient;
 pub use holder::Holder;
 pub use identity::Identity;
 pub use instructions::PaymentInstructions;
+pub use market::{BridgeClient, ClearingClient};
 pub use operator::{NodeStatus, OperatorClient};
 pub use platform::{INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, credit_request};
 pub use province::ProvinceClient;

@@ -1,7 +1,8 @@
 //! The registry's wire and log formats, generated from the `.proto` files.
 //!
 //! `registry.v1` is what clients speak, `peer.v1` what nodes speak to each
-//! other, `storage.v1` what the replicated log holds.
+//! other, `storage.v1` what the replicated log holds, `ccer.v1` what the bridge asks of the
+//! registry of certified reductions.
 
 #[allow(
     missing_docs,
@@ -11,6 +12,11 @@
     reason = "generated code"
 )]
 mod generated {
+    pub mod ccer {
+        pub mod v1 {
+            tonic::include_proto!("ccer.v1");
+        }
+    }
     pub mod registry {
         pub mod v1 {
             tonic::include_proto!("registry.v1");
@@ -28,6 +34,7 @@ mod generated {
     }
 }
 
+pub use generated::ccer::v1 as ccer;
 pub use generated::peer::v1 as peer;
 pub use generated::registry::v1 as registry;
 pub use generated::storage::v1 as storage;
@@ -63,5 +70,5 @@ impl registry::InspectReply {
     }
 }
 
-/// Encoded `FileDescriptorSet` of every proto, for gRPC reflection.
+/// Encoded `FileDescriptorSet` of every proto of the nodes, for gRPC reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));

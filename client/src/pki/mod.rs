@@ -20,8 +20,8 @@ use std::path::{Path, PathBuf};
 
 use issue::{Authority, Subject, Usage};
 pub use renew::{
-    AuthorityOf, Issued, Renewal, forget_authority, list, renew_display, renew_node, renew_user,
-    replace_authority,
+    AuthorityOf, Issued, Renewal, forget_authority, list, renew_display, renew_later, renew_node,
+    renew_user, replace_authority,
 };
 
 /// Banks that [`Layout::dual_city`] makes users for: interbank codes of the
@@ -31,8 +31,29 @@ pub const SAMPLE_BANKS: [u32; 8] = [102, 103, 104, 105, 301, 302, 308, 310];
 /// Platform that [`Layout::dual_city`] makes a user for.
 pub const SAMPLE_PLATFORM: &str = "sh-carbon";
 
-/// The role of a screen in a hall. It is no [`Role`]: programs match those one by one.
-const DISPLAY: &str = "display";
+/// Roles that came later. They are no [`Role`]: programs match those one by one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum LaterRole {
+    /// A screen in a hall.
+    Display,
+    /// The bridge to the registry of CCER.
+    Bridge,
+    /// A clearing house, named by its account.
+    Clearing,
+}
+
+impl LaterRole {
+    /// The word in certificates and file names.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Display => "display",
+            Self::Bridge => "bridge",
+            Self::Clearing => "clearing",
+        }
+    }
+}
 
 /// Why no certificate was made.
 #[derive(Debug, thiserror::Error)]
@@ -197,7 +218,18 @@ pub fn issue_user(dir: &Path, role: Role, name: &str) -> Result<PathBuf, PkiErro
 /// # Errors
 /// As [`issue_user`].
 pub fn issue_display(dir: &Path, name: &str) -> Result<PathBuf, PkiError> {
-    write_holder(dir, &AuthorityOf::Client.load(dir)?, DISPLAY, name)
+    issue_later(dir, LaterRole::Display, name)
+}
+
+/// Adds `<role>-<name>` to a folder made by [`init`].
+///
+/// # Errors
+/// As [`issue_user`].
+pub fn issue_later(dir: &Path, role: LaterRole, name: &str) -> Result<PathBuf, PkiError> {
+    if role == LaterRole::Clearing && !is_number(name) {
+        return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
+    }
+    write_holder(dir, &AuthorityOf::Client.load(dir)?, role.as_str(), name)
 }
 
 /// Adds a node to a folder made by [`init`]. Ids are never used twice.

@@ -96,7 +96,20 @@ pub fn renew_user(
 /// # Errors
 /// As [`renew_user`].
 pub fn renew_display(dir: &Path, name: &str, renewal: Renewal) -> Result<PathBuf, PkiError> {
-    renew_holder(dir, super::DISPLAY, name, renewal)
+    renew_later(dir, super::LaterRole::Display, name, renewal)
+}
+
+/// Renews the certificate of a role that came later.
+///
+/// # Errors
+/// As [`renew_user`].
+pub fn renew_later(
+    dir: &Path,
+    role: super::LaterRole,
+    name: &str,
+    renewal: Renewal,
+) -> Result<PathBuf, PkiError> {
+    renew_holder(dir, role.as_str(), name, renewal)
 }
 
 fn renew_holder(dir: &Path, role: &str, name: &str, renewal: Renewal) -> Result<PathBuf, PkiError> {
