@@ -3,6 +3,7 @@
 //! what one of them writes into the log, the others apply. Then the rules that came with
 //! this program are put in force.
 
+mod later;
 mod referenced;
 
 use std::path::Path;
@@ -58,7 +59,12 @@ pub(super) async fn run(bed: &mut Bed, stage: &Stage, released: &Path) -> anyhow
     if brings {
         referenced::is_refused(&registry).await?;
     }
+    later::prepare(&bed.cluster)?;
+    later::are_answered_by(&bed.cluster, first.rules_known).await?;
     activate(bed, leader.rules_known).await?;
+    let sent = later::are_answered_by(&bed.cluster, leader.rules_known).await?;
+    bed.history
+        .note(&format!("{sent} later commands were refused before their rules, and decided"));
     if brings {
         referenced::is_booked_once(&registry).await?;
     }

@@ -1,0 +1,151 @@
+//! Every command that came after version 5 of the rules. Before its version it must not reach
+//! the log; afterwards every node decodes and decides it. Each is about something that does not
+//! exist, so that the books stay those which the clients are judged by.
+
+use anyhow::ensure;
+use registry_chaos_tests::cluster::Cluster;
+use registry_chaos_tests::market::{INSTRUMENT, credit_code};
+use registry_client::pki::{self, LaterRole, Role};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::firm_order::Order;
+use registry_client::{BridgeClient, ClearingClient, ClientError, FirmClient, proto};
+
+const NOBODY: u64 = 4_000_000;
+const UNKNOWN_INSTRUMENT: &str = "CEA-2099";
+const DATE: &str = "2020-01-02";
+
+/// The version that brings it, its name in the table of operations, and its answer.
+type Answered = (u32, &'static str, Result<(), ClientError>);
+
+/// A message with these fields; the others have their defaults.
+macro_rules! message {
+    ($name:ident { $($field:ident: $value:expr),* }) => {{
+        #[allow(clippy::needless_update, reason = "some have no other field")]
+        let message = proto::$name { $($field: $value.into(),)* ..Default::default() };
+        message
+    }};
+}
+
+/// Gives those who ask their certificates.
+pub(super) fn prepare(cluster: &Cluster) -> anyhow::Result<()> {
+    let (dir, name) = (cluster.plan().pki_dir(), NOBODY.to_string());
+    pki::issue_user(&dir, Role::Firm, &name)?;
+    pki::issue_later(&dir, LaterRole::Clearing, &name)?;
+    pki::issue_later(&dir, LaterRole::Bridge, &name)?;
+    Ok(())
+}
+
+/// Exactly those of later versions than the one in force are refused for their version.
+pub(super) async fn are_answered_by(cluster: &Cluster, in_force: u32) -> anyhow::Result<usize> {
+    let mut all = asked_directly(cluster).await?;
+    let officers = cluster.officers()?;
+    for (since, name, command) in controlled() {
+        all.push((since, name, officers.carry_out("", command).await.map(drop)));
+    }
+    for (since, name, answered) in &all {
+        let reason = answered.as_ref().err().and_then(ClientError::reason);
+        let is_decided = reason.is_some_and(|reason| {
+            !["RULES_VERSION", "NOT_AUTHORISED", "FIELD_MISSING", "MALFORMED"].contains(&reason)
+        });
+        let is_right = if *since > in_force { reason == Some("RULES_VERSION") } else { is_decided };
+        ensure!(is_right, "{name} under version {in_force} of the rules: {answered:?}");
+    }
+    Ok(all.len())
+}
+
+fn notice() -> proto::AuctionNotice {
+    message!(AuctionNotice {
+        reference: "notice 1",
+        date: DATE,
+        instrument: UNKNOWN_INSTRUMENT,
+        side: proto::AuctionSide::Sell,
+        account_id: NOBODY,
+        quantity_tco2e: 1,
+        lowest_price_yuan: "1.00"
+    })
+}
+
+#[rustfmt::skip]
+async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
+    let named = |role: &str| cluster.connect_as(&format!("{role}-{NOBODY}"));
+    let (firm, house) = (FirmClient::new(named("firm")?), ClearingClient::new(named("clearing")?));
+    let (bridge, registry, exchange) = (BridgeClient::new(named("bridge")?), cluster.registry()?, cluster.exchange()?);
+    let (bank, why) = (102_u32, "a rehearsal");
+    let item = message!(OffsetItem {
+        reference: "F-1", account_id: NOBODY, uscc: credit_code(1), project: "1", project_name: why,
+        project_type: why, owner_uscc: credit_code(2), registered_date: DATE, quantity_tco2e: 1
+    });
+    macro_rules! asked {
+        ($($since:literal $name:literal $client:ident.$call:ident $request:ident $fields:tt;)+) => {
+            vec![$(($since, $name, $client.$call(message!($request $fields)).await.map(drop)),)+]
+        };
+    }
+    Ok(asked! {
+        7 "AskHelp" firm.ask_help AskHelpRequest { account_id: NOBODY, helper_account_id: 1_u64, year: 2020_u32, instrument: INSTRUMENT, quantity_tco2e: 1 };
+        7 "GiveHelp" firm.give_help GiveHelpRequest { account_id: NOBODY, surrender_id: NOBODY };
+        7 "DeclineHelp" firm.decline_help DeclineHelpRequest { account_id: NOBODY, surrender_id: NOBODY, reason: why };
+        8 "PayClaim" firm.pay_claim PayClaimRequest { pledge_id: NOBODY, version: 1_u32, amount_yuan: "1.00" };
+        9 "ReturnTonnes" firm.return_tonnes ReturnTonnesRequest { account_id: NOBODY, instrument: INSTRUMENT, quantity_tco2e: 1 };
+        9 "ChargeTradingFees" registry.charge_trading_fees ChargeTradingFeesRequest { account_id: NOBODY, bank_id: bank, through_date: DATE };
+        9 "AnnounceAuction" exchange.announce_auction AnnounceAuctionRequest { notice: notice() };
+        9 "ReceiveOffset" bridge.receive_offset ReceiveOffsetRequest { item: item };
+        9 "ReleaseOffset" firm.release_offset ReleaseOffsetRequest { account_id: NOBODY, offset_id: NOBODY, quantity_tco2e: 1 };
+        9 "AnswerInstruction" bridge.answer_instruction AnswerInstructionRequest { instruction_id: NOBODY, answer: why };
+        9 "ApplyCarryOver" firm.apply_carry_over ApplyCarryOverRequest { account_id: NOBODY, from_instrument: INSTRUMENT, to_instrument: UNKNOWN_INSTRUMENT, quantity_tco2e: 1 };
+        9 "DeclineCarryOver" firm.decline_carry_over DeclineCarryOverRequest { account_id: NOBODY, application_id: NOBODY, reason: why };
+        9 "SetConsent" firm.set_consent SetConsentRequest { account_id: NOBODY, bank_id: bank };
+        9 "OfferLock" firm.offer_lock OfferLockRequest { account_id: NOBODY, house_account_id: 1_u64, instrument: INSTRUMENT, quantity_tco2e: 1, reference: why };
+        9 "WithdrawLock" firm.withdraw_lock WithdrawLockRequest { account_id: NOBODY, lock_id: NOBODY };
+        9 "AcceptLock" house.accept_lock AcceptLockRequest { house_account_id: NOBODY, lock_id: NOBODY };
+        9 "ReleaseLock" house.release_lock ReleaseLockRequest { house_account_id: NOBODY, lock_id: NOBODY, quantity_tco2e: 1 };
+        9 "TakeLock" house.take_lock TakeLockRequest { house_account_id: NOBODY, lock_id: NOBODY, quantity_tco2e: 1, document: why };
+    })
+}
+
+#[rustfmt::skip]
+fn controlled() -> Vec<(u32, &'static str, Command)> {
+    let why = "a rehearsal";
+    let withdrawal = message!(RequestWithdrawalRequest { account_id: NOBODY, bank_id: 102_u32, amount_yuan: "1.00" });
+    let firm = message!(CarryOverFigures { account_id: NOBODY, sector: proto::Sector::Power, taken_over: true });
+    macro_rules! orders {
+        ($($since:literal $name:ident $fields:tt;)+) => {
+            vec![$(($since, stringify!($name), Command::$name(message!($name $fields))),)+]
+        };
+    }
+    orders! {
+        6 AccountChange { account_id: NOBODY, name: why, document: why };
+        7 ParameterChange { name: proto::ParameterName::ListedBand, instrument: UNKNOWN_INSTRUMENT, value: "5", document: why };
+        7 EntrustedSurrender { province: 42_u32, account_id: NOBODY, year: 2020_u32, instrument: INSTRUMENT, quantity_tco2e: 1, document: why };
+        8 AccountRestriction { account_id: NOBODY, scope: proto::RestrictionScope::All, reason: why, document: why };
+        8 RestrictionLifting { account_id: NOBODY, restriction_id: NOBODY, document: why };
+        8 AccountLimits { account_id: NOBODY, document: why };
+        8 AccountClosure { account_id: NOBODY, document: why };
+        8 FirmOrder { account_id: NOBODY, order: Order::Withdrawal(withdrawal) };
+        9 CarryOverLimits { to_instrument: UNKNOWN_INSTRUMENT, cut_off_date: DATE, firms: [firm], document: why };
+        9 CarryOverProcessing { application_ids: [NOBODY], document: why };
+        9 AuthorityAuction { province: 42_u32, notice: notice() };
+        9 PreviousClose { date: DATE, instrument: UNKNOWN_INSTRUMENT, price_yuan: "1.00", document: why };
+        9 EarlierTotals { instrument: UNKNOWN_INSTRUMENT, through_date: DATE, document: why };
+        9 Payout { bank_id: 999_u32, amount_yuan: "1.00", document: why };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_later_operation_is_forgotten() {
+        let (table, own) =
+            (include_str!("../../../../../node/src/operations/table.rs"), include_str!("later.rs"));
+        let rows = table.split(';').filter_map(|row| {
+            let (row, since) = row.rsplit_once("since ")?;
+            let (named, _) = row.split_once(": ")?;
+            Some((since, named.rsplit(' ').next()?))
+        });
+        let rows: Vec<_> = rows.collect();
+        assert!(rows.len() >= 32, "{rows:?}");
+        for (since, name) in rows {
+            let forms = [format!("{since} \"{name}\" "), format!("{since} {name} {{")];
+            assert!(forms.iter().any(|form| own.contains(form)), "{name} is sent by no upgrade");
+        }
+    }
+}
