@@ -120,6 +120,7 @@ async fn the_stream(desk: &Desk<'_>, trades: &[Trade], right: &Path) -> anyhow::
     recut.refused(3, &["CHUNK_CONFLICT", "cut into other chunks"]);
     let early = desk.with_file("manifest", right, &[]).await?;
     early.refused(3, &["MANIFEST_MISMATCH", "only the first 20 of the file's 60", "line 22 of"]);
+    early.refused(3, &["nothing was sent: trade_count is 60 in the file and 20 in the registry"]);
     desk.with_file("submit", right, &["--chunk-trades", "10"]).await?.done();
 
     let mut reordered = trades.to_vec();

@@ -161,7 +161,7 @@ pub(crate) enum Command {
     /// Settle the trades of a day, step by step (registry, exchange).
     ///
     /// The steps in their order: open, submit, manifest, clear, confirm, deliver, statements,
-    /// finalize.
+    /// finalize. Without a command it is `day show`.
     #[command(subcommand)]
     Day(DayCommand),
     /// A year's allocations, emissions and surrenders (registry, province, firm).
@@ -171,6 +171,8 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Parameter(ParameterCommand),
     /// Prices and volumes, day by day.
+    ///
+    /// Without a command it is `price show`.
     #[command(subcommand)]
     Price(PriceCommand),
     /// Answers: what an account has and had, who holds what, what became of a trade.

@@ -173,10 +173,12 @@ pub(crate) fn as_json(error: &anyhow::Error, asked: &Asked) -> Value {
     }
     if let Some(fault) = error.downcast_ref::<Fault>() {
         object["cell"] = json!({
+            "file": fault.place.file,
             "sheet": fault.place.sheet,
             "line": fault.place.line,
             "column": fault.place.column,
             "found": fault.place.found,
+            "remedy": fault.remedy(),
         });
     }
     match client_error(error) {

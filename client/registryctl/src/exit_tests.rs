@@ -146,7 +146,15 @@ fn programs_are_told_the_cell_that_is_at_fault() {
     };
     let fault = registry_tables::read(file.as_bytes(), columns, |_| Ok(())).expect_err("a fault");
     let asked = Asked { task: Task::Load, role: String::new() };
+    let remedy = fault.remedy();
     let told = as_json(&fault.into(), &asked);
-    let cell = json!({ "sheet": null, "line": 2, "column": "quantity_grams", "found": "1e3" });
+    let cell = json!({
+        "file": null,
+        "sheet": null,
+        "line": 2,
+        "column": "quantity_grams",
+        "found": "1e3",
+        "remedy": remedy,
+    });
     assert_eq!((&told["cell"], &told["exit_code"]), (&cell, &json!(1)));
 }

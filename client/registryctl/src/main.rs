@@ -20,6 +20,7 @@ mod language;
 mod later;
 mod lists;
 mod output;
+mod own;
 mod pages;
 mod reasons;
 mod task;

@@ -175,13 +175,14 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             )
             | Command::Drill(_)
             | Command::Console(_)
-            | Command::Cash(CashCommand::Instructions(_))
             | Command::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
             | Command::Journal(JournalCommand::Export(_))
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
     );
-    Task::of(command).is_read() && !does_something
+    let writes_a_file =
+        matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file());
+    Task::of(command).is_read() && !does_something && !writes_a_file
 }
 
 /// The caller's role, as the certificate says, or the name `ROLE-NAME` of an identity that

@@ -24,6 +24,8 @@ pub struct Fault {
 /// Where in a file a fault lies; empty where it is about the whole file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Place {
+    /// The file, which only whoever opened it knows.
+    pub file: Option<String>,
     /// The sheet of a workbook.
     pub sheet: Option<String>,
     /// The line, the first being 1; in a workbook the row of the sheet.
@@ -108,6 +110,12 @@ pub enum Problem {
     /// A sum of other rows.
     #[error("this row is a total of others")]
     Total,
+    /// `吨,元` below the header.
+    #[error("this row has the units of the columns, and no values")]
+    RowOfUnits,
+    /// What stands around a table that was copied from a chat or a page.
+    #[error("this line is a fence of Markdown, and no row of the table")]
+    Fence,
     /// Nothing where something must stand.
     #[error("the cell is empty")]
     Empty {
@@ -247,6 +255,10 @@ impl Problem {
             }
             Self::CutOff => "get the whole file: the rest of it is missing".to_owned(),
             Self::Total => "take the row out: totals are computed anew".to_owned(),
+            Self::RowOfUnits => {
+                "take the row out: numbers are read as yuan, tonnes and grams".to_owned()
+            }
+            Self::Fence => "take out the lines of ``` above and below the table".to_owned(),
             Self::LineBreak | Self::ControlCharacter => {
                 "write the text anew, in one line".to_owned()
             }

@@ -128,6 +128,9 @@ impl Head {
         if let Some(unit) = units.into_iter().find(|unit| units::is_multiple(unit)) {
             return Err(self.in_row(record, Problem::Unit).finding(unit));
         }
+        if let Some(fault) = self.no_values(record) {
+            return Err(fault);
+        }
         let mut lacking = None;
         for (place, column) in self.columns.iter().enumerate() {
             let (begin, of_row) = (cells.text.len(), self.header.places[place]);
@@ -178,6 +181,31 @@ impl Head {
             Holds::Date => moments::date(cell, self.days, to),
             Holds::Moment => moments::moment_of_cell(cell, self.days, to),
         }
+    }
+
+    /// The fault that this row is about the table, and none of it.
+    pub(crate) fn no_values(&self, record: &Record) -> Option<Fault> {
+        let filled = || record.cells().map(str::trim).filter(|cell| !cell.is_empty());
+        // Most rows begin with a number or a long code.
+        let first =
+            filled().next().filter(|first| !first.starts_with(|c: char| c.is_ascii_digit()))?;
+        if (first.starts_with("```") || first.starts_with("~~~")) && filled().count() == 1 {
+            return Some(self.in_row(record, Problem::Fence).finding(first));
+        }
+        let is_unit = |cell: &str| units::is_plain(cell) || units::is_multiple(cell);
+        let is_filler = |cell: &str| key(cell).is_empty() || units::is_heading(cell);
+        let of_numbers = self.columns.iter().zip(&self.header.places).filter(|(column, _)| {
+            matches!(column.holds, Holds::Tonnes | Holds::Grams | Holds::Yuan)
+        });
+        if !filled().all(|cell| is_filler(cell) || is_unit(cell)) {
+            return None;
+        }
+        let unit = of_numbers.map(|(_, place)| record.cell(*place)).find(|cell| is_unit(cell))?;
+        // Whoever only took out a row of 万吨 would have every number misread.
+        Some(match filled().find(|cell| units::is_multiple(cell)) {
+            Some(multiple) => self.in_row(record, Problem::Unit).finding(multiple),
+            None => self.in_row(record, Problem::RowOfUnits).finding(unit),
+        })
     }
 
     /// The fault that this row is a total: its first cell says so, and no name can stand there or

@@ -294,3 +294,21 @@ fn other_files_are_no_workbooks() {
     assert!(told(b"PK\x03\x04").starts_with("this is no xlsx workbook"));
     assert!(told(b"\xd0\xcf\x11\xe0\xa1\xb1").starts_with("this is a workbook of the old kind"));
 }
+
+#[test]
+fn a_row_of_units_and_a_fence_are_called_what_they_are() {
+    let (header, rows) = PLAIN.split_once('\n').expect("a header");
+    let cases = [
+        (format!("{header}\n,,吨,元/吨,\n{rows}"), "line 2: this row has the units"),
+        (format!("{header}\n单位,-,(tCO2e),yuan,-\n{rows}"), "line 2: this row has the units"),
+        (format!("{header}\n,,万吨,元,\n{rows}"), "line 2: the file says that its numbers stand"),
+        (format!("```csv\n{PLAIN}```\n"), "line 5: this line is a fence of Markdown"),
+        (format!("```\n{PLAIN}```"), "line 5: this line is a fence of Markdown"),
+    ];
+    for (file, expected) in cases {
+        let told = refused(&file);
+        assert!(told.starts_with(expected), "{told}");
+    }
+    // Whoever is called like a unit is no row of them.
+    assert_eq!(self::rows(format!("{header}\nT,元,,,\n").as_bytes()).len(), 1);
+}

@@ -182,6 +182,9 @@ fn check_width(head: &Head, separator: u8, cut: Cut, record: &Record) -> Result<
     if cells == expected || record.is_blank() {
         return Ok(());
     }
+    if let Some(fault) = head.no_values(record) {
+        return Err(fault);
+    }
     let problem = if cells > expected {
         Problem::ManyCells { cells, expected }
     } else if !cut.is_ended {

@@ -54,6 +54,15 @@ pub(crate) fn is_heading(heading: &str) -> bool {
     HEADINGS.contains(&key(heading).as_str())
 }
 
+/// Whether a cell has nothing but a unit that numbers are read in: 吨, (yuan), 元/吨.
+pub(crate) fn is_plain(cell: &str) -> bool {
+    let is_unit = |part: &str| {
+        let part = key(part);
+        UNITS.contains(&&*part) || ENGLISH_UNITS.contains(&&*part)
+    };
+    cell.split(['/', '／']).all(is_unit)
+}
+
 /// Whether a heading is no column's name but states a unit: 单位：万元.
 pub(crate) fn is_statement(heading: &str) -> bool {
     let text: String = heading.chars().map(half_width).collect();

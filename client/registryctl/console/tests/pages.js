@@ -157,7 +157,8 @@ export function pages() {
     const { payments } = await ctl('bank-102', `cash instructions --bank 102 --date ${RECORD_DAY}`);
     assert.ok(payments.length > 0);
     const rows = readFileSync(await saved.path(), 'utf8').trimEnd().split(/\r?\n/);
-    assert.deepEqual(rows, ['\uFEFFaccount_id,net_yuan', ...payments.map((of) => `${of.account_id},${of.net_yuan}`)]);
+    assert.equal(rows[0], '\uFEFFaccount_id,uscc,name,direction,amount_yuan,net_yuan');
+    assert.deepEqual(rows.slice(1).map((row) => row.replace(/,.*,/, ',')), payments.map((of) => `${of.account_id},${of.net_yuan}`));
   });
 
   it('is small, and paints soon', async (t) => {

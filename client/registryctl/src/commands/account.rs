@@ -16,6 +16,7 @@ use super::{books, control};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::{self, account, holder, stamp};
 
 /// Holding accounts.
@@ -133,9 +134,9 @@ pub(crate) struct Change {
 
 #[derive(Debug, Args)]
 pub(crate) struct Get {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it; left out, a firm's own.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
 }
 
 #[derive(Debug, Args)]
@@ -226,7 +227,7 @@ impl Change {
 
 impl Get {
     async fn run(&self, global: &Global) -> Result<Page> {
-        let account_id = self.account.number(global).await?;
+        let account_id = own::account(self.account.as_ref(), global).await?;
         let request = GetAccountRequest { account_id, consistency: global.consistency() };
         let reply = global.reads()?.get_account(request).await?;
         let found = reply.account.unwrap_or_default();

@@ -18,6 +18,7 @@ use super::progress::bar;
 use super::stop::stop_asked;
 use crate::args::Global;
 use crate::exit::Usage;
+use crate::language::titled;
 use crate::output::{Page, Record};
 
 /// Copies of the whole registry, and the log behind them.
@@ -118,25 +119,25 @@ pub(crate) struct Restore {
 
 /// What the node's program tells, in this order.
 const RESTORED: [&str; 19] = [
-    "cluster_id",
-    "node_name",
-    "data_dir",
-    "source_cluster_id",
-    "source_recovery_epoch",
-    "backup_log_index",
-    "entries_applied",
-    "log_index",
-    "term",
-    "state_digest",
-    "events",
-    "root_sha256",
-    "chain_sha256",
-    "archive_ends_within_record",
-    "signed_by_node",
-    "signed_at_ms",
-    "restored_state_digest",
-    "restored_log_index",
-    "former_cluster_ids",
+    titled("cluster_id"),
+    titled("node_name"),
+    titled("data_dir"),
+    titled("source_cluster_id"),
+    titled("source_recovery_epoch"),
+    titled("backup_log_index"),
+    titled("entries_applied"),
+    titled("log_index"),
+    titled("term"),
+    titled("state_digest"),
+    titled("events"),
+    titled("root_sha256"),
+    titled("chain_sha256"),
+    titled("archive_ends_within_record"),
+    titled("signed_by_node"),
+    titled("signed_at_ms"),
+    titled("restored_state_digest"),
+    titled("restored_log_index"),
+    titled("former_cluster_ids"),
 ];
 
 const MB: u64 = 1_000_000;

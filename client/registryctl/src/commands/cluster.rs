@@ -14,6 +14,7 @@ use super::health::{DigestAt, Health, commit_age_ms, digest_at, digests_agree};
 use super::{can_stop, node, rules};
 use crate::args::Global;
 use crate::exit::{self, Alarm};
+use crate::language::worded;
 use crate::output::{Page, Record};
 use crate::views::{certificates, cluster};
 
@@ -214,7 +215,7 @@ fn page(nodes: &[NodeStatus], at_index: u64) -> Page {
             let fenced = health.fenced().join(", ");
             let fenced = (!fenced.is_empty())
                 .then(|| format!("without {fenced}, which lost acknowledged entries: replace it"));
-            let all = std::iter::once("serving".to_owned());
+            let all = std::iter::once(worded("serving"));
             let all = all.chain(fenced).chain(told).chain(silent);
             all.collect::<Vec<String>>().join("; ")
         }

@@ -12,6 +12,7 @@ use crate::args::Global;
 use crate::context::{Caller, Contexts, Settings, Source};
 use crate::exit::Usage;
 use crate::language::Language;
+use crate::language::worded;
 use crate::output::{Page, Record};
 
 const LONGEST_NAME: usize = 64;
@@ -269,7 +270,7 @@ fn is_current(name: &str, global: &Global) -> String {
 fn record(name: &str, of: &Settings, contexts: &Contexts) -> Record {
     let path = |path: &Option<PathBuf>| path.as_ref().map(|path| path.display().to_string());
     let is_current = contexts.is_current(name);
-    let current = if is_current { "current".to_owned() } else { String::new() };
+    let current = if is_current { worded("current") } else { String::new() };
     let caller = path(&of.identity).or_else(|| path(&of.cert));
     Record::default()
         .with("context", name)

@@ -226,12 +226,8 @@ impl List {
         let next = reply.next_after_proposal_id;
         let page = page
             .told("proposals", waiting.collect())
-            .one(Record::default().with_detail("next_after", next));
+            .one(Record::default().with("next_after", next));
         let page = commands.iter().flatten().fold(page, with_notice);
-        let page = match next {
-            0 => page,
-            next => page.note(format!("more wait: registryctl control list --after {next}")),
-        };
         Ok(page.stamp(stamp(reply.stamp)))
     }
 }

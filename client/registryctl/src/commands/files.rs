@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{BufReader, BufWriter, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, bail};
 use registry_client::proto::Trade;
@@ -14,9 +14,13 @@ use registry_tables::{Cell, Fault, Lines, Note, Sheet, Table, write_workbook};
 
 use super::notes;
 use crate::exit::{Advice, Place};
+use crate::language::say;
 
 /// Columns of written tables that hold no numbers.
 const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_at"];
+
+/// Files of office programs, which would not open what we wrote under such a name.
+const NEVER_WRITTEN: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "docx", "pdf"];
 
 /// A file's rows and where they stand.
 #[derive(Clone, Debug)]
@@ -57,13 +61,15 @@ fn told(notes: &[Note], path: &Path) -> Vec<String> {
 fn named(path: &Path, sheet: Option<&str>) -> String {
     let path = path.display();
     match sheet {
-        Some(sheet) => format!("{path}, sheet {sheet}"),
+        // No sentence that names a file translates its name.
+        Some(sheet) => say(&format!("{path}, sheet {sheet}")).into_owned(),
         None => path.to_string(),
     }
 }
 
 /// The error, with its place and what to do.
-fn misread(fault: Fault, path: &Path) -> Error {
+fn misread(mut fault: Fault, path: &Path) -> Error {
+    fault.place.file = Some(path.display().to_string());
     let (file, heading) = (named(path, fault.place.sheet.as_deref()), &fault.place.heading);
     let place = match fault.place.line {
         Some(line) if heading.is_empty() => format!("line {line} of {file}"),
@@ -115,6 +121,27 @@ pub(crate) fn write_trade_file(path: &Path, trades: &[SampleTrade]) -> Result<()
     write_table(path, "trades", |output| write_trades(output, trades))
 }
 
+pub(super) fn is_called(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|kind| kind.eq_ignore_ascii_case(extension))
+}
+
+/// The name of a file to write that is no workbook.
+pub(super) fn plain_name(text: &str) -> Result<PathBuf, String> {
+    match is_called(Path::new(text), "xlsx") {
+        true => Err("this command writes no workbook: choose a name without .xlsx".to_owned()),
+        false => table_name(text),
+    }
+}
+
+/// The name of a table to write.
+pub(super) fn table_name(text: &str) -> Result<PathBuf, String> {
+    let path = PathBuf::from(text);
+    match NEVER_WRITTEN.iter().find(|kind| is_called(&path, kind)) {
+        Some(kind) => Err(format!("this command writes no .{kind} file: choose another name")),
+        None => Ok(path),
+    }
+}
+
 /// Writes a table: CSV for programs, or a workbook for people if the file is called so.
 fn write_table(
     path: &Path,
@@ -122,7 +149,7 @@ fn write_table(
     write: impl FnOnce(&mut dyn Write) -> Result<(), SampleFileError>,
 ) -> Result<()> {
     let named = || path.display().to_string();
-    if !path.extension().is_some_and(|kind| kind.eq_ignore_ascii_case("xlsx")) {
+    if !is_called(path, "xlsx") {
         return write(&mut create(path)?).with_context(named);
     }
     let mut csv = Vec::new();
@@ -200,5 +227,23 @@ mod tests {
         let advice = error.downcast_ref::<Advice>().expect("advice");
         assert!(advice.0.starts_with("write a point before decimals"), "{advice}");
         assert!(error.downcast_ref::<Fault>().is_some() && exit::code(&error) == 1);
+        let asked = crate::advice::Asked { task: crate::task::Task::Read, role: String::new() };
+        let cell = &exit::as_json(&error, &asked)["cell"];
+        assert_eq!((&cell["file"], &cell["line"]), (&"day.xlsx".into(), &3.into()));
+        assert_eq!(cell["remedy"], advice.0);
+    }
+
+    #[test]
+    fn no_file_gets_the_name_of_a_kind_that_it_is_not() {
+        let cases = [
+            ("journal export --out j", "xlsx", "bin"),
+            ("failover report --out r", "XLSX", "json"),
+            ("generate-population --out p", "xls", "xlsx"),
+            ("cash instructions --out p", "pdf", "xlsx"),
+        ];
+        for (line, refused, taken) in cases {
+            let is_taken = |kind| crate::help::parse(format!("r {line}.{kind}").split(' ')).is_ok();
+            assert_eq!((is_taken(refused), is_taken(taken)), (false, true), "{line}");
+        }
     }
 }

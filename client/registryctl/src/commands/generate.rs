@@ -23,7 +23,7 @@ pub(crate) struct GeneratePopulation {
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// File to write: CSV, or a workbook if its name ends in .xlsx.
-    #[arg(long)]
+    #[arg(long, value_parser = files::table_name)]
     out: PathBuf,
 }
 
@@ -50,7 +50,7 @@ pub(crate) struct GenerateDay {
     #[arg(long)]
     listed_trades: Option<u64>,
     /// File of the trades to write: CSV, or a workbook if its name ends in .xlsx.
-    #[arg(long)]
+    #[arg(long, value_parser = files::table_name)]
     out: PathBuf,
     /// File to write as well, CSV or .xlsx: the firms with the tonnes and the money that these
     /// trades need.

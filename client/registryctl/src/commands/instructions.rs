@@ -1,5 +1,6 @@
 //! `cash instructions`: what a bank pays and receives for a day, as a file.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::path::{Path, PathBuf};
@@ -13,10 +14,13 @@ use registry_client::{PaymentInstructions, ReadClient, hex};
 use registry_tables::{Cell, Sheet, write_workbook};
 use serde_json::{Value, json};
 
+use super::files;
 use crate::args::Global;
 use crate::date::AskedDay;
-use crate::output::{Page, Record};
-use crate::views::message::columns;
+use crate::exit::Usage;
+use crate::language::{say, worded};
+use crate::output::{Page, Record, title, under_titles};
+use crate::own;
 use crate::views::stamp;
 
 /// Accounts whose names are read at once.
@@ -27,18 +31,18 @@ pub(crate) struct Instructions {
     /// Settlement day that is delivered, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
     date: AskedDay,
-    /// Code of the settlement bank, three digits, as `bank list` shows it.
+    /// Code of the settlement bank, as `bank list` shows it; left out, a bank's own.
     #[arg(long)]
-    bank: u32,
-    /// Kind of file.
-    #[arg(long, value_enum, default_value_t = FileFormat::Csv)]
-    format: FileFormat,
+    bank: Option<u32>,
+    /// Kind of file; left out, `xlsx` or `json` if the file is called so, otherwise `csv`.
+    #[arg(long, value_enum)]
+    format: Option<FileFormat>,
     /// File to write; without it the payments are shown.
-    #[arg(long)]
+    #[arg(long, value_parser = files::table_name)]
     out: Option<PathBuf>,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum FileFormat {
     /// For programs: rows of record, account_id and value.
     Csv,
@@ -47,13 +51,36 @@ enum FileFormat {
     /// For people: a workbook with credit code, name, direction and amount; the totals on a
     /// sheet of their own.
     Xlsx,
+    /// For people: CSV with credit code, name, direction and amount, and without totals.
+    People,
 }
 
 impl Instructions {
+    pub(crate) fn writes_a_file(&self) -> bool {
+        self.out.is_some()
+    }
+
+    /// Spreadsheets go by a file's name, and open nothing else than it says.
+    fn format_of(&self, path: &Path) -> Result<FileFormat, Usage> {
+        let is_workbook = files::is_called(path, "xlsx");
+        match self.format {
+            None | Some(FileFormat::Xlsx) if is_workbook => Ok(FileFormat::Xlsx),
+            None if files::is_called(path, "json") => Ok(FileFormat::Json),
+            None => Ok(FileFormat::Csv),
+            Some(format) if !is_workbook && format != FileFormat::Xlsx => Ok(format),
+            Some(_) => Err(Usage(
+                "--format and --out do not fit: a workbook, and nothing else, is called .xlsx"
+                    .to_owned(),
+            )),
+        }
+    }
+
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let file = self.out.as_ref().map(|path| self.format_of(path).map(|format| (path, format)));
+        let file = file.transpose()?;
         let request = GetPaymentInstructionsRequest {
+            bank_id: own::bank(self.bank, global)?,
             date: self.date.delivered(global).await?,
-            bank_id: self.bank,
             consistency: global.consistency(),
         };
         let reads = global.reads()?;
@@ -63,19 +90,22 @@ impl Instructions {
             record = record.with(key, value);
         }
         let record = record.with("lines", found.lines.len());
-        let page = match &self.out {
-            Some(path) => {
-                let bytes = match self.format {
+        let holders = holders(&reads, &found, global.consistency());
+        let page = match file {
+            Some((path, format)) => {
+                let bytes = match format {
                     FileFormat::Csv => csv_file(&found)?,
                     FileFormat::Json => json_file(&found)?,
-                    FileFormat::Xlsx => {
-                        workbook(&found, &holders(&reads, &found, global.consistency()).await?)?
-                    }
+                    FileFormat::Xlsx => workbook(&found, &holders.await?)?,
+                    FileFormat::People => file_for_people(&found, &holders.await?)?,
                 };
                 write_file(path, &bytes)?;
                 Page::default().one(record.with("file", path.display().to_string()))
             }
-            None => Page::default().one(record).many("payments", payments(&found)),
+            None => {
+                let lines: Vec<_> = found.lines.iter().cloned().zip(holders.await?).collect();
+                Page::default().one(record).list("payments", &lines, payment)
+            }
         };
         let page = page.stamp(stamp(found.totals.stamp));
         Ok(match found.totals.held_trades {
@@ -87,9 +117,43 @@ impl Instructions {
     }
 }
 
-fn payments(found: &PaymentInstructions) -> Vec<Record> {
-    let line = |line: &PaymentLine| columns(line, &["account_id", "net_yuan"]);
-    found.lines.iter().map(line).collect()
+/// Whether the account pays or receives, and how much: no sign to overlook.
+fn directed(line: &PaymentLine) -> (String, &str) {
+    match line.net_yuan.strip_prefix('-') {
+        Some(amount) => (worded("pays"), amount),
+        None => (worded("receives"), &line.net_yuan),
+    }
+}
+
+fn payment((line, holder): &(PaymentLine, Account)) -> Record {
+    let (direction, amount) = directed(line);
+    Record::default()
+        .with("account_id", line.account_id)
+        .with("uscc", holder.uscc.as_str())
+        .with("name", holder.name.as_str())
+        .with_words("direction", direction.clone(), direction)
+        .with("amount_yuan", amount)
+        .with_detail("net_yuan", line.net_yuan.as_str())
+}
+
+/// Of the files for people.
+fn header() -> [Cow<'static, str>; 5] {
+    [say("credit code"), say("name"), say("direction"), say("amount (yuan)"), say("account")]
+}
+
+fn file_for_people(found: &PaymentInstructions, holders: &[Account]) -> Result<Vec<u8>> {
+    let rows = found.lines.iter().zip(holders).map(|(line, holder)| {
+        let (direction, amount) = directed(line);
+        vec![
+            ("uscc", holder.uscc.as_str().into()),
+            ("name", holder.name.as_str().into()),
+            ("direction", say(&direction).into()),
+            ("amount_yuan", amount.into()),
+            ("account_id", line.account_id.into()),
+        ]
+    });
+    let header = header();
+    Ok(under_titles(&header.each_ref().map(AsRef::as_ref), &rows.collect::<Vec<_>>())?.into_bytes())
 }
 
 /// Everything that is said once, in the order of the files.
@@ -157,14 +221,11 @@ async fn holders(
 /// What a clerk works with: no totals among the rows, and no signs to overlook.
 fn workbook(found: &PaymentInstructions, holders: &[Account]) -> Result<Vec<u8>> {
     let payments = found.lines.iter().zip(holders).map(|(line, holder)| {
-        let (direction, amount) = match line.net_yuan.strip_prefix('-') {
-            Some(amount) => ("pays", amount),
-            None => ("receives", line.net_yuan.as_str()),
-        };
+        let (direction, amount) = directed(line);
         vec![
             Cell::Text(holder.uscc.as_str().into()),
             Cell::Text(holder.name.as_str().into()),
-            Cell::Text(direction.into()),
+            Cell::Text(say(&direction).into_owned().into()),
             Cell::Number(amount.into()),
             Cell::Number(line.account_id.to_string().into()),
         ]
@@ -175,15 +236,21 @@ fn workbook(found: &PaymentInstructions, holders: &[Account]) -> Result<Vec<u8>>
             (Some(text), false) => Cell::Text(text.to_owned().into()),
             (None, _) => Cell::Number(value.to_string().into()),
         };
-        vec![Cell::Text(name.replace('_', " ").into()), value]
+        vec![Cell::Text(title(name).into()), value]
     });
+    let (header, of_totals) = (header(), [say("total"), say("value")]);
+    let names = [title("payments"), title("totals")];
     let sheets = [
         Sheet {
-            name: "payments",
-            header: vec!["credit code", "name", "direction", "amount (yuan)", "account"],
+            name: &names[0],
+            header: header.iter().map(AsRef::as_ref).collect(),
             rows: payments.collect(),
         },
-        Sheet { name: "totals", header: vec!["total", "value"], rows: totals.collect() },
+        Sheet {
+            name: &names[1],
+            header: of_totals.iter().map(AsRef::as_ref).collect(),
+            rows: totals.collect(),
+        },
     ];
     Ok(write_workbook(&sheets)?)
 }
@@ -197,6 +264,7 @@ fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::language::{Language, reading};
     use registry_client::proto::{GetPaymentInstructionsReply, PaymentLine};
     use registry_tables::{Column, Holds};
 
@@ -251,5 +319,61 @@ mod tests {
         let table = table.expect("a table");
         assert_eq!(table.rows, [["914403001922038216", "=示例银行, 深圳", "pays", "7"]]);
         assert_eq!(table.sheet.as_deref(), Some("payments"));
+    }
+
+    fn holder() -> Account {
+        Account {
+            uscc: "914403001922038216".to_owned(),
+            name: "=示例".to_owned(),
+            ..Default::default()
+        }
+    }
+
+    #[test]
+    fn a_file_is_what_its_name_says() {
+        use FileFormat::{Csv, Json, People, Xlsx};
+        let cases = [
+            (None, "p.XLSX", Some(Xlsx)),
+            (None, "p.json", Some(Json)),
+            (None, "p.csv", Some(Csv)),
+            (None, "p", Some(Csv)),
+            (Some(People), "p.csv", Some(People)),
+            (Some(Json), "p.txt", Some(Json)),
+            (Some(Csv), "p.xlsx", None),
+            (Some(Xlsx), "p.csv", None),
+        ];
+        for (format, name, expected) in cases {
+            let command = Instructions { date: AskedDay::Latest, bank: None, format, out: None };
+            assert_eq!(command.format_of(Path::new(name)).ok(), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn people_get_names_and_directions_and_no_totals_among_them() {
+        let file = || String::from_utf8(file_for_people(&found(), &[holder()]).expect("rows"));
+        let expected = "\u{feff}credit code,name,direction,amount (yuan),account\n\
+            '914403001922038216,'=示例,pays,7.00,17\n";
+        assert_eq!(file().expect("text"), expected);
+        let expected = "\u{feff}统一社会信用代码,名称,收付方向,金额（元）,账户\n\
+            '914403001922038216,'=示例,应付,7.00,17\n";
+        assert_eq!(reading(Language::Zh, file).expect("text"), expected);
+        let lines = [(found().lines.remove(0), holder())];
+        let shown = Page::default().list("payments", &lines, payment).into_sheet(None);
+        let expected = "\u{feff}account_id,uscc,name,direction,amount_yuan,net_yuan\n\
+            17,'914403001922038216,'=示例,pays,7.00,-7.00\n";
+        assert_eq!(shown.expect("a list"), expected);
+    }
+
+    #[test]
+    fn the_workbook_is_in_the_language_of_its_reader() {
+        const COLUMNS: &[Column] = &[
+            Column::needed("收付方向", &[], Holds::Name),
+            Column::needed("金额", &[], Holds::Yuan),
+        ];
+        let bytes = reading(Language::Zh, || workbook(&found(), &[holder()])).expect("a workbook");
+        let table =
+            registry_tables::read(&*bytes, COLUMNS, |row| Ok(row.text("收付方向").to_owned()));
+        let table = table.expect("a table");
+        assert_eq!((table.rows, table.sheet), (vec!["应付".to_owned()], Some("付款".to_owned())));
     }
 }

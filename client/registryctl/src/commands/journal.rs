@@ -31,7 +31,7 @@ pub(crate) enum JournalCommand {
 #[derive(Debug, Args)]
 pub(crate) struct Export {
     /// File to write; one that is there is replaced once the new one is whole.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: PathBuf,
 }
 

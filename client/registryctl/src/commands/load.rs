@@ -43,7 +43,7 @@ pub(crate) struct LoadPopulation {
     #[command(flatten)]
     checker: Checker,
     /// File to write, CSV or .xlsx: the same trades with the registry's account numbers, for `settle-day`.
-    #[arg(long, requires = "trades")]
+    #[arg(long, requires = "trades", value_parser = files::table_name)]
     trades_out: Option<PathBuf>,
 }
 

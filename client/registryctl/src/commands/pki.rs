@@ -7,6 +7,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use registry_client::pki::{self, AuthorityOf, Layout, Renewal, Role};
 
 use crate::exit::Usage;
+use crate::language::titled;
 use crate::output::{Page, Record};
 
 /// Development certificates; never for production.
@@ -164,12 +165,14 @@ impl PkiCommand {
             Self::Issue(issue) => issue.run(),
             Self::Renew(renew) => renew.run(),
             Self::List(list) => list.run(),
-            Self::ReplaceAuthority(asked) => {
-                written("trusted", &pki::replace_authority(&asked.dir, asked.of.authority())?)
-            }
-            Self::ForgetAuthority(asked) => {
-                written("trusted", &pki::forget_authority(&asked.dir, asked.of.authority())?)
-            }
+            Self::ReplaceAuthority(asked) => written(
+                titled("trusted"),
+                &pki::replace_authority(&asked.dir, asked.of.authority())?,
+            ),
+            Self::ForgetAuthority(asked) => written(
+                titled("trusted"),
+                &pki::forget_authority(&asked.dir, asked.of.authority())?,
+            ),
         }
     }
 }
@@ -211,7 +214,7 @@ impl Issue {
             (None, Some(id)) => pki::issue_node(dir, id, name)?,
             (None, None) => bail!(Usage("a node needs --id".to_owned())),
         };
-        written("issued", &path)
+        written(titled("issued"), &path)
     }
 }
 
@@ -228,7 +231,7 @@ impl Renew {
             None if *role == IssueRole::Display => pki::renew_display(dir, name, renewal)?,
             None => pki::renew_node(dir, name, renewal)?,
         };
-        written("renewed", &path)
+        written(titled("renewed"), &path)
     }
 }
 

@@ -12,6 +12,7 @@ use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::{self, AskedDay, Day};
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::query::Sees;
 use crate::views::{query, stamp, trade_story};
 use crate::words::BEIJING_TIME;
@@ -42,9 +43,9 @@ pub(crate) enum QueryCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Account {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it; left out, a firm's own.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Only what concerns its money and pledges at this bank; a bank must name itself.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
@@ -163,7 +164,7 @@ impl QueryCommand {
 impl Account {
     async fn overview(&self, global: &Global) -> Result<Page> {
         let request = GetOverviewRequest {
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             bank_id: self.bank,
             consistency: global.consistency(),
         };
@@ -197,7 +198,7 @@ impl Statement {
         let (from_date, from_day) = (self.from_date.as_ref(), self.from_day.as_ref());
         let (to_date, to_day) = (self.to_date.as_ref(), self.to_day.as_ref());
         Ok(GetPeriodStatementRequest {
-            account_id: self.of.account.number(global).await?,
+            account_id: own::account(self.of.account.as_ref(), global).await?,
             bank_id: self.of.bank,
             from: moment(from_date, from_day, self.after_event, self.after_log_index),
             to: moment(to_date, to_day, self.through_event, self.through_log_index),
@@ -218,7 +219,7 @@ impl Balances {
     async fn run(&self, global: &Global) -> Result<Page> {
         let Position { event, log_index, day, date } = &self.at;
         let request = GetBalancesAtRequest {
-            account_id: self.of.account.number(global).await?,
+            account_id: own::account(self.of.account.as_ref(), global).await?,
             bank_id: self.of.bank,
             at: moment(date.as_ref(), day.as_ref(), *event, *log_index),
             consistency: global.consistency(),

@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::account_arg::own_account;
 use crate::args::Global;
 use crate::context::{Caller, Source};
+use crate::language::titled;
 use crate::output::{Page, Record};
 
 pub(crate) fn run(global: &Global) -> Result<Page> {
@@ -26,9 +27,13 @@ pub(crate) fn run(global: &Global) -> Result<Page> {
     let cluster_id = cluster_id.map(|found| found.map(|(source, id)| (source, id.into())));
     let context = connection.context().ok().flatten().map(|(name, _)| name);
     let record = record.with("context", context);
-    let record = said(record, ["identity", "identity_source"], Ok(Some((source, shown(&caller)))));
-    let record = said(record, ["endpoints", "endpoints_source"], endpoints);
-    let record = said(record, ["cluster_id", "cluster_id_source"], cluster_id);
+    let record = said(
+        record,
+        [titled("identity"), titled("identity_source")],
+        Ok(Some((source, shown(&caller)))),
+    );
+    let record = said(record, [titled("endpoints"), titled("endpoints_source")], endpoints);
+    let record = said(record, [titled("cluster_id"), titled("cluster_id_source")], cluster_id);
     let language = connection.language().map(|language| language.code());
     Ok(Page::default().one(record.with("language", language)))
 }

@@ -15,6 +15,7 @@ use super::contexts::{Contexts, Unreadable};
 use super::settings::Settings;
 use crate::exit::Usage;
 use crate::language::Language;
+use crate::language::worded;
 
 /// Who said it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,9 +43,9 @@ impl Source {
 
     pub(crate) fn words(&self) -> String {
         match self {
-            Self::Typed => "typed".to_owned(),
+            Self::Typed => worded("typed"),
             Self::Context(name) => format!("context {name}, which was typed"),
-            Self::Environment => "environment".to_owned(),
+            Self::Environment => worded("environment"),
             Self::Current(name) => format!("current context {name}"),
         }
     }

@@ -51,6 +51,9 @@ const ORDER: [&str; 23] = [
     "drill",
 ];
 
+/// Whoever names these groups without a command asks how they stand.
+const SHOW_ALONE: [&str; 2] = ["day", "price"];
+
 /// All commands. Whoever parses, prints or describes them begins here.
 pub(crate) fn command() -> Command {
     command_in(language::chosen())
@@ -82,7 +85,21 @@ pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Res
         }
         _ => Err(error),
     });
+    let parsed = parsed.or_else(|error| match error.kind() {
+        ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Err(error),
+        _ => as_shown(&line).ok_or(error),
+    });
     parsed.map_err(|error| Refusal::of(error, &line))
+}
+
+/// The line with `show` behind a group that stands for it.
+fn as_shown(typed: &[OsString]) -> Option<Cli> {
+    let tree = command();
+    let group = line::Line::new(&tree, typed).path;
+    let at = typed.iter().rposition(|word| *word == *group && SHOW_ALONE.contains(&&*group))?;
+    let mut line = typed.to_vec();
+    line.insert(at + 1, "show".into());
+    read(tree, &line).ok()
 }
 
 fn read(command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {

@@ -123,11 +123,31 @@ fn the_form_of_the_answer_is_known_even_if_the_line_is_not_understood() {
 
 #[test]
 fn help_that_was_asked_for_is_no_error() {
-    for (line, code) in [("--help", 0), ("day open -h", 0), ("--version", 0), ("day", 2), ("", 2)] {
+    for (line, code) in [("--help", 0), ("day open -h", 0), ("--version", 0), ("cash", 2), ("", 2)]
+    {
         let line = std::iter::once("registryctl").chain(line.split_whitespace());
         match help::parse(line).expect_err("help") {
             Refusal::Shown(shown) => assert_eq!(shown.exit_code(), code),
             Refusal::Usage { error, .. } => panic!("{error}"),
         }
     }
+}
+
+#[test]
+fn a_short_question_means_what_the_long_one_does() {
+    let meant = |line: &str| {
+        let cli = help::parse(format!("registryctl {line}").split(' ')).expect(line);
+        format!("{:?} {:?}", cli.command, cli.global.output)
+    };
+    let cases = [
+        ("day", "day show"),
+        ("price", "price show"),
+        ("day --output json", "day show --output json"),
+        ("price --instrument CCER", "price show --instrument CCER"),
+    ];
+    for (short, long) in cases {
+        assert_eq!(meant(short), meant(long));
+    }
+    assert!(meant("pledge verify 7").contains("Verify { pledge: Asked { number: Some(7)"));
+    assert!(told("day shw").0.contains("has no command \"shw\""));
 }

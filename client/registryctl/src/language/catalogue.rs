@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use polib::catalog::Catalog;
 use polib::po_file::{self, POParseError, POParseOptions};
 
+use super::system;
 use super::template::{ENDS, Template};
 
 /// Sentences: what clap shows, what this program says, the client library, the nodes.
@@ -70,32 +71,43 @@ impl Catalogue {
     fn parts(&self, text: &str, depth: usize) -> Option<String> {
         let depth = depth.checked_sub(1)?;
         let end = ENDS.into_iter().find(|end| text.contains(end))?;
-        let mut is_known = false;
-        let parts = text.split(end).map(|part| {
-            let zh = self.sentence(part, depth);
+        let (mut parts, mut is_known, mut rest) = (Vec::new(), false, Some(text));
+        while let Some(text) = rest {
+            // What follows a label may be one sentence with such an end in it.
+            let whole = (!parts.is_empty()).then(|| self.one(text, depth)).flatten();
+            let split = text.split_once(end).filter(|_| whole.is_none());
+            let part = split.map_or(text, |(part, _)| part);
+            let zh = whole.or_else(|| self.sentence(part, depth));
             is_known |= zh.is_some();
-            zh.unwrap_or_else(|| part.to_owned())
-        });
-        let parts: Vec<String> = parts.collect();
+            parts.push(zh.unwrap_or_else(|| part.to_owned()));
+            rest = split.map(|(_, rest)| rest);
+        }
         is_known.then(|| parts.join(end))
     }
 
     fn sentence(&self, text: &str, depth: usize) -> Option<String> {
+        self.one(text, depth).or_else(|| self.parts(text, depth))
+    }
+
+    /// A text that is one of the catalogue as a whole.
+    fn one(&self, text: &str, depth: usize) -> Option<String> {
         if let Some(zh) = self.whole.get(text) {
             return Some(zh.clone());
         }
         if let Some((reason, said)) = after_reason(text) {
             return self.sentence(said, depth).map(|said| format!("{reason}{said}"));
         }
-        let found = self.templates.iter().find_map(|(en, zh)| {
-            Some((en.matched(text).filter(|arguments| zh.admits(arguments))?, zh))
-        });
-        let Some((arguments, zh)) = found else { return self.parts(text, depth) };
-        let inner = |text: &str| {
-            let inner = depth.checked_sub(1).and_then(|depth| self.sentence(text, depth));
-            inner.unwrap_or_else(|| text.to_owned())
-        };
-        Some(zh.filled(&arguments, inner))
+        if let Some(zh) = system::error(text) {
+            return Some(zh);
+        }
+        let inner = |text: &str| self.sentence(text, depth.checked_sub(1)?);
+        self.templates.iter().find_map(|(en, zh)| {
+            let arguments = en.matched(text)?;
+            let is_meant = en.admits(zh, &arguments, |text| inner(text).is_some());
+            is_meant.then(|| {
+                zh.filled(&arguments, |text| inner(text).unwrap_or_else(|| text.to_owned()))
+            })
+        })
     }
 }
 

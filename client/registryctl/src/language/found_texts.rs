@@ -31,6 +31,20 @@ const NOT_TOLD: [&str; 21] = [
     "event",
 ];
 
+/// Calls that take a key first.
+const GIVEN_KEYS: [&str; 10] = [
+    ".with(",
+    ".with_wide(",
+    ".with_words(",
+    ".with_detail(",
+    ".with_state(",
+    ".with_nothing(",
+    ".many(",
+    ".list(",
+    ".told(",
+    "titled(",
+];
+
 /// English text, and the file that has it first.
 pub(super) type Found = BTreeMap<String, String>;
 
@@ -46,10 +60,11 @@ pub(super) fn in_folder(root: &Path, folder: &str, found: &mut Found) {
 /// Keys that records are given in a folder.
 pub(super) fn keys_in_folder(root: &Path, folder: &str, found: &mut Found) {
     each_source(root, folder, ".rs", &mut |path, source| {
-        for method in ["with", "with_wide", "with_words", "with_detail", "many"] {
-            for after in source.split(&format!(".{method}(")).skip(1) {
+        for call in GIVEN_KEYS {
+            for after in source.split(call).skip(1) {
                 let key = after.trim_start().strip_prefix('"').and_then(|key| key.split_once('"'));
-                if let Some((key, _)) = key.filter(|(key, _)| !key.contains(' ')) {
+                if let Some((key, _)) = key.filter(|(key, _)| key.is_ascii() && !key.contains(' '))
+                {
                     found.entry(key.to_owned()).or_insert_with(|| path.to_owned());
                 }
             }
@@ -110,9 +125,14 @@ fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
     let (mut is_macro, mut is_attribute) = (false, false);
     // An item that only tests have: up to its end.
     let mut is_test = false;
+    // The name of a check, where it is a constant.
+    let mut is_what = false;
     for token in tokens {
         match token {
-            TokenTree::Ident(ident) => (name, is_macro) = (ident.to_string(), false),
+            TokenTree::Ident(ident) => {
+                is_what |= name == "const" && ident == "WHAT";
+                (name, is_macro) = (ident.to_string(), false);
+            }
             TokenTree::Punct(sign) => {
                 is_macro = sign.as_char() == '!' && !name.is_empty();
                 is_attribute = sign.as_char() == '#' || (is_attribute && sign.as_char() == '!');
@@ -130,13 +150,18 @@ fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
                 let is_silent = is_macro && NOT_TOLD.contains(&name.as_str());
                 let is_told = !is_silent && name != "expect" && !is_test;
                 if is_told {
-                    collect(group.stream(), name == "say", texts);
+                    // What is checked before a step is named first, often by one word.
+                    let first = group.stream().into_iter().next().filter(|_| name == "check");
+                    let what = first.and_then(|first| text_of(&first.to_string()));
+                    texts.extend(what.filter(|what| !is_sentence(what)));
+                    collect(group.stream(), name == "say" || name == "worded", texts);
                 }
                 is_test &= group.delimiter() != Delimiter::Brace;
                 name.clear();
             }
             TokenTree::Literal(literal) => {
                 let text = text_of(&literal.to_string());
+                let is_said = std::mem::take(&mut is_what) || is_said;
                 let text = text.filter(|text| is_said || is_sentence(text));
                 texts.extend(text.filter(|_| !is_test));
             }
@@ -217,6 +242,8 @@ fn sentences_are_found_and_logs_are_not() {
             b.expect("it is there");
             match error { _ => "this is told" }
             let (key, path) = ("account_id", "src/errors.rs");
+            const WHAT: &str = "membership";
+            check("recovery", true, worded("none"));
         }
         #[cfg(test)]
         mod tests { fn c() { d("a test says so"); } }
@@ -226,6 +253,9 @@ fn sentences_are_found_and_logs_are_not() {
         "no price of {0} on {date}",
         "give {name}, or nothing",
         "this is told",
+        "membership",
+        "recovery",
+        "none",
         "said \"again\" {{}}",
     ];
     assert_eq!(in_source(source), expected);

@@ -11,6 +11,7 @@ mod catalogue;
 mod found_texts;
 #[cfg(test)]
 mod pages_tests;
+mod system;
 mod template;
 #[cfg(test)]
 mod texts_tests;
@@ -122,6 +123,18 @@ impl Language {
 /// A sentence in the chosen language.
 pub(crate) fn say(text: &str) -> Cow<'_, str> {
     chosen().say(text)
+}
+
+/// A single word that is translated when it is printed. The test for missing texts knows
+/// sentences by themselves, and a word by this.
+pub(crate) fn worded(word: &'static str) -> String {
+    word.to_owned()
+}
+
+/// A key that reaches its record by way of a variable: the test for missing titles knows it by
+/// this.
+pub(crate) const fn titled(key: &'static str) -> &'static str {
+    key
 }
 
 #[cfg(test)]

@@ -3,9 +3,10 @@
 /// Texts beyond this are shown as they are: no sentence is that long.
 const LONGEST: usize = 16 << 10;
 
-/// A template with no more words of its own takes short arguments only.
+/// A template with no more bytes of its own stands in many sentences of others.
 const WEAK: usize = 12;
-const SHORT: usize = 32;
+/// Letters of a word that only joins two values: `or`, `to`, `and`.
+const JOINING: usize = 3;
 
 /// What sentences are put together with, the loosest first.
 pub(super) const ENDS: [&str; 2] = ["; ", ": "];
@@ -89,17 +90,51 @@ impl Template {
         (is_short && matched(&self.0, text, &mut found)).then_some(found)
     }
 
-    /// Whether these can be its arguments: what is no text itself has no end of a sentence in it.
-    pub(super) fn admits(&self, arguments: &[(&str, &str)]) -> bool {
+    /// Whether these can be the arguments of the template and its translation. `is_known` is
+    /// asked for texts that only the catalogue can tell from the words of others.
+    pub(super) fn admits(
+        &self,
+        zh: &Self,
+        arguments: &[(&str, &str)],
+        is_known: impl Fn(&str) -> bool,
+    ) -> bool {
         let is_text = |name: &str| {
             let is_it =
                 |part: &Part| matches!(part, Part::Argument(of) if of.name == name && of.is_text);
-            self.0.iter().any(is_it)
+            zh.0.iter().any(is_it)
         };
+        // What is no text itself has no end of a sentence in it.
         let ends = |value: &str| ENDS.iter().any(|end| value.contains(end));
-        // Few words of its own stand in many sentences of others.
-        let is_sure = self.own_bytes() > WEAK || arguments.iter().all(|(_, of)| of.len() <= SHORT);
-        is_sure && arguments.iter().all(|(name, value)| !ends(value) || is_text(name))
+        if arguments.iter().any(|(name, value)| ends(value) && !is_text(name)) {
+            return false;
+        }
+        if self.own_bytes().max(zh.own_bytes()) > WEAK || self.has_sure_beginning(arguments) {
+            return true;
+        }
+        let joins = self.only_joins();
+        let is_value = |value: &str| match joins {
+            true => !value.contains(' ') && !is_word(value),
+            false => !is_prose(value),
+        };
+        arguments.iter().all(|(name, value)| is_value(value) || (is_text(name) && is_known(value)))
+    }
+
+    /// A label, `next: …`, or a number between words of its own, `line 6 of …`.
+    fn has_sure_beginning(&self, arguments: &[(&str, &str)]) -> bool {
+        let is_number = |value: &str| value.parse::<u64>().is_ok();
+        match &self.0[..] {
+            [Part::Literal(label), Part::Argument(_)] => label.ends_with(": "),
+            [Part::Literal(_), Part::Argument(_), Part::Literal(next), ..] => {
+                next != " " && arguments.first().is_some_and(|(_, value)| is_number(value))
+            }
+            _ => false,
+        }
+    }
+
+    /// `{giver} or {receiver}`.
+    fn only_joins(&self) -> bool {
+        matches!(&self.0[..], [Part::Argument(_), Part::Literal(word), Part::Argument(_)]
+            if word.trim().len() <= JOINING)
     }
 
     /// The text with these arguments; `translate` is asked for those that are texts.
@@ -134,6 +169,16 @@ impl Part {
             Self::Argument(argument) => Some(&argument.name),
         }
     }
+}
+
+fn is_word(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|letter| letter.is_ascii_lowercase())
+}
+
+/// Two English words one after the other: no number, name or path.
+fn is_prose(text: &str) -> bool {
+    let words = text.split(' ').map(|word| is_word(word.trim_end_matches([',', ':', ';'])));
+    words.clone().zip(words.skip(1)).any(|(one, next)| one && next)
 }
 
 fn matched<'p, 't>(parts: &'p [Part], text: &'t str, found: &mut Vec<(&'p str, &'t str)>) -> bool {

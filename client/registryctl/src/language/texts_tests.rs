@@ -193,6 +193,9 @@ fn fields() -> Found {
     for state in STATES {
         found.insert(state.to_owned(), "proto/registry/v1/cluster.proto".to_owned());
     }
+    for reason in crate::output::HELD_FOR {
+        found.insert(reason.to_owned(), "docs/errors.md".to_owned());
+    }
     found_texts::keys_in_folder(&root(), "client/registryctl/src", &mut found);
     found
 }
@@ -220,8 +223,78 @@ fn composed_texts_are_told_sentence_by_sentence() {
             "firm 无权调用 registry.v1.BackupService/BeginBackup",
         ),
         ("Example: a firm of Wuhan", "Example: a firm of Wuhan"),
+        ("serving", "正常服务"),
+        (
+            "voters left: shanghai: 1 of 3 would be left, 2 are needed; wuhan: 3 of 3 would be \
+             left, 2 are needed",
+            "剩余投票节点: shanghai：3 个中将剩余 1 个，需要 2 个; wuhan：3 个中将剩余 3 个，需要 2 个",
+        ),
+        (
+            "shanghai: 1 of 3 would be left, 2 are needed; wuhan: 3 of 3 would be left, 2 are needed",
+            "shanghai：3 个中将剩余 1 个，需要 2 个; wuhan：3 个中将剩余 3 个，需要 2 个",
+        ),
+        (
+            "line 6 of /home/clerk/the books of last year/books-total.csv",
+            "/home/clerk/the books of last year/books-total.csv 第 6 行",
+        ),
+        (
+            "next: registryctl --lang zh account list --page-size 2 --after 2",
+            "下一页：registryctl --lang zh account list --page-size 2 --after 2",
+        ),
+        ("17 or 18", "17 或 18"),
     ];
     for (en, zh) in cases {
         assert_eq!(Language::Zh.say(en), zh);
+    }
+}
+
+/// A text that stands in the catalogue is of no use unless it is found in what was made of it.
+#[test]
+fn every_text_is_found_again_with_long_arguments() {
+    const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";
+    let mut lost = Vec::new();
+    for (en, _) in SENTENCES.into_iter().flat_map(|(_, text)| catalogue::entries(text)) {
+        let Some(template) = Template::parse(&en) else { continue };
+        let arguments: Vec<_> = template.arguments().into_iter().map(|name| (name, LONG)).collect();
+        if catalogue::sentence(&template.filled(&arguments, str::to_owned)).is_none() {
+            lost.push(en);
+        }
+    }
+    assert_eq!(lost, [""; 0]);
+}
+
+#[test]
+fn what_others_say_is_translated_whole_or_not_at_all() {
+    let foreign = [
+        "Device or resource busy (os error 16)",
+        "read or write",
+        "failed to lookup address information",
+        "no such host is known",
+        "in the middle of a frame",
+        "node went away",
+    ];
+    for text in foreign {
+        assert_eq!(Language::Zh.say(text), text);
+    }
+    let missing = std::fs::read(root().join("nofile.csv")).expect_err("no such file");
+    assert_eq!(Language::Zh.say(&missing.to_string()), "没有该文件或目录（系统错误 2）");
+}
+
+#[test]
+fn a_title_has_the_unit_of_its_key() {
+    let is_bare = |(key, zh): &(String, String)| {
+        let is_ms = key.ends_with("_ms") && !crate::output::is_told_in_words(key);
+        (is_ms && !zh.contains("毫秒")) || (key.ends_with("_bp") && !zh.contains("基点"))
+    };
+    let bare: Vec<_> = catalogue::entries(FIELDS).into_iter().filter(is_bare).collect();
+    assert_eq!(bare, []);
+}
+
+/// 交收 is delivery, one step of the day.
+#[test]
+fn the_settlement_day_has_one_name() {
+    for (file, text) in SENTENCES.into_iter().chain([("fields.po", FIELDS), ("console.po", PAGES)])
+    {
+        assert!(!text.contains("交收日"), "{file}: say 结算日");
     }
 }

@@ -48,12 +48,17 @@ pub(super) fn longest_piece(text: &str) -> usize {
 
 /// A text in lines of at most so many columns, if its pieces allow it.
 fn wrapped(text: &str, room: usize) -> Vec<String> {
+    filled(pieces(text), room, room)
+}
+
+/// Pieces in lines, of which the first has room of its own.
+fn filled(pieces: Vec<&str>, mut room: usize, further: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut taken = 0;
-    for piece in pieces(text) {
+    for piece in pieces {
         if taken > 0 && taken + width(piece.trim_end()) > room {
             lines.push(String::new());
-            taken = 0;
+            (taken, room) = (0, further);
         }
         taken += width(piece);
         if let Some(line) = lines.last_mut() {
@@ -61,6 +66,34 @@ fn wrapped(text: &str, room: usize) -> Vec<String> {
         }
     }
     lines
+}
+
+/// As [`pieces`], but a command is one: between backticks, or from the program's name to the end.
+fn pieces_with_commands(text: &str) -> Vec<&str> {
+    let (mut all, mut begun, mut end, mut is_quoted) = (Vec::new(), 0, 0, false);
+    for piece in pieces(text) {
+        if !is_quoted && piece == "registryctl " {
+            break;
+        }
+        end += piece.len();
+        is_quoted ^= piece.matches('`').count() % 2 == 1;
+        if !is_quoted {
+            all.push(&text[begun..end]);
+            begun = end;
+        }
+    }
+    all.extend(Some(&text[begun..]).filter(|rest| !rest.is_empty()));
+    all
+}
+
+/// A sentence outside of tables, so far to the right; its further lines stand a little more so.
+pub(super) fn paragraph(text: &str, indent: usize, room: usize) -> String {
+    let room = room.saturating_sub(indent);
+    let lines = filled(pieces_with_commands(text), room, room.saturating_sub(GAP));
+    let lines = lines.iter().enumerate().map(|(at, line)| {
+        " ".repeat(if at == 0 { indent } else { indent + GAP }) + line.trim_end()
+    });
+    lines.collect::<Vec<String>>().join("\n")
 }
 
 /// A row in all its lines. Style is put on text that has its place already, so that it takes

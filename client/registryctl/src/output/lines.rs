@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::next::Next;
 use super::record::{Cell, Record};
-use super::{Format, notes, row, sheet, stdout, words};
+use super::{Format, grid, notes, row, sheet, stdout, words};
 use crate::language::say;
 
 /// What prints the records of a feed.
@@ -29,13 +29,7 @@ impl Lines {
     pub(crate) fn print(&mut self, record: Record) -> Result<ControlFlow<()>> {
         let line = match self.format {
             Format::Json => super::json::line(record),
-            Format::Table => {
-                let shown = record.shown.iter().map(Cell::seen);
-                let texts = record.texts.iter().map(|text| words::plain(text));
-                let parts: Vec<String> =
-                    shown.chain(texts).filter(|part| !part.is_empty()).collect();
-                parts.join("  ") + "\n"
-            }
+            Format::Table => for_people(&record, notes::room_of_answers()),
             Format::Csv => {
                 let cells: Vec<(String, Value)> = record.into_pairs().collect();
                 row::of(cells.iter().map(|(key, value)| (&**key, value)))?
@@ -82,6 +76,14 @@ impl Lines {
         }
         Ok(())
     }
+}
+
+/// What does not fit goes on below, further to the right.
+pub(super) fn for_people(record: &Record, room: usize) -> String {
+    let shown = record.shown.iter().map(Cell::seen);
+    let texts = record.texts.iter().map(|text| words::plain(text));
+    let parts: Vec<String> = shown.chain(texts).filter(|part| !part.is_empty()).collect();
+    grid::paragraph(&parts.join("  "), 0, room) + "\n"
 }
 
 /// What stands behind the end of a list that one node made from its own state: told beside

@@ -29,8 +29,11 @@ pub(crate) use notes::{ask, begin, may_colour_notes, note, tell, trouble};
 pub(crate) use page::Page;
 pub(crate) use record::Record;
 pub(crate) use shape::check;
+pub(crate) use sheet::under_titles;
 pub(crate) use shell::word;
-pub(crate) use words::{grouped, line, lines, moment, plain, visible_lines};
+#[cfg(test)]
+pub(crate) use words::{HELD_FOR, is_told_in_words};
+pub(crate) use words::{grouped, line, lines, moment, plain, title, visible_lines};
 
 /// How to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

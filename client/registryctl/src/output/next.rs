@@ -1,4 +1,5 @@
-//! How a list goes on: a cell whose key begins with `next_after` or `next_from` has where.
+//! How a list goes on: a cell whose key begins with `next_after`, `next_before` or `next_from`
+//! has where.
 
 use std::ffi::OsString;
 
@@ -19,6 +20,7 @@ pub(super) struct Next {
 fn flag(cell: &Cell) -> Option<&'static str> {
     match &*cell.key {
         key if key.starts_with("next_after") => Some("--after"),
+        key if key.starts_with("next_before") => Some("--before"),
         key if key.starts_with("next_from") => Some("--from"),
         _ => None,
     }
@@ -108,6 +110,8 @@ mod tests {
         assert_eq!(next("next_from_date", ""), None);
         let argument = next("next_from_date", "2021-12-16").map(|next| next.argument());
         assert_eq!(argument.as_deref(), Some("--from 2021-12-16"));
+        let argument = next("next_before_date", "2021-12-16").map(|next| next.argument());
+        assert_eq!(argument.as_deref(), Some("--before 2021-12-16"));
         assert_eq!(next("next_log_index", 7), None);
     }
 }

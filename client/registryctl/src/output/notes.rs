@@ -15,10 +15,18 @@ use crate::language::say;
 /// There is one standard error, so how it is read is said once.
 static READER: OnceLock<(Format, bool)> = OnceLock::new();
 
+/// Columns of standard output, for feeds, which print before their command ends.
+static ROOM: OnceLock<usize> = OnceLock::new();
+
 /// Who reads what is told from here on.
 pub(crate) fn begin(global: &Global) {
     let coloured = global.color.is_for(&Term::stderr());
     READER.get_or_init(|| (global.output, coloured));
+    ROOM.get_or_init(|| Look::of(global).room);
+}
+
+pub(super) fn room_of_answers() -> usize {
+    ROOM.get().copied().unwrap_or(usize::MAX)
 }
 
 /// Lines on standard error are left to the terminal, so that commands in them can be copied.

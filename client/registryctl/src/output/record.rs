@@ -111,6 +111,15 @@ impl Record {
         self
     }
 
+    /// The same without the values of these keys, which are not the caller's to see: nobody gets
+    /// a nought for them.
+    pub(crate) fn hiding(mut self, keys: &[&str]) -> Self {
+        for cell in self.shown.iter_mut().filter(|cell| keys.contains(&&*cell.key)) {
+            (cell.value, cell.text) = (Value::Null, None);
+        }
+        self
+    }
+
     /// Says of prices whether they are above or below another one of the record.
     pub(crate) fn compared_with(mut self, base: &str, prices: &[&str]) -> Self {
         let Some(base) = self.get(base).and_then(Cell::price) else { return self };

@@ -88,3 +88,12 @@ pub(super) fn header(keys: &[&str]) -> io::Result<String> {
     let titles: Vec<Value> = keys.iter().map(|key| Value::from(*key)).collect();
     row::of(titles.iter().map(|title| ("", title)))
 }
+
+/// A file for people: rows of keys and values, under titles in their language.
+pub(crate) fn under_titles(titles: &[&str], rows: &[Vec<(&str, Value)>]) -> io::Result<String> {
+    let mut sheet = format!("{MARK}{}", header(titles)?);
+    for cells in rows {
+        sheet.push_str(&row::of(cells.iter().map(|(key, value)| (*key, value)))?);
+    }
+    Ok(sheet)
+}

@@ -26,7 +26,7 @@ pub(super) fn text(page: &Page, look: Look) -> String {
     }
     let mut told = Told { text: String::new(), last: None, has_moments: false };
     if let Some(headline) = &page.headline {
-        let headline = words::plain(&say(headline));
+        let headline = paragraph(headline, 0, look);
         let headline = match page.alarms.is_empty() {
             true => headline,
             false => look.trouble(&headline),
@@ -44,10 +44,10 @@ pub(super) fn text(page: &Page, look: Look) -> String {
                 values.extend(record.shown.iter().filter(|cell| !is_about_pages(cell)));
             }
             Section::Many(Many { records, is_told: true, .. }) => {
-                told.add(Kind::Stamp, &sentences(records));
+                told.add(Kind::Stamp, &sentences(records, look));
             }
             Section::Note(text) => {
-                told.add(Kind::Stamp, &format!("{}\n", words::plain(&say(text))));
+                told.add(Kind::Stamp, &format!("{}\n", paragraph(text, 0, look)));
             }
             Section::Many(Many { name, records, .. }) if records.is_empty() => {
                 let name = words::title(name);
@@ -119,13 +119,18 @@ fn one(values: &[&Cell], look: Look) -> String {
     titles.into_iter().zip(values).map(line).collect()
 }
 
+/// A sentence in the reader's language, and in as many lines as it takes.
+fn paragraph(text: &str, indent: usize, look: Look) -> String {
+    grid::paragraph(&words::plain(&say(text)), indent, look.room)
+}
+
 /// What belongs to a record stands behind its first sentence, a little to the right.
-fn sentences(records: &[Record]) -> String {
+fn sentences(records: &[Record], look: Look) -> String {
     let mut lines = String::new();
     for record in records {
         for (at, text) in record.texts.iter().enumerate() {
-            let indent = if at == 0 { "" } else { "    " };
-            lines += &format!("{indent}{}\n", words::plain(&say(text)));
+            lines += &paragraph(text, if at == 0 { 0 } else { 4 }, look);
+            lines.push('\n');
         }
     }
     lines
@@ -150,15 +155,15 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
         ("", _) => format!("log index {log_index}, term {term}, answered by node {node}"),
         // Ledger time stands still while nothing is written: it is not the answer's age.
         _ => format!(
-            "last entry {time} Beijing time, log index {log_index}, term {term}, answered by node {node}"
+            "last entry {time} Beijing time, log index {log_index}, term {term}, node {node}"
         ),
     };
     let mut lines = match position.is_empty() {
         true => position,
-        false => format!("{}\n", say(&position)),
+        false => format!("{}\n", paragraph(&position, 0, look)),
     };
     let mut warn = |warning: String| {
-        lines.push_str(&look.trouble(&say(&warning)));
+        lines.push_str(&look.trouble(&paragraph(&warning, 0, look)));
         lines.push('\n');
     };
     if is_stale {

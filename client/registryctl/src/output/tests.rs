@@ -186,6 +186,8 @@ fn a_command_that_does_something_refuses_csv_before_it_does_it() {
         ("account list --output csv", true),
         ("events watch --output csv", true),
         ("query overview --account 1 --output csv --list holdings", true),
+        ("cash instructions --bank 102 --output csv", true),
+        ("cash instructions --bank 102 --out p.csv --output csv", false),
         ("account open --uscc U --name N --output csv", false),
         ("backup create --out b --output csv", false),
         ("pki init --out pki --output csv", false),
@@ -198,4 +200,33 @@ fn a_command_that_does_something_refuses_csv_before_it_does_it() {
         let cli = Cli::try_parse_from(words).expect(line);
         assert_eq!(check(&cli).is_ok(), expected, "{line}");
     }
+}
+
+#[test]
+fn lines_outside_of_tables_fit_and_commands_stay_whole() {
+    let long =
+        "the buyer lacks money at its bank, and so the trade is held until a top-up; ".repeat(2);
+    let command =
+        format!("registryctl day retry-held --date 2021-12-16 --trades {}", "17,".repeat(20));
+    let stamp = Stamp {
+        log_index: 123_456_789,
+        ledger_time_ms: 1_639_618_200_000,
+        stale: true,
+        stale_ms: -1,
+        ..Default::default()
+    };
+    let record = Record::default().with_text(long.clone()).with_text("配额不足".repeat(20));
+    let page = Page::default()
+        .with_headline(long.clone())
+        .told("steps", vec![record.clone()])
+        .note(format!("{} `day held --date 2021-12-16` says why", "x".repeat(30)))
+        .note(format!("after a top-up: {command}"))
+        .stamp(crate::views::stamp(Some(stamp)));
+    for room in [40, 80] {
+        let told = table(&page, room) + &lines::for_people(&record, room);
+        let wide: Vec<&str> = told.lines().filter(|line| grid::width(line) > room).collect();
+        assert_eq!(wide, [format!("  {command}")], "{told}");
+        assert!(told.contains("`day held --date 2021-12-16`"), "{told}");
+    }
+    assert!(table(&page, usize::MAX).starts_with(long.trim_end()));
 }

@@ -44,6 +44,11 @@ const SAID: [&str; 9] =
 /// Values that are one of a few words.
 const STATES: [&str; 2] = ["raft_state", "standing"];
 
+/// Why a trade is held: people read it in words, beside the code that `explain` takes.
+pub(crate) const HELD_FOR: [&str; 3] = ["CASH_SHORT", "GOODS_SHORT", "ACCOUNT_FROZEN"];
+
+const HOUR_MS: i64 = 3_600_000;
+
 fn has_end(key: &str, ends: &[&str]) -> bool {
     ends.iter().any(|end| key.ends_with(end))
 }
@@ -58,12 +63,21 @@ pub(super) fn is_moment(key: &str) -> bool {
     has_end(key, &["_at_ms", "_deadline_ms", "_time_ms"])
 }
 
+fn is_period(key: &str) -> bool {
+    key.ends_with("_period_ms")
+}
+
+/// Whether people get something else than the milliseconds that programs get.
+pub(crate) fn is_told_in_words(key: &str) -> bool {
+    is_moment(key) || is_period(key)
+}
+
 /// What people call a value or a list.
-pub(super) fn title(key: &str) -> String {
+pub(crate) fn title(key: &str) -> String {
     if let Some(title) = language::chosen().field(key) {
         return title.to_owned();
     }
-    let key = match is_moment(key) {
+    let key = match is_told_in_words(key) {
         true => key.trim_end_matches("_ms"),
         false => key,
     };
@@ -77,6 +91,9 @@ pub(crate) fn line(key: &str, value: &str) -> String {
     match moment {
         Some(moment) => language::say(&format!("{title}: {moment} Beijing time")).into_owned(),
         None if is_figure(key) => format!("{title}: {}", grouped(&plain(value))),
+        None if is_period(key) => {
+            format!("{title}: {}", value.parse().map_or_else(|_| plain(value), period))
+        }
         None => format!("{title}: {}", plain(value)),
     }
 }
@@ -86,7 +103,12 @@ pub(super) fn seen(key: &str, value: &Value) -> String {
     match (value.as_i64(), moment(key, value)) {
         (Some(0), _) if is_moment(key) || has_end(key, &NAMES) => String::new(),
         (_, Some(moment)) => moment,
+        (Some(ms), _) if is_period(key) => period(ms),
         _ if is_figure(key) => grouped(&text(value)),
+        _ if key == "reason" && HELD_FOR.iter().any(|code| value == code) => {
+            let code = text(value);
+            language::chosen().field(&code).map_or(code.clone(), |why| format!("{why} {code}"))
+        }
         _ if SAID.contains(&key) => said(value),
         _ if STATES.contains(&key) => {
             let state = text(value);
@@ -99,6 +121,15 @@ pub(super) fn seen(key: &str, value: &Value) -> String {
 /// The value in Beijing time, if it is a moment.
 pub(crate) fn moment(key: &str, value: &Value) -> Option<String> {
     beijing(value.as_i64().filter(|_| is_moment(key))?)
+}
+
+fn period(ms: i64) -> String {
+    let hours = ms / HOUR_MS;
+    match ms % HOUR_MS {
+        0 if hours == 1 => language::say("1 hour").into_owned(),
+        0 => language::say(&format!("{hours} hours")).into_owned(),
+        _ => language::say(&format!("{ms} ms")).into_owned(),
+    }
 }
 
 fn said(value: &Value) -> String {
@@ -274,5 +305,18 @@ mod tests {
             assert_eq!(plain(text), expected);
         }
         assert_eq!(lines("line 1\n  ^ here\x1b"), "line 1\n  |   ^ here\\u{1b}");
+    }
+
+    #[test]
+    fn periods_have_their_unit_and_held_trades_their_reason_in_words() {
+        let period = |ms: i64| seen("cure_period_ms", &Value::from(ms));
+        assert_eq!([period(259_200_000), period(1_500)], ["72 hours", "1500 ms"]);
+        assert_eq!(title("cure_period_ms"), "cure period");
+        assert_eq!(seen("reason", &Value::from("CASH_SHORT")), "CASH_SHORT");
+        language::reading(language::Language::Zh, || {
+            assert_eq!(period(259_200_000), "72 小时");
+            assert_eq!(seen("reason", &Value::from("CASH_SHORT")), "资金不足 CASH_SHORT");
+            assert_eq!(seen("reason", &Value::from("GOODS_SHORT")), "配额不足 GOODS_SHORT");
+        });
     }
 }

@@ -9,6 +9,18 @@ use super::message::columns;
 use super::stamp;
 use crate::output::{Page, Record};
 
+/// What a node leaves out, with the amount, for whoever may not see the market's figures.
+const FIGURES: [&str; 8] = [
+    "trade_count",
+    "delivered_count",
+    "held_count",
+    "failed_count",
+    "chunk_count",
+    "quantity_tco2e",
+    "topup_deadline_ms",
+    "open_objections",
+];
+
 pub(crate) fn day(day: &Day) -> Record {
     let mut record = columns(
         day,
@@ -29,6 +41,9 @@ pub(crate) fn day(day: &Day) -> Record {
             "dispute_reason",
         ],
     );
+    if day.amount_yuan.is_empty() {
+        record = record.hiding(&FIGURES);
+    }
     if day.suspended_from != 0 {
         record =
             record.with_state("suspended_from", day.suspended_from().as_str_name(), "DAY_STATE_");
@@ -141,3 +156,16 @@ pub(crate) fn result(result: &TradeResult) -> Record {
 
 /// What the names of a trade's states begin with.
 pub(super) const STATUS: &str = "TRADE_STATUS_";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_firm_that_objects_is_not_told_of_a_day_without_trades() {
+        let mut found = Day { date: "2021-12-16".to_owned(), ..Default::default() };
+        assert!(day(&found).into_json()["trade_count"].is_null());
+        found.amount_yuan = "0.00".to_owned();
+        assert_eq!(day(&found).into_json()["trade_count"], 0);
+    }
+}

@@ -25,7 +25,7 @@ static PROTOS: LazyLock<DescriptorPool> =
     LazyLock::new(|| DescriptorPool::decode(registry_proto::DESCRIPTORS).unwrap_or_default());
 
 /// These fields of a message, in this order. Of one that is not there, or not the caller's to
-/// see, people get nothing.
+/// see, people get nothing and programs no nought.
 pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
     let is_absent = is_absent(message);
     let Some(message) = described(message) else { return Record::default() };
@@ -34,6 +34,7 @@ pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
         let value = field.as_ref().map_or(Value::Null, |field| shown(&message, field));
         let word = field.as_ref().and_then(|field| word_told(&message, field));
         match (is_absent, word) {
+            (true, _) if value == 0 || value == "0" => record.with(*name, Value::Null),
             (true, _) => record.with_nothing(*name, value),
             (false, Some(word)) => record.with_words(*name, value, word.to_owned()),
             (false, None) => record.with(*name, value),

@@ -141,17 +141,17 @@ pub(crate) fn offer_end(offered: bool, expires_at_ms: i64) -> Value {
 }
 
 pub(crate) fn terms(terms: &PledgeTerms) -> Record {
-    // The contract is shown to its parties.
-    let with = |record: Record, key: &'static str, value: Value| match is_absent(terms) {
-        true => record.with_nothing(key, value),
-        false => record.with(key, value),
-    };
     let record =
-        columns(terms, &["contract", "maturity_date", "reference_price_yuan", "reference_date"]);
-    let record = with(record, "contract_loan_to_value_bp", terms.loan_to_value_bp.into())
-        .with("warning_price_yuan", terms.warning_price_yuan.as_str())
-        .with("disposal_price_yuan", terms.disposal_price_yuan.as_str());
-    with(record, "cure_period_ms", terms.cure_period_ms.into())
+        columns(terms, &["contract", "maturity_date", "reference_price_yuan", "reference_date"])
+            .with("contract_loan_to_value_bp", terms.loan_to_value_bp)
+            .with("warning_price_yuan", terms.warning_price_yuan.as_str())
+            .with("disposal_price_yuan", terms.disposal_price_yuan.as_str())
+            .with("cure_period_ms", terms.cure_period_ms);
+    // The contract is shown to its parties.
+    match is_absent(terms) {
+        true => record.hiding(&["contract_loan_to_value_bp", "cure_period_ms"]),
+        false => record,
+    }
 }
 
 /// Other tonnes on offer.
@@ -231,5 +231,19 @@ mod tests {
         assert_eq!(shown(PledgeStatus::Released, 0), (Value::Null, Value::Null));
         // Of a loan that is not shown the share is not either.
         assert_eq!(of_loan(None, PledgeStatus::Active, 5), (Value::Null, Value::Null));
+    }
+
+    #[test]
+    fn what_is_not_shown_is_null_and_never_nought() {
+        let hidden = terms(&PledgeTerms::default()).into_json();
+        assert_eq!(
+            [&hidden["contract_loan_to_value_bp"], &hidden["cure_period_ms"]],
+            [&Value::Null; 2]
+        );
+        let shown = PledgeTerms { cure_period_ms: 7, ..Default::default() };
+        assert_eq!(terms(&shown).into_json()["cure_period_ms"], 7);
+        // A message that the node did not send.
+        let absent = step(&PledgeStep::default()).into_json();
+        assert_eq!([&absent["version"], &absent["quantity_tco2e"]], [&Value::Null; 2]);
     }
 }

@@ -40,7 +40,7 @@ pub(crate) struct Save {
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     /// Text file to make; one that is there is never overwritten.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::commands::files::plain_name)]
     out: PathBuf,
 }
 

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use registry_client::ClientError;
-use registry_client::proto::{Consistency, ListTradesRequest, Trade};
+use registry_client::proto::{Consistency, ListTradesRequest, Trade, TradeStatus};
 use serde_json::Value;
 
 use super::compare::{Comparison, Difference, Differences, Kind, Part};
@@ -15,7 +15,7 @@ use crate::output::Record;
 
 const PAGE_SIZE: u32 = 1_000;
 
-/// Compares a file with all trades that the day has now, and adds these up.
+/// Compares a file with all trades that the day has now, and adds up those of the part.
 pub(super) async fn compare(
     global: &Global,
     date: &str,
@@ -39,7 +39,9 @@ pub(super) async fn compare(
         let page = reads.list_trades(request).await?;
         for record in &page.trades {
             comparison.take(record);
-            sums.add_record(record);
+            if part == Part::Cleared || record.status() != TradeStatus::Delivered {
+                sums.add_record(record);
+            }
         }
         if page.next_after_sequence <= after_sequence {
             break;

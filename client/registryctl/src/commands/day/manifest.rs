@@ -1,5 +1,6 @@
-//! The end of the exchange's stream. A manifest that does not agree is refused and changes
-//! nothing, so it is sent first, and what differs is looked for only then.
+//! The end of the exchange's stream. The file's date, count and totals are compared with the day's
+//! before anything is sent. What only the hash can tell the registry refuses, which changes
+//! nothing: all trades of a large day are read only when something is wrong.
 
 use std::path::PathBuf;
 
@@ -7,12 +8,16 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::amount::format_fen;
 use registry_client::formats::TradesHasher;
-use registry_client::proto::{SubmitManifestRequest, Trade};
+use registry_client::proto::{
+    self, Consistency, DayState, GetDayRequest, SubmitManifestRequest, Trade,
+};
+use registry_client::{ClientError, RejectedError};
 use registry_tables::Lines;
 
 use super::compare::{Differences, Kind, Part};
 use super::dates::of_another_day;
 use super::look::{self, Explained};
+use super::sums::Sums;
 use crate::args::Global;
 use crate::commands::files::{self, Rows};
 use crate::date::Day;
@@ -41,6 +46,7 @@ impl Manifest {
             trades = self.in_order_of_day(global, trades).await?;
         }
         let request = self.request(global, &trades.rows)?;
+        self.look(global, &trades, &request).await?;
         match global.exchange()?.submit_manifest(request).await {
             Err(refused) if refused.is_rejected_with("MANIFEST_MISMATCH") => {
                 match self.explained(global, &trades).await {
@@ -49,6 +55,34 @@ impl Manifest {
                 }
             }
             sent => Ok(day::day_page(&sent?)),
+        }
+    }
+
+    /// Refuses a file that is not the day's.
+    async fn look(
+        &self,
+        global: &Global,
+        trades: &Rows<Trade>,
+        manifest: &SubmitManifestRequest,
+    ) -> Result<()> {
+        let consistency = Consistency::Linearizable.into();
+        let request = GetDayRequest { date: self.date.to_string(), consistency };
+        let day = match global.reads()?.get_day(request).await {
+            Ok(reply) => reply.day.unwrap_or_default(),
+            // The registry says why, and a request that is repeated gets its answer.
+            Err(ClientError::Rejected(_) | ClientError::Denied { .. }) => return Ok(()),
+            Err(error) => return Err(error.into()),
+        };
+        let other_day = self.of_another_day(trades);
+        let waits = matches!(day.state(), DayState::Open | DayState::Disputed);
+        if !waits || (other_day.is_none() && has_totals(&day, manifest)) {
+            return Ok(());
+        }
+        // The day's totals have the trades settled at once too, so they alone refuse nothing.
+        let (found, stream) = look::compare(global, &self.date, &trades.rows, Part::Stream).await?;
+        match other_day.or_else(|| explain(trades, &found)) {
+            Some(explained) => Err(explained.beside(not_sent(&Sums::of(&trades.rows), &stream))),
+            None => Ok(()),
         }
     }
 
@@ -78,20 +112,49 @@ impl Manifest {
         Ok(Rows { rows, lines: Lines::default(), ..trades })
     }
 
+    fn of_another_day(&self, trades: &Rows<Trade>) -> Option<Explained> {
+        let date = &self.date;
+        let (row, moment) = of_another_day(&trades.rows, date)?;
+        Some(Explained {
+            told: format!("this is not the file of day {date}: traded at {moment}"),
+            place: trades.place(row),
+            advice: "give the file of this day, or the --date of this file".to_owned(),
+        })
+    }
+
     /// What is behind a refusal; none when that cannot be read now.
     async fn explained(&self, global: &Global, trades: &Rows<Trade>) -> Option<Explained> {
-        if let Some((row, moment)) = of_another_day(&trades.rows, &self.date) {
-            let date = &self.date;
-            return Some(Explained {
-                told: format!("this is not the file of day {date}: traded at {moment}"),
-                place: trades.place(row),
-                advice: "give the file of this day, or the --date of this file".to_owned(),
-            });
-        }
         let (found, _) =
             look::compare(global, &self.date, &trades.rows, Part::Stream).await.ok()?;
         explain(trades, &found)
     }
+}
+
+fn has_totals(day: &proto::Day, manifest: &SubmitManifestRequest) -> bool {
+    (day.trade_count, day.quantity_tco2e, &day.amount_yuan)
+        == (manifest.trade_count, manifest.quantity_tco2e, &manifest.amount_yuan)
+}
+
+/// As a node would refuse it: scripts go by that.
+fn not_sent(file: &Sums, stream: &Sums) -> ClientError {
+    let (own, of_day) = (file.totals(), stream.totals());
+    let other = own.into_iter().zip(of_day).find(|(own, of_day)| own != of_day);
+    let (field, message) = match other {
+        Some(((field, in_file), (_, in_day))) => (
+            field,
+            format!(
+                "nothing was sent: {field} is {in_file} in the file and {in_day} in the registry"
+            ),
+        ),
+        None => ("trades_sha256", "nothing was sent".to_owned()),
+    };
+    ClientError::Rejected(Box::new(RejectedError {
+        reason: "MANIFEST_MISMATCH".to_owned(),
+        field: field.to_owned(),
+        message,
+        code: tonic::Code::FailedPrecondition,
+        metadata: Default::default(),
+    }))
 }
 
 fn explain(file: &Rows<Trade>, found: &Differences) -> Option<Explained> {

@@ -15,6 +15,7 @@ use crate::args::Global;
 use crate::date::{AskedDay, Day};
 use crate::lists::item;
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::{day, stamp};
 
 #[derive(Debug, Args)]
@@ -33,9 +34,9 @@ pub(crate) struct Statement {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
     date: AskedDay,
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it; left out, a firm's own.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
 }
 
 #[derive(Debug, Args)]
@@ -62,7 +63,7 @@ impl Statement {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let request = GetStatementRequest {
             date: self.date.date(global).await?,
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             consistency: global.consistency(),
         };
         let reply = global.reads()?.get_statement(request).await?;

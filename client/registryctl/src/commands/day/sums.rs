@@ -47,6 +47,17 @@ impl Sums {
         *pays = pays.saturating_add(fen);
     }
 
+    /// What a manifest says of them, in the order in which a node compares it.
+    pub(super) fn totals(&self) -> [(&'static str, String); 3] {
+        let tonnes = self.instruments.values().copied().fold(0, i64::saturating_add);
+        let fen = self.banks.values().map(|(receives, _)| *receives).fold(0, i64::saturating_add);
+        [
+            ("trade_count", self.trades.to_string()),
+            ("quantity_tco2e", tonnes.to_string()),
+            ("amount_yuan", format_fen(fen)),
+        ]
+    }
+
     /// The instruments and banks whose sums are others in the registry.
     pub(super) fn beside(&self, registry: &Self, page: Page) -> Page {
         let instruments = differing(&self.instruments, &registry.instruments);
@@ -64,7 +75,8 @@ impl Sums {
                 .with("file_pays_yuan", format_fen(file.1))
                 .with("registry_pays_yuan", format_fen(registry.1))
         });
-        page.many("other_instruments", instruments.collect()).many("other_banks", banks.collect())
+        page.many("instruments_that_differ", instruments.collect())
+            .many("banks_that_differ", banks.collect())
     }
 }
 
@@ -100,8 +112,8 @@ mod tests {
         let file = Sums::of(&[trade(103, 10), trade(104, 2)]);
         let registry = Sums::of(&[trade(103, 10), trade(105, 2)]);
         let shown = file.beside(&registry, Page::default()).json();
-        assert_eq!(shown["other_instruments"].as_array().map(Vec::len), Some(0));
-        let banks = shown["other_banks"].as_array().expect("a list");
+        assert_eq!(shown["instruments_that_differ"].as_array().map(Vec::len), Some(0));
+        let banks = shown["banks_that_differ"].as_array().expect("a list");
         let ids: Vec<_> = banks.iter().map(|bank| bank["bank_id"].as_u64()).collect();
         assert_eq!(ids, [Some(104), Some(105)]);
         assert_eq!(banks[0]["file_receives_yuan"], "81.00");

@@ -17,10 +17,12 @@ use super::proof::{self, may_be_lost, rpo_entries};
 use super::recover::{After, serving};
 use crate::args::Global;
 use crate::exit::Usage;
+use crate::language::titled;
 use crate::output::{Page, Record};
 
 /// What the file says beside the signatures, and must say as they do.
-const REPEATED: [&str; 4] = ["cluster_id", "lost_city", "recovery_epoch", "plan_sha256"];
+const REPEATED: [&str; 4] =
+    [titled("cluster_id"), titled("lost_city"), titled("recovery_epoch"), titled("plan_sha256")];
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyReport {
@@ -35,7 +37,7 @@ pub(crate) struct VerifyReport {
 #[derive(Debug, Args)]
 pub(crate) struct Report {
     /// File to write, as JSON.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::commands::files::plain_name)]
     out: PathBuf,
 }
 

@@ -36,7 +36,7 @@ pub(crate) struct Override {
     #[arg(long)]
     document: String,
     /// File to make for the secret; keep it offline, in that city.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::commands::files::plain_name)]
     out: PathBuf,
 }
 

@@ -14,13 +14,32 @@ use crate::args::Global;
 use crate::commands::feed::{self, OnReply};
 use crate::commands::notes;
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::{next, pledge, stamp};
+
+/// The pledge that is looked at, with its flag or without.
+#[derive(Clone, Copy, Debug, Args)]
+#[group(required = true, multiple = false)]
+pub(super) struct Asked {
+    /// The pledge's number.
+    #[arg(value_name = "PLEDGE")]
+    number: Option<u64>,
+    /// Number of the pledge, as `pledge list` shows it.
+    #[arg(long, value_name = "PLEDGE")]
+    pledge: Option<u64>,
+}
+
+impl Asked {
+    /// One of them is there: the group is required.
+    pub(super) fn id(self) -> u64 {
+        self.number.or(self.pledge).unwrap_or_default()
+    }
+}
 
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
-    /// Number of the pledge, as `pledge list` shows it.
-    #[arg(long)]
-    pub(super) pledge: u64,
+    #[command(flatten)]
+    pub(super) pledge: Asked,
     /// Ask each node of --endpoints itself, as those of the other city, and show what it says.
     #[arg(long)]
     pub(super) every_node: bool,
@@ -50,9 +69,9 @@ pub(crate) struct List {
 
 #[derive(Debug, Args)]
 pub(crate) struct Watch {
-    /// Code of the settlement bank, three digits, as `bank list` shows it.
+    /// Code of the settlement bank, as `bank list` shows it; left out, a bank's own.
     #[arg(long)]
-    bank: u32,
+    bank: Option<u32>,
     /// Number of the last event that you have seen; 0 begins with the first of all.
     #[arg(long, default_value_t = 0)]
     after: u64,
@@ -71,7 +90,7 @@ impl Verify {
     /// What each node says, or why it does not.
     async fn by_node(&self, global: &Global) -> Result<Vec<Record>> {
         let consistency = global.consistency();
-        let request = VerifyPledgeRequest { pledge_id: self.pledge, consistency };
+        let request = VerifyPledgeRequest { pledge_id: self.pledge.id(), consistency };
         let endpoints = global.endpoints()?;
         let answers = endpoints.iter().map(async |endpoint| {
             let alone = ReadClient::new(global.connector_at(endpoint)?);
@@ -87,7 +106,7 @@ impl Verify {
     /// What the pledge is, and where that holds.
     pub(super) async fn look(&self, global: &Global) -> Result<(Page, Option<Stamp>)> {
         let consistency = global.consistency();
-        let request = VerifyPledgeRequest { pledge_id: self.pledge, consistency };
+        let request = VerifyPledgeRequest { pledge_id: self.pledge.id(), consistency };
         let reply = global.reads()?.verify_pledge(request).await?;
         let expected = self.filing_reference.as_deref();
         let mismatch = expected.and_then(|expected| filing::mismatch(&reply, expected));
@@ -142,9 +161,9 @@ impl List {
 
 impl Watch {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let reads = global.reads()?;
+        let (bank, reads) = (own::bank(self.bank, global)?, global.reads()?);
         notes::tell(pledge::NOTICE);
-        let watch = |on_reply: OnReply| reads.watch_pledges(self.bank, self.after, on_reply);
+        let watch = |on_reply: OnReply| reads.watch_pledges(bank, self.after, on_reply);
         feed::print(global.output, watch).await?;
         // Everything was printed line by line.
         Ok(Page::default())

@@ -7,7 +7,7 @@ use registry_client::proto::event_filter::About;
 use registry_client::proto::{Event, EventFilter, ListEventsRequest};
 use registry_client::{ClientError, ReadClient};
 
-use super::reads::Verify;
+use super::reads::{Asked, Verify};
 use crate::args::Global;
 use crate::later;
 use crate::output::{Page, Record};
@@ -18,22 +18,15 @@ use crate::words::BEIJING_TIME;
 const BEHIND: u32 = 50;
 
 #[derive(Debug, Args)]
-#[group(required = true, multiple = false)]
 pub(crate) struct Story {
-    /// The pledge's number.
-    #[arg(value_name = "PLEDGE")]
-    number: Option<u64>,
-    /// The same.
-    #[arg(long, value_name = "PLEDGE")]
-    pledge: Option<u64>,
+    #[command(flatten)]
+    pledge: Asked,
 }
 
 impl Story {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        // One of them is there: the group is required.
-        let pledge = self.number.or(self.pledge).unwrap_or_default();
-        let (page, at) =
-            Verify { pledge, every_node: false, filing_reference: None }.look(global).await?;
+        let verify = Verify { pledge: self.pledge, every_node: false, filing_reference: None };
+        let (pledge, (page, at)) = (self.pledge.id(), verify.look(global).await?);
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),
             Err(error) if later::is_unknown_call(&error) => page.note(
