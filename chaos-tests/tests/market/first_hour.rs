@@ -70,12 +70,20 @@ fn is_kept(promise: &Promise, output: &str) -> bool {
     })
 }
 
+/// A sentence that has no room goes on two columns further to the right.
+fn unwrapped(output: &str) -> String {
+    output.replace("\n  ", " ")
+}
+
 fn check(promises: &[Promise], printed: &str) -> anyhow::Result<()> {
     for (number, promise) in promises.iter().enumerate() {
         let begins = format!("{MARK}{number}\n");
         let (_, output) = printed.split_once(&begins).context(begins)?;
         let (output, _) = output.split_once(MARK).context("the end of an output")?;
-        ensure!(is_kept(promise, output), "{promise:?} is not what is printed:\n{output}");
+        ensure!(
+            is_kept(promise, output) || is_kept(promise, &unwrapped(output)),
+            "{promise:?} is not what is printed:\n{output}"
+        );
     }
     Ok(())
 }
