@@ -2,6 +2,7 @@
 
 use super::cluster::ACCOUNTS_LIVE;
 use super::event::Event;
+use super::finding::{Checked, Wrong};
 
 pub(crate) fn is_officer(actor: &str) -> bool {
     actor.starts_with("registry/")
@@ -24,4 +25,28 @@ pub(crate) fn is_of_firm(actor: &str, account: u64) -> bool {
 /// know representatives.
 pub(crate) fn principal(event: &Event, rules_version: u32) -> &str {
     firm_of(&event.actor).filter(|_| rules_version >= ACCOUNTS_LIVE).unwrap_or(&event.actor)
+}
+
+pub(crate) fn by_officer_or(principal: &str, firms: &[u64]) -> Checked {
+    let firms: Vec<String> = firms.iter().map(|firm| format!("firm/{firm}")).collect();
+    if is_officer(principal) || firms.iter().any(|firm| firm == principal) {
+        return Ok(());
+    }
+    Err(Wrong::new("actor", format!("{} or an officer", firms.join(" or ")), principal))
+}
+
+/// That the firm itself acts, and no officer for it.
+pub(crate) fn by_firm(event: &Event, account: u64) -> Checked {
+    match is_of_firm(&event.actor, account) {
+        true => Ok(()),
+        false => Err(Wrong::new("actor", format!("firm/{account}"), &event.actor)),
+    }
+}
+
+/// That the actor has a role, under any name.
+pub(crate) fn by_role(event: &Event, role: &str) -> Checked {
+    match event.actor.split_once('/') {
+        Some((of, _)) if of == role => Ok(()),
+        _ => Err(Wrong::new("actor", format!("the {role}"), &event.actor)),
+    }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::actors::principal;
+use super::auctions::Auctions;
 use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
@@ -10,16 +11,21 @@ use super::checkpoint::Checkpoint;
 use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, WHOLE_MARKET};
 use super::code::{Date, HolderKind, ParameterName, beijing_days};
 use super::compliance::{self, Compliance, InForce};
+use super::cut_offs::CutOffs;
 use super::day::{Day, State};
 use super::day_trades::hashed;
+use super::defaults::JustHeld;
 use super::dues::Dues;
 use super::event::{Event, EventKind};
+use super::fees::Fees;
 use super::finding::{Checked, Finding, Wrong, same};
 use super::freezes::Freezes;
-use super::holders::Holders;
+use super::holders::{Holders, check_consent};
 use super::inclusive::Persons;
 use super::kept::kept;
+use super::locks::Locks;
 use super::parameters::Parameters;
+use super::past_days::PastDays;
 use super::payments::Payments;
 use super::pledges::Pledges;
 use super::postings;
@@ -99,10 +105,10 @@ pub struct Auditor {
     pub(crate) root_then: Option<[u8; 32]>,
     log_index: u64,
     ledger_time_ms: i64,
-    holidays: BTreeSet<Date>,
+    pub(crate) holidays: BTreeSet<Date>,
     /// Of all days only the last can be other than final.
     pub(crate) day: Option<Day>,
-    last_date: Option<Date>,
+    pub(crate) last_date: Option<Date>,
     /// Loaded accounts and the hash of them, in the order of their numbers.
     pub(crate) loaded: Vec<Loaded>,
     counts: AuditCounts,
@@ -117,16 +123,23 @@ pub struct Auditor {
     following: Following,
     pub(crate) persons: Persons,
     pub(crate) repos: Repos,
-    cluster: Cluster,
-    parameters: Parameters,
+    pub(crate) cluster: Cluster,
+    pub(crate) parameters: Parameters,
     pub(crate) holders: Holders,
+    pub(crate) past_days: PastDays,
+    pub(crate) auctions: Auctions,
+    pub(crate) just_held: Option<JustHeld>,
+    fees: Fees,
+    pub(crate) locks: Locks,
+    pub(crate) cut_offs: CutOffs,
 }
 
 kept!(
     Auditor: books, tree, log_index, ledger_time_ms, holidays, day, last_date, loaded, counts,
     proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster,
     parameters, holders;
-    without checkpoint, root_then, selling, following
+    added past_days, auctions, fees, locks, cut_offs;
+    without checkpoint, root_then, selling, following, just_held
 );
 
 /// Accounts of one [`EventKind::AccountsLoaded`].
@@ -278,6 +291,11 @@ impl Auditor {
         self.holders.check_none_closed(event)?;
         let rules_version = self.cluster.rules_version();
         let awaited = self.following.take(event, trades)?;
+        let just_held = self.just_held.take();
+        self.pass_days(event.ledger_time_ms);
+        if rules_version >= WHOLE_MARKET {
+            self.check_not_refused(event)?;
+        }
         let mut follows = Vec::new();
         match &event.what {
             EventKind::Founded { cluster_id, .. } => self.cluster.found(cluster_id)?,
@@ -376,6 +394,7 @@ impl Auditor {
             }
             EventKind::TradeAmended { date, before, after, .. } => {
                 self.day(*date)?.amend(before, after.as_ref())?;
+                self.auctions.take_out(*date, before)?;
                 self.holders.check_trades(after.as_slice(), false)?;
                 self.check_limits(after.as_slice())?;
             }
@@ -384,20 +403,24 @@ impl Auditor {
                 self.counts.delivered +=
                     day.deliver(*first, *count, held, event.ledger_time_ms, books)?;
             }
-            EventKind::HeldTradesTried { date, results } => {
-                let (day, books) = self.day_and_books(*date)?;
-                self.counts.delivered += day.try_held(results, event.ledger_time_ms, books)?;
+            EventKind::HeldTradesTried { .. } => {
+                let (delivered, lending) = self.try_held(event, awaited.as_ref())?;
+                self.counts.delivered += delivered;
+                follows.extend(lending);
             }
             EventKind::StatementsIssued { date } => self.day(*date)?.issue_statements()?,
             EventKind::ObjectionRaised { date, account, .. } => {
-                self.day(*date)?.object(*account)?
+                self.objection(*date, *account, true)?
             }
             EventKind::ObjectionResolved { date, account, .. } => {
-                self.day(*date)?.answer(*account)?
+                self.objection(*date, *account, false)?
             }
             EventKind::DayFinal { date } => {
                 self.day(*date)?.finish()?;
-                self.day = None;
+                if let Some(day) = self.day.take() {
+                    self.past_days.finish(&day);
+                    self.fees.finish(&day, self.parameters.trading_fee_bp(*date));
+                }
                 self.counts.final_days += 1;
             }
             EventKind::DaySuspended { date } => {
@@ -427,17 +450,10 @@ impl Auditor {
             EventKind::WithdrawalConfirmed { .. } | EventKind::WithdrawalRejected { .. } => {
                 self.dues.take(event)?;
             }
-            EventKind::ReserveUsed { date, trade, .. } => {
-                let (day, books) = self.day_and_books(*date)?;
-                let covered = day.trade(*trade)?;
-                let shortfall = books.shortfall(&covered);
-                self.dues.lend(event, &covered, shortfall)?;
-                self.books.post_all(&event.postings)?;
-                let (day, books) = self.day_and_books(*date)?;
-                day.cover(*trade, books)?;
+            EventKind::ReserveUsed { .. } => {
+                let approval = self.use_reserve(event, awaited.as_ref(), just_held.as_ref())?;
                 self.counts.delivered += 1;
                 // Its postings are in the books.
-                let approval = approval_of(&event.what, rules_version);
                 self.following.add(event, approval.into_iter().collect());
                 return Ok(());
             }
@@ -446,6 +462,7 @@ impl Auditor {
             | EventKind::SuspenseAllocated { .. }
             | EventKind::SuspenseReturned { .. }
             | EventKind::ReserveFunded { .. }
+            | EventKind::PaidOut { .. }
             | EventKind::ProceedsTaken {} => {}
             EventKind::BalanceReported { bank, as_of, balance_fen } => {
                 self.books.bank_mut(*bank)?.reported =
@@ -474,21 +491,13 @@ impl Auditor {
                 if rules_version >= FREEZE_BINDS_PROVINCES {
                     compliance::allocated_freely(event, &self.books)?;
                 }
-                if rules_version >= SALES_CANNOT_CHANGE {
-                    compliance::check_sold_days(
-                        event,
-                        self.last_date,
-                        &self.holidays,
-                        &self.parameters,
-                    )?;
+                if rules_version >= SALES_CANNOT_CHANGE
+                    && let EventKind::CarriedOver { sold_from, sold_to, .. } = event.what
+                {
+                    self.check_sold_days(sold_from, sold_to)?;
                 }
                 let open_day = self.day.as_ref().map(|day| day.date);
-                let in_force = InForce {
-                    rules_version,
-                    parameters: &self.parameters,
-                    usable_until: &self.pledges.usable_until,
-                    today: beijing_days(event.ledger_time_ms),
-                };
+                let in_force = InForce::at(event, rules_version, &self.parameters, &self.pledges);
                 self.compliance.take(event, &self.books, open_day, in_force)?;
                 follows.extend(compliance::publication_of(event, rules_version));
             }
@@ -530,27 +539,53 @@ impl Auditor {
                 let banks = &self.books.banks;
                 self.persons.take(event, |bank| banks.contains_key(&bank))?;
             }
-            EventKind::ReserveToppedUp { .. }
-            | EventKind::TonnesCovered { .. }
-            | EventKind::TonnesReturned { .. }
-            | EventKind::PaidOut { .. }
-            | EventKind::TradingFeesCharged { .. }
-            | EventKind::AuctionAnnounced { .. }
-            | EventKind::PreviousCloseSet { .. }
-            | EventKind::EarlierTotalsSet { .. }
-            | EventKind::LockOffered { .. }
+            EventKind::ReserveToppedUp { .. } => {
+                follows.extend(self.top_up_reserve(event, just_held.as_ref())?)
+            }
+            EventKind::TonnesCovered { .. } => follows.extend(self.cover_tonnes(event)?),
+            EventKind::TonnesReturned { .. } => self.return_tonnes(event)?,
+            EventKind::TradingFeesCharged { account, through, .. } => {
+                self.books.account(*account)?;
+                self.books.must_be_free(&event.postings)?;
+                self.must_be_final(*through)?;
+                self.fees.charge(event)?;
+            }
+            EventKind::AuctionAnnounced { .. } => follows.extend(self.announce_auction(event)?),
+            EventKind::PreviousCloseSet { .. } => self.set_previous_close(event)?,
+            EventKind::EarlierTotalsSet { totals } => self.past_days.check_totals(totals)?,
+            EventKind::LockOffered { .. }
             | EventKind::LockAccepted { .. }
             | EventKind::LockReleased { .. }
-            | EventKind::LockTaken { .. }
-            | EventKind::ConsentSet { .. }
-            | EventKind::OffsetReceived { .. }
+            | EventKind::LockTaken { .. } => self.locks.take(event, &self.books)?,
+            EventKind::ConsentSet { .. } => check_consent(event, &self.books)?,
+            EventKind::OffsetReceived { .. }
             | EventKind::OffsetApplied { .. }
             | EventKind::OffsetInstructed { .. }
-            | EventKind::OffsetAnswered { .. }
-            | EventKind::CarryOverLimitFixed { .. }
-            | EventKind::CarryOverApplied { .. }
+            | EventKind::OffsetAnswered { .. } => {
+                let in_force = InForce::at(event, rules_version, &self.parameters, &self.pledges);
+                let accounts = (&self.books, &self.holders);
+                follows.extend(self.compliance.take_offset(
+                    event,
+                    awaited.as_ref(),
+                    accounts,
+                    in_force,
+                )?);
+            }
+            EventKind::CarryOverLimitFixed { limit } => {
+                self.fix_limit(event, limit)?;
+                follows.push(Awaited::RestOfOrder { kind: event.what.name() });
+            }
+            EventKind::CarryOverApplied { .. }
             | EventKind::CarryOverProcessed { .. }
-            | EventKind::CarryOverDeclined { .. } => {}
+            | EventKind::CarryOverDeclined { .. } => {
+                let in_force = InForce::at(event, rules_version, &self.parameters, &self.pledges);
+                follows.extend(self.compliance.take_application(
+                    event,
+                    awaited.as_ref(),
+                    &self.books,
+                    in_force,
+                )?);
+            }
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
             EventKind::RepoProposed { .. }
             | EventKind::RepoOpened { .. }
@@ -577,7 +612,18 @@ impl Auditor {
         self.payments.note(event);
         self.books.post_all(&event.postings)?;
         self.pledges.check_held(event, &self.books)?;
+        if rules_version >= WHOLE_MARKET {
+            self.check_deliverable(event)?;
+        }
         self.freezes.check_held(event, &self.books)
+    }
+
+    /// Ledger time has come to an event that is not in the books yet.
+    fn pass_days(&mut self, ledger_time_ms: i64) {
+        let ended = beijing_days(self.ledger_time_ms)..beijing_days(ledger_time_ms);
+        if !ended.is_empty() && self.parameters.has_cut_off_in(&ended) {
+            self.cut_offs.pass(ended, &self.books, &self.locks);
+        }
     }
 
     /// That no event comes before the rules that bring it.
@@ -631,8 +677,12 @@ impl Auditor {
         same(format!("whether version {since} of the rules is in force"), true, is_in_force)
     }
 
-    /// That trades which the day has just taken keep to its prices, sizes and hours.
-    fn check_limits(&self, trades: &[TradeLine]) -> Checked {
+    /// That trades which the day has just taken keep to its prices, sizes and hours, or to
+    /// those of their notices.
+    fn check_limits(&mut self, trades: &[TradeLine]) -> Checked {
+        if let Some(day) = &self.day {
+            self.auctions.add(day.date, trades)?;
+        }
         match &self.day {
             Some(day) if self.cluster.rules_version() >= DATED_PARAMETERS => {
                 trade_limits::check(day, &self.parameters, trades)
@@ -683,6 +733,8 @@ impl Auditor {
         same(format!("{date} among the closed days"), false, self.parameters.is_closed(date))?;
         let mut day = Day::new(date, topup_window_ms)?;
         day.last_closes_fen = self.books.last_closes_fen();
+        self.past_days.open(date, self.last_date.is_none())?;
+        self.auctions.forget_before(date);
         self.day = Some(day);
         self.last_date = Some(date);
         self.counts.days += 1;
@@ -690,12 +742,12 @@ impl Auditor {
         self.books.release_pending_in()
     }
 
-    fn day(&mut self, date: Date) -> Checked<&mut Day> {
+    pub(crate) fn day(&mut self, date: Date) -> Checked<&mut Day> {
         Ok(self.day_and_books(date)?.0)
     }
 
     /// The day that is not final, if it is this one.
-    fn day_and_books(&mut self, date: Date) -> Checked<(&mut Day, &mut Books)> {
+    pub(crate) fn day_and_books(&mut self, date: Date) -> Checked<(&mut Day, &mut Books)> {
         let what = format!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());
         let expected = expected.map_or("none, all days are final".to_owned(), |date| {

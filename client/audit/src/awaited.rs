@@ -38,6 +38,16 @@ pub(crate) enum Awaited {
     Release { pledge: u64 },
     /// A transfer enters the public register.
     Publication { cause: TransferCause, giver: u64, receiver: u64 },
+    /// One more event of this kind in the same order of two officers, or its approval.
+    RestOfOrder { kind: &'static str },
+    /// The trade whose tonnes were covered is tried.
+    Covered { trade: u64 },
+    /// The reserve pays for a trade in default; fees may go into it first.
+    Lending { trade: u64, topped_up: bool },
+    /// An item that was refused goes back as a whole.
+    Refusal { offset: u64 },
+    /// Tonnes of 2019 become those of 2020 at once.
+    Conversion { application: u64 },
 }
 
 /// Everything that must follow, the first first, in one log entry and by one person.
@@ -81,8 +91,25 @@ impl Following {
                 Awaited::Publication { giver: from, receiver: to, .. },
                 EventKind::Reorganised { giver, receiver, .. },
             ) => (from, to) == (giver, receiver),
+            (Awaited::Covered { trade }, EventKind::HeldTradesTried { results, .. }) => {
+                results.first().is_some_and(|(first, _)| first == trade)
+            }
+            (Awaited::Lending { trade: of, .. }, EventKind::ReserveUsed { trade, .. })
+            | (
+                Awaited::Lending { trade: of, topped_up: false },
+                EventKind::ReserveToppedUp { trade, .. },
+            ) => of == trade,
+            (Awaited::Refusal { offset: of }, EventKind::OffsetInstructed { offset, .. }) => {
+                of == offset
+            }
+            (
+                Awaited::Conversion { application: of },
+                EventKind::CarryOverProcessed { application, .. },
+            ) => of == application,
+            (Awaited::RestOfOrder { kind }, what) if what.name() == *kind => true,
             (
                 Awaited::Approval { .. }
+                | Awaited::RestOfOrder { .. }
                 | Awaited::ApprovalForExchange
                 | Awaited::ApprovalForProvince { .. }
                 | Awaited::SecondPerson(_)

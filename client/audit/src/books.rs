@@ -149,6 +149,17 @@ impl Books {
         self.account(account).ok()?.holder.as_ref()?.kind
     }
 
+    /// That an account is of a kind, as far as events tell.
+    pub(crate) fn must_be_of_kind(&self, account: u64, kind: HolderKind) -> Checked {
+        self.account(account)?;
+        same(format!("kind of account {account}"), kind, self.kind(account).unwrap_or(kind))
+    }
+
+    /// All accounts with their numbers.
+    pub(crate) fn accounts(&self) -> impl Iterator<Item = (u64, &AccountBooks)> {
+        (1..).zip(&self.accounts)
+    }
+
     fn account_mut(&mut self, account: u64) -> Checked<&mut AccountBooks> {
         self.account(account)?;
         let place = usize::try_from(account - 1).unwrap_or(usize::MAX);
@@ -338,6 +349,10 @@ impl Books {
         self.frozen.get(&account).is_some_and(|orders| *orders > 0)
     }
 
+    pub(crate) fn must_not_be_frozen(&self, account: u64) -> Checked {
+        same(format!("account {account} frozen"), false, self.is_frozen(account))
+    }
+
     /// One order more against an account, or one less.
     pub(crate) fn freeze(&mut self, account: u64, more: i64) {
         *self.frozen.entry(account).or_default() += more;
@@ -347,7 +362,7 @@ impl Books {
     pub(crate) fn must_be_free(&self, postings: &[Posting]) -> Checked {
         postings.iter().try_for_each(|posting| match *posting {
             Posting::Goods { account, .. } | Posting::Cash { account, .. } => {
-                same(format!("account {account} frozen"), false, self.is_frozen(account))
+                self.must_not_be_frozen(account)
             }
             Posting::GoodsPot { .. } | Posting::CashPot { .. } => Ok(()),
         })

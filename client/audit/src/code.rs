@@ -477,6 +477,9 @@ impl Wire for Date {
 pub struct Instrument([u8; 8]);
 
 impl Instrument {
+    /// Certified reductions.
+    pub(crate) const REDUCTIONS: Self = Self(*b"CCER\0\0\0\0");
+
     /// Its name, then zeros.
     pub(crate) fn bytes(self) -> [u8; 8] {
         self.0

@@ -2,9 +2,11 @@
 //! surrendered twice or by too much, and that carry-overs keep to their limit.
 
 mod allocation;
+mod carry_over;
 mod entrusted;
 mod help;
 mod in_force;
+mod offsets;
 mod reorganisation;
 mod standing;
 mod surrender;
@@ -13,16 +15,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use registry_proto::registry::Obligation;
 
+use self::carry_over::Applications;
 pub(crate) use self::in_force::InForce;
+use self::offsets::Offsets;
 pub(crate) use self::reorganisation::{is_published, publication_of};
 use self::surrender::Application;
 use super::books::Books;
-use super::code::{AllocationKind, Date, HolderKind, Instrument, TransferCause};
+use super::cluster::WHOLE_MARKET;
+use super::code::{AllocationKind, Date, HolderKind, Instrument, Sector, TransferCause};
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::goods::in_account;
 use super::kept::kept;
-use super::parameters::Parameters;
 use super::posting::Posting;
 
 /// What follows from the events taken so far.
@@ -45,11 +49,19 @@ pub(crate) struct Compliance {
     pre_allocated: BTreeMap<(u64, Instrument), i128>,
     /// How many requests of a firm wait for helpers.
     waiting_for_help: BTreeMap<u64, u64>,
+    /// The day on which each surrender was applied for. One that an earlier release audited
+    /// has none, and counts as in time.
+    applied_on: BTreeMap<u64, i64>,
+    /// Surrenders that were declined, likewise.
+    declined: BTreeSet<u64>,
+    offsets: Offsets,
+    to_carry: Applications,
 }
 
 kept!(
     Compliance: provinces, allocators, allocations, emissions, surrenders, cancellations,
-    carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help
+    carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help;
+    added applied_on, declined, offsets, to_carry
 );
 
 /// Allowances first, then reductions.
@@ -59,9 +71,11 @@ struct Owed {
     tonnes: i64,
     surrendered: [i128; 2],
     pending: [i128; 2],
+    /// Of the reductions that are pending, those that wait for the other registry.
+    confirming: i128,
 }
 
-kept!(Owed: emissions, tonnes, surrendered, pending);
+kept!(Owed: emissions, tonnes, surrendered, pending; added confirming);
 
 impl Compliance {
     /// The event's postings have the right places already. `open_day` is the
@@ -74,6 +88,7 @@ impl Compliance {
         in_force: InForce<'_>,
     ) -> Checked {
         given_freely(event, books)?;
+        self.note_timing(event, in_force.today);
         match &event.what {
             EventKind::ProvinceAssigned { account, province, .. } => {
                 books.account(*account)?;
@@ -162,7 +177,7 @@ impl Compliance {
                 [line.surrendered_allowances_tco2e, line.surrendered_reductions_tco2e],
                 [line.pending_allowances_tco2e, line.pending_reductions_tco2e],
             );
-            let Owed { emissions, tonnes, surrendered, pending } = owed;
+            let Owed { emissions, tonnes, surrendered, pending, .. } = owed;
             let province = self.province_of(account)?;
             let expected = format!("{province} {emissions} {tonnes} {surrendered:?} {pending:?}");
             same(format!("{what} of account {account}"), expected, listed)?;
@@ -175,7 +190,7 @@ impl Compliance {
         }
     }
 
-    fn province_of(&self, account: u64) -> Checked<u8> {
+    pub(crate) fn province_of(&self, account: u64) -> Checked<u8> {
         let what = format!("province of account {account}");
         let missing = || Wrong::new(what, "one that was assigned", "none");
         self.provinces.get(&account).copied().ok_or_else(missing)
@@ -208,33 +223,24 @@ impl Compliance {
         }
         let sold = books.net_sold(account, vintage, *sold_from, *sold_to);
         same(format!("tonnes that account {account} sold net"), sold, (*net_sold).into())?;
+        if in_force.rules_version >= WHOLE_MARKET {
+            self.check_may_carry(account, vintage, books, in_force)?;
+            self.check_within_limit((account, to), burned.saturating_neg())?;
+        }
         let carried = self.carried.entry((account, to)).or_default();
         *carried += i128::from(burned.saturating_neg());
-        let limit = in_force.parameters.carry_over_limit_tonnes(vintage, sold, in_force.today);
+        let limit = in_force.parameters.carry_over_limit_tonnes(
+            vintage,
+            Sector::Power,
+            sold,
+            in_force.today,
+        );
         if *carried <= limit {
             return Ok(());
         }
         let what = format!("tonnes that account {account} carried over into {to}");
         Err(Wrong::new(what, format!("at most {limit}"), *carried))
     }
-}
-
-/// Nothing can be sold any more on the days that a carry-over counts. `last` is the last
-/// settlement day.
-pub(crate) fn check_sold_days(
-    event: &Event,
-    last: Option<Date>,
-    holidays: &BTreeSet<Date>,
-    parameters: &Parameters,
-) -> Checked {
-    let EventKind::CarriedOver { sold_from, sold_to, .. } = &event.what else { return Ok(()) };
-    let first = last.map_or(sold_from.days(), |last| sold_from.days().max(last.days() + 1));
-    let is_closed = |date: Date| holidays.contains(&date) || parameters.is_closed(date);
-    // 1970-01-01 was a Thursday.
-    let is_weekend = |day: i64| matches!(day.rem_euclid(7), 2 | 3);
-    let can_open = (first..=sold_to.days())
-        .any(|day| !is_weekend(day) && !Date::from_days(day).is_some_and(is_closed));
-    same(format!("whether a day up to {sold_to} can still be opened"), false, can_open)
 }
 
 /// A frozen account gives nothing away by its holder's will.

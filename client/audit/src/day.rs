@@ -218,6 +218,17 @@ impl Day {
         self.topup_deadline_ms = Some(ledger_time_ms.saturating_add(self.topup_window_ms));
     }
 
+    /// When the time for top-ups began, if it is over.
+    pub(crate) fn overdue_since_ms(&self, now_ms: i64) -> Option<i64> {
+        let over = self.topup_deadline_ms.filter(|deadline| now_ms > *deadline);
+        over.map(|deadline| deadline.saturating_sub(self.topup_window_ms))
+    }
+
+    /// Whether both sides have agreed on its closes, and nobody has stopped it.
+    pub(crate) fn stands(&self) -> bool {
+        !self.suspended && matches!(self.state, State::Confirmed | State::Delivered)
+    }
+
     fn must_not_hold_trades(&self) -> Checked {
         same(format!("held trades of {}", self.date), 0, self.held)
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::books::Books;
 use super::code::{Instrument, TradeStatus, TradeWay};
 use super::day::{Day, Slot, State, no_bytes};
+use super::defaults::DefaultTerms;
 use super::finding::{Checked, Wrong, same, same_hash};
 use super::trade::TradeLine;
 use registry_core::formats::{ClearingHasher, TradeTotals, TradesHasher};
@@ -179,15 +180,17 @@ impl Day {
         Ok(delivered)
     }
 
-    /// Held trades are tried again, or ended; says how many delivered.
+    /// Held trades are tried again, or ended; says how many delivered. With the terms of a
+    /// `default`, these say what may fail, and a trade is still tried after the deadline.
     pub(crate) fn try_held(
         &mut self,
         results: &[(u64, TradeStatus)],
         ledger_time_ms: i64,
         books: &mut Books,
+        default: Option<&DefaultTerms>,
     ) -> Checked<u64> {
         self.must_be(&[State::Delivered])?;
-        let late = self.topup_deadline_ms.is_some_and(|deadline| ledger_time_ms > deadline);
+        let late = self.overdue_since_ms(ledger_time_ms).is_some();
         let (mut ended, mut delivered) = (0, 0);
         for (number, mark) in results {
             let slot = self.slot_mut(*number)?;
@@ -196,18 +199,21 @@ impl Day {
                 return Err(Wrong::new(what, "held", slot.mark));
             }
             let ends = mark.is_failed();
-            if ends != late {
+            if ends != late && (ends || default.is_none()) {
                 let expected = if late { "failed after the deadline" } else { "not failed yet" };
                 return Err(Wrong::new(format!("held trade {number}"), expected, mark));
             }
-            match (mark, slot.mark) {
-                (TradeStatus::Delivered, _) => {
+            match (mark, slot.mark, default) {
+                (TradeStatus::Delivered, ..) => {
                     books.deliver(&slot.trade)?;
                     delivered += 1;
                 }
-                (mark, _) if mark.is_held() => must_be_short(books, &slot.trade, *mark)?,
-                (mark, before) if before.failed() == Some(*mark) => {}
-                (_, before) => {
+                (mark, before, Some(terms)) => {
+                    terms.check_undelivered(&slot.trade, (before, *mark), books)?
+                }
+                (mark, ..) if mark.is_held() => must_be_short(books, &slot.trade, *mark)?,
+                (mark, before, _) if before.failed() == Some(*mark) => {}
+                (_, before, _) => {
                     let what = format!("result of trade {number}, which is {before}");
                     return Err(Wrong::new(what, "delivered, held, or failed for that", mark));
                 }
@@ -235,10 +241,20 @@ impl Day {
 
     /// Whether a trade of the account is accepted or held.
     pub(crate) fn has_trade_waiting(&self, account: u64) -> bool {
-        self.slots.iter().any(|Slot { trade, mark, .. }| {
-            [trade.buyer, trade.seller].contains(&account)
-                && (*mark == TradeStatus::Accepted || mark.is_held())
-        })
+        self.waiting().any(|trade| [trade.buyer, trade.seller].contains(&account))
+    }
+
+    /// Trades that are accepted or held.
+    pub(crate) fn waiting(&self) -> impl Iterator<Item = &TradeLine> {
+        self.trades(|mark| mark == TradeStatus::Accepted || mark.is_held())
+    }
+
+    /// Trades by where they stand.
+    pub(crate) fn trades(
+        &self,
+        counts: fn(TradeStatus) -> bool,
+    ) -> impl Iterator<Item = &TradeLine> {
+        self.slots.iter().filter(move |slot| counts(slot.mark)).map(|slot| &slot.trade)
     }
 
     /// A trade of the day.

@@ -6,7 +6,7 @@ use std::ops::Bound;
 
 use registry_proto::registry::{ReserveClaim, Withdrawal};
 
-use super::code::CashPart;
+use super::code::{CashPart, Instrument};
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::kept::kept;
@@ -33,9 +33,11 @@ pub(crate) struct Dues {
     asked: u64,
     /// By account and bank; nothing that was paid back.
     claims: BTreeMap<(u64, u64), i64>,
+    /// What the reserve delivered for sellers, likewise.
+    tonnes: BTreeMap<(u64, Instrument), i64>,
 }
 
-kept!(Dues: withdrawals, asked, claims);
+kept!(Dues: withdrawals, asked, claims; added tonnes);
 
 impl Dues {
     /// The event's postings have the right places already.
@@ -77,6 +79,19 @@ impl Dues {
 
     pub(crate) fn owes_reserve(&self, account: u64) -> bool {
         self.claims.range((account, 0)..=(account, u64::MAX)).next().is_some()
+            || self.tonnes.keys().any(|(of, _)| *of == account)
+    }
+
+    pub(crate) fn tonnes_owed(&self, account: u64, instrument: Instrument) -> i64 {
+        self.tonnes.get(&(account, instrument)).copied().unwrap_or_default()
+    }
+
+    /// All that an account owes of an instrument from now on.
+    pub(crate) fn owe_tonnes(&mut self, account: u64, instrument: Instrument, tonnes: i64) {
+        match tonnes {
+            0 => self.tonnes.remove(&(account, instrument)),
+            _ => self.tonnes.insert((account, instrument), tonnes),
+        };
     }
 
     fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> Checked {

@@ -76,6 +76,18 @@ pub(crate) fn same<T: PartialEq + fmt::Display>(
     }
 }
 
+/// That a number lies between two others, or is one of them.
+pub(crate) fn between<T: PartialOrd + fmt::Display>(
+    what: impl Into<String>,
+    (least, most): (T, T),
+    found: T,
+) -> Checked {
+    match least <= found && found <= most {
+        true => Ok(()),
+        false => Err(Wrong::new(what, format!("{least} to {most}"), found)),
+    }
+}
+
 /// That two hashes are the same.
 pub(crate) fn same_hash(what: impl Into<String>, expected: &[u8], found: &[u8]) -> Checked {
     same(what, registry_core::ids::hex(expected), registry_core::ids::hex(found))

@@ -113,6 +113,17 @@ fn entrusts(lines: &[Line], firm: u64, tonnes: i64) -> bool {
     tonnes > 0 && withheld == 1 && surrendered == 1 && rest <= 1 && lines.len() == 2 + rest
 }
 
+/// Tonnes from a position of one account to a position of another, or of the same.
+pub(crate) fn passed(
+    instrument: Instrument,
+    from: (u64, PositionPart),
+    to: (u64, PositionPart),
+    tonnes: i64,
+) -> [Posting; 2] {
+    let line = |(account, part), tonnes| Posting::Goods { account, instrument, part, tonnes };
+    [line(from, tonnes.saturating_neg()), line(to, tonnes)]
+}
+
 /// Account, instrument and tonnes of the first line in an account.
 pub(crate) fn in_account(postings: &[Posting]) -> Option<(u64, Instrument, i64)> {
     postings.iter().find_map(|posting| match *posting {

@@ -2,12 +2,14 @@
 
 mod closure;
 mod compare;
+mod consent;
 mod deeds;
 mod restrictions;
 
 use std::collections::BTreeMap;
 
 use self::closure::Closure;
+pub(crate) use self::consent::check_consent;
 pub(crate) use self::deeds::Deed;
 use self::deeds::Limited;
 use self::restrictions::Restriction;

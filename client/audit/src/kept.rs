@@ -1,14 +1,15 @@
 //! The books of an audit as bytes, so that the next one goes on from them.
 //!
-//! Only the program that wrote them reads them: each struct begins with a mark of its
-//! name and fields, and another program whose books have others refuses it.
+//! Each struct begins with a mark of its name and fields. A program reads its own marks and
+//! those that its structs had before fields were added; it refuses all others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::bytes::{DecodeError, Reader, Wire};
 
 /// Says how a struct of the books is kept: its mark, then these fields. Those behind
-/// `without` are at their defaults between two log entries.
+/// `without` are at their defaults between two log entries. Those behind `added` are at their
+/// defaults in books from before version 9 of the rules, so a default must accuse nobody.
 macro_rules! kept {
     ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
         impl $crate::bytes::Wire for $name {
@@ -21,6 +22,27 @@ macro_rules! kept {
             fn put(&self, to: &mut Vec<u8>) {
                 $crate::kept::Mark::of(stringify!($name $($field)+)).put(to);
                 $(self.$field.put(to);)+
+            }
+        }
+    };
+    ($name:ident: $($field:ident),+; added $($added:ident),+ $(; without $($other:ident),+)?) => {
+        impl $crate::bytes::Wire for $name {
+            fn read(
+                from: &mut $crate::bytes::Reader<'_>,
+            ) -> Result<Self, $crate::bytes::DecodeError> {
+                use $crate::kept::Mark;
+                let earlier = Mark::of(stringify!($name $($field)+));
+                let is_whole = Mark::of(stringify!($name $($field)+ $($added)+)).or(earlier, from)?;
+                Ok(Self {
+                    $($field: from.read()?,)+
+                    $($added: if is_whole { from.read()? } else { Default::default() },)+
+                    $($($other: Default::default(),)+)?
+                })
+            }
+            fn put(&self, to: &mut Vec<u8>) {
+                $crate::kept::Mark::of(stringify!($name $($field)+ $($added)+)).put(to);
+                $(self.$field.put(to);)+
+                $(self.$added.put(to);)+
             }
         }
     };
@@ -61,9 +83,14 @@ impl Mark {
     }
 
     pub(crate) fn expect_in(self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        match from.read::<Self>()? == self {
-            true => Ok(()),
-            false => from.bad("books with other fields than this program's"),
+        self.or(self, from).map(drop)
+    }
+
+    /// Reads one of two marks; says whether it is this one.
+    pub(crate) fn or(self, other: Self, from: &mut Reader<'_>) -> Result<bool, DecodeError> {
+        match from.read::<Self>()? {
+            mark if mark == self || mark == other => Ok(mark == self),
+            _ => from.bad("books with other fields than this program's"),
         }
     }
 }

@@ -3,12 +3,15 @@
 //! Days are counted from 1970-01-01, shares and bands in basis points. Without rows, as
 //! before version 7 of the rules, everything has its default.
 
+mod market;
 mod value;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::market::Source;
 use self::value::Value;
-use super::code::{Date, Instrument, ParameterName as Name, TradeWay, beijing_days};
+pub(crate) use self::value::read_hours;
+use super::code::{Date, Instrument, ParameterName as Name, Sector, TradeWay, beijing_days};
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::kept::kept;
@@ -107,6 +110,11 @@ impl Parameters {
 
     /// Whether the year's deadline is over.
     pub(crate) fn is_in_arrears(&self, year: u64, today: i64) -> bool {
+        self.surrender_deadline(year, today).is_some_and(|deadline| deadline < today)
+    }
+
+    /// The last day to surrender for a year.
+    pub(crate) fn surrender_deadline(&self, year: u64, today: i64) -> Option<i64> {
         let default = || {
             let due_in = match year {
                 ..=2020 => 2021,
@@ -116,7 +124,7 @@ impl Parameters {
             Date::from_text(&format!("{due_in}-12-31")).map(Date::days)
         };
         let deadline = self.number(Name::SurrenderDeadline, (None, Some(year)), today);
-        deadline.or_else(default).is_some_and(|deadline| deadline < today)
+        deadline.or_else(default)
     }
 
     /// The allowances that a year takes today.
@@ -138,10 +146,21 @@ impl Parameters {
         self.number(Name::PreAllocationShare, (None, Some(vintage)), today).unwrap_or(default)
     }
 
-    /// The most that an account which sold so much net carries over into a vintage.
-    pub(crate) fn carry_over_limit_tonnes(&self, vintage: u64, sold: i128, today: i64) -> i128 {
+    /// The most that a firm which sold so much net carries over into a vintage.
+    pub(crate) fn carry_over_limit_tonnes(
+        &self,
+        vintage: u64,
+        sector: Sector,
+        sold: i128,
+        today: i64,
+    ) -> i128 {
         let scope = (None, Some(vintage));
-        let base = self.number(Name::CarryOverBase, scope, today).unwrap_or(10_000);
+        let base = match sector {
+            Sector::Power => self.number(Name::CarryOverBase, scope, today).unwrap_or(10_000),
+            Sector::Steel | Sector::Cement | Sector::Aluminium => {
+                self.number(Name::CarryOverBaseIndustry, scope, today).unwrap_or(100_000)
+            }
+        };
         let share_bp = self.number(Name::CarryOverShare, scope, today).unwrap_or(15_000);
         i128::from(base) + share_rounded_down(sold.max(0), share_bp)
     }

@@ -117,9 +117,14 @@ impl Pledge {
         covers(&self.terms, tonnes, price_fen)
     }
 
+    /// From when a default needs no margin call.
+    pub(crate) fn matured_ms(&self) -> i64 {
+        self.terms.maturity.midnight_ms() + DAY_MS + self.terms.cure_period_ms
+    }
+
     /// From when a default may be declared.
     fn cure_ends_ms(&self) -> i64 {
-        let matured = self.terms.maturity.midnight_ms() + DAY_MS + self.terms.cure_period_ms;
+        let matured = self.matured_ms();
         self.cure_deadline_ms.map_or(matured, |deadline| deadline.min(matured))
     }
 

@@ -22,6 +22,27 @@ pub(crate) fn check(event: &Event) -> Checked {
     }
 }
 
+/// That the postings come to these tonnes in every position, where their order is not laid down.
+pub(crate) fn must_come_to(event: &Event, expected: &[Posting]) -> Checked {
+    let sums = |postings: &[Posting]| {
+        let mut sums = BTreeMap::new();
+        for posting in postings {
+            let Posting::Goods { account, instrument, part, tonnes } = *posting else {
+                return None;
+            };
+            *sums.entry((account, instrument, part)).or_insert(0) += i128::from(tonnes);
+        }
+        sums.retain(|_, sum| *sum != 0);
+        Some(sums)
+    };
+    match sums(&event.postings).is_some_and(|found| Some(found) == sums(expected)) {
+        true => Ok(()),
+        false => {
+            Err(Wrong::new("postings", format!("{expected:?}"), format!("{:?}", event.postings)))
+        }
+    }
+}
+
 fn sums_are_zero(postings: &[Posting]) -> Checked {
     let (mut goods, mut money) = (BTreeMap::new(), BTreeMap::new());
     let mut interbank = 0;

@@ -34,6 +34,10 @@ impl Proposals {
                     decides("first person", maker)
                 }
             }
+            Awaited::RestOfOrder { .. } => {
+                an_officer("second person", checker)?;
+                an_officer("first person", maker)
+            }
             Awaited::ApprovalForExchange => {
                 an_officer("second person", checker)?;
                 if maker.starts_with("exchange/") {
@@ -54,6 +58,10 @@ impl Proposals {
             | Awaited::Sale { .. }
             | Awaited::Proceeds { .. }
             | Awaited::Reason
+            | Awaited::Covered { .. }
+            | Awaited::Lending { .. }
+            | Awaited::Refusal { .. }
+            | Awaited::Conversion { .. }
             | Awaited::Release { .. }
             | Awaited::Publication { .. } => Ok(()),
         }

@@ -201,6 +201,10 @@ impl Repos {
         }
     }
 
+    pub(crate) fn terms(&self, repo: u64) -> Option<&RepoTerms> {
+        Some(&self.0.get(usize::try_from(repo.checked_sub(1)?).ok()?)?.terms)
+    }
+
     /// Whether a repo of the account is offered or open.
     pub(crate) fn has_running(&self, account: u64) -> bool {
         self.0.iter().any(|RepoBooks { terms, mark, .. }| {

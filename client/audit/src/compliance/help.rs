@@ -2,7 +2,7 @@
 
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce};
-use crate::actors::{is_officer, principal};
+use crate::actors::{by_officer_or, principal};
 use crate::books::Books;
 use crate::code::HolderKind;
 use crate::event::{Event, EventKind};
@@ -100,14 +100,6 @@ fn helper_of(asked: &Application, number: u64, firm: u64) -> Checked<u64> {
     asked.helper.ok_or_else(|| Wrong::new("surrender", "one that has a helper", number))
 }
 
-fn by_its_province(event: &Event, asked: &Application) -> Checked {
+pub(super) fn by_its_province(event: &Event, asked: &Application) -> Checked {
     same("actor", &format!("province/{}", asked.province), &event.actor)
-}
-
-fn by_officer_or(principal: &str, firms: &[u64]) -> Checked {
-    let firms: Vec<String> = firms.iter().map(|firm| format!("firm/{firm}")).collect();
-    if is_officer(principal) || firms.iter().any(|firm| firm == principal) {
-        return Ok(());
-    }
-    Err(Wrong::new("actor", format!("{} or an officer", firms.join(" or ")), principal))
 }

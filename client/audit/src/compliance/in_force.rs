@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::DATED_PARAMETERS;
-use crate::code::{Date, Instrument};
+use crate::code::{Date, Instrument, beijing_days};
+use crate::event::Event;
 use crate::finding::{Checked, Wrong, same};
 use crate::parameters::Parameters;
+use crate::pledges::Pledges;
 
 /// Since this version of the rules a last usable day binds surrenders and carry-overs.
 const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
@@ -20,7 +22,17 @@ pub(crate) struct InForce<'a> {
     pub(crate) today: i64,
 }
 
-impl InForce<'_> {
+impl<'a> InForce<'a> {
+    pub(crate) fn at(
+        event: &Event,
+        rules_version: u32,
+        parameters: &'a Parameters,
+        pledges: &'a Pledges,
+    ) -> Self {
+        let (usable_until, today) = (&pledges.usable_until, beijing_days(event.ledger_time_ms));
+        Self { rules_version, parameters, usable_until, today }
+    }
+
     /// That the instrument's last usable day is not over.
     pub(super) fn check_usable(&self, instrument: Instrument) -> Checked {
         let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;

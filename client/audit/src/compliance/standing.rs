@@ -1,9 +1,12 @@
-//! How an account stands with yearly compliance, for those who would end or divide it.
+//! How an account stands with yearly compliance, for those who would end or divide it, or
+//! carry its tonnes over.
 
 use super::Compliance;
 use super::surrender::Stage;
 use crate::books::Books;
 use crate::code::HolderKind;
+use crate::event::{Event, EventKind};
+use crate::parameters::Parameters;
 
 impl Compliance {
     /// What is only applied for meets none.
@@ -16,6 +19,43 @@ impl Compliance {
     pub(crate) fn has_surrender_waiting(&self, account: u64) -> bool {
         let mut waiting = self.surrenders.iter().filter(|one| one.stage != Stage::Decided);
         waiting.any(|one| one.account == account || one.helper == Some(account))
+    }
+
+    /// Keeps in mind when a surrender is applied for, and that it is declined.
+    pub(super) fn note_timing(&mut self, event: &Event, today: i64) {
+        match event.what {
+            EventKind::SurrenderApplied { surrender, .. }
+            | EventKind::HelpGiven { surrender, .. }
+            | EventKind::SurrenderEntrusted { surrender, .. } => {
+                self.applied_on.insert(surrender, today);
+            }
+            EventKind::SurrenderDeclined { surrender, .. }
+            | EventKind::HelpDeclined { surrender, .. } => {
+                self.declined.insert(surrender);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a year's deadline is over, and less than the emissions was applied for by then.
+    pub(super) fn has_missed(
+        &self,
+        account: u64,
+        year: u64,
+        parameters: &Parameters,
+        today: i64,
+    ) -> bool {
+        let deadline = parameters.surrender_deadline(year, today).filter(|last| *last < today);
+        let Some((owed, deadline)) = self.owed.get(&(year, account)).zip(deadline) else {
+            return false;
+        };
+        let in_time = (1..).zip(&self.surrenders).filter(|(number, one)| {
+            (one.account, one.year) == (account, year)
+                && one.stage != Stage::Asked
+                && !self.declined.contains(number)
+                && self.applied_on.get(number).is_none_or(|day| *day <= deadline)
+        });
+        in_time.map(|(_, one)| i128::from(one.tonnes)).sum::<i128>() < owed.tonnes.into()
     }
 
     /// The kind of a loaded account is known only once it has acted as a province's.

@@ -15,10 +15,12 @@ pub(super) enum Stage {
     Asked,
     /// Waits for its province.
     Pending,
+    /// Of an offset: waits for the other registry.
+    Confirming,
     Decided,
 }
 
-kept_variants!(Stage: Asked, Pending, Decided);
+kept_variants!(Stage: Asked, Pending, Confirming, Decided);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Application {
@@ -46,7 +48,12 @@ impl Application {
     }
 
     /// That the obligation has room for it beside what is `counted`.
-    fn check_room(&self, owed: i64, mut counted: [i128; 2], in_force: InForce<'_>) -> Checked {
+    pub(super) fn check_room(
+        &self,
+        owed: i64,
+        mut counted: [i128; 2],
+        in_force: InForce<'_>,
+    ) -> Checked {
         let (account, owed) = (self.account, i128::from(owed));
         counted[self.kind()] += i128::from(self.tonnes);
         let [allowances, reductions] = counted;
@@ -71,6 +78,11 @@ impl Application {
 }
 
 impl Owed {
+    /// Surrendered, or about to be by the other registry.
+    pub(super) fn approved(&self) -> [i128; 2] {
+        [self.surrendered[0], self.surrendered[1] + self.confirming]
+    }
+
     /// Surrendered or applied for.
     pub(super) fn asked(&self) -> [i128; 2] {
         [0, 1].map(|kind| self.surrendered[kind] + self.pending[kind])
@@ -103,6 +115,11 @@ impl Compliance {
     ) -> Checked {
         let asked = self.advance(number, Stage::Pending, Stage::Decided)?;
         same(format!("whether surrender {number} has a helper"), false, asked.helper.is_some())?;
+        same(
+            format!("whether surrender {number} is of an offset"),
+            false,
+            self.offsets.has_surrender(number),
+        )?;
         asked.check_set_aside(event, number, -1)?;
         self.count_decided(&asked, approved, in_force)
     }
@@ -123,7 +140,7 @@ impl Compliance {
         let Some(asked) = found.filter(|asked| asked.stage == from) else {
             let expected = match from {
                 Stage::Asked => "one that waits for its helper",
-                Stage::Pending | Stage::Decided => "one that is open",
+                Stage::Pending | Stage::Confirming | Stage::Decided => "one that is open",
             };
             return Err(Wrong::new("surrender", expected, number));
         };
@@ -161,7 +178,7 @@ impl Compliance {
         let owed = self.owed_for(asked)?;
         owed.pending[asked.kind()] -= i128::from(asked.tonnes);
         if approved {
-            asked.check_room(owed.tonnes, owed.surrendered, in_force)?;
+            asked.check_room(owed.tonnes, owed.approved(), in_force)?;
             owed.surrendered[asked.kind()] += i128::from(asked.tonnes);
         }
         Ok(())

@@ -45,6 +45,8 @@ impl Auditor {
             ("tonnes", books.holdings.values().flatten().any(|tonnes| *tonnes != 0)),
             ("money", books.cash.values().flatten().any(|fen| *fen != 0)),
             ("a debt to the reserve", self.dues.owes_reserve(account)),
+            ("offsets", self.compliance.has_offsets_left(account)),
+            ("tonnes locked for it", self.locks.has_for(account)),
             ("a freeze", self.freezes.standing_after(0).any(|(_, one)| one.account == account)),
             ("a restriction", self.holders.restrictions.contains_key(&account)),
             ("a surrender", self.compliance.has_surrender_waiting(account)),
@@ -75,6 +77,8 @@ impl Holders {
             | EventKind::EmissionsRecorded { account, .. }
             | EventKind::EmissionsCorrected { account, .. }
             | EventKind::HelpAsked { helper: account, .. } => self.check_open(*account),
+            EventKind::LockOffered { parties, .. } => self.check_open(parties.house),
+            EventKind::AuctionAnnounced { notice, .. } => self.check_open(notice.applicant),
             EventKind::RepoProposed { terms, .. } => {
                 self.check_open(terms.seller)?;
                 self.check_open(terms.buyer)
@@ -83,8 +87,12 @@ impl Holders {
         }
     }
 
+    pub(crate) fn is_closed(&self, account: u64) -> bool {
+        self.closed.contains_key(&account)
+    }
+
     pub(super) fn check_open(&self, account: u64) -> Checked {
-        match self.closed.contains_key(&account) {
+        match self.is_closed(account) {
             false => Ok(()),
             true => Err(Wrong::new("account", "one that is open", account)),
         }

@@ -41,7 +41,16 @@ impl Deed {
             EventKind::SurrenderApplied { .. }
             | EventKind::UnitsCancelled { .. }
             | EventKind::WithdrawalRequested { .. } => true,
+            EventKind::OffsetApplied { account, tonnes, .. } => {
+                return Some(Self {
+                    account: *account,
+                    tonnes: *tonnes,
+                    fen: 0,
+                    open_to_officers: true,
+                });
+            }
             EventKind::HelpGiven { .. }
+            | EventKind::LockOffered { .. }
             | EventKind::PledgeProposed { .. }
             | EventKind::PledgeAdded { .. }
             | EventKind::SubstitutionOffered { .. }

@@ -78,7 +78,7 @@ impl Holders {
             free(giver, scopes)
         };
         match &event.what {
-            EventKind::HoldingMoved {} => {
+            EventKind::HoldingMoved {} | EventKind::AuctionAnnounced { .. } => {
                 let to_trading = event.postings.iter().any(|posting| {
                     matches!(
                         posting,
@@ -92,6 +92,7 @@ impl Holders {
             EventKind::Transferred { .. }
             | EventKind::UnitsCancelled { .. }
             | EventKind::HelpGiven { .. }
+            | EventKind::LockOffered { .. }
             | EventKind::PledgeProposed { .. }
             | EventKind::PledgeAdded { .. }
             | EventKind::SubstitutionOffered { .. } => giver_free(&[Scope::Units]),

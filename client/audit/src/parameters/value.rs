@@ -53,7 +53,7 @@ impl Value {
                 "on" => 1,
                 _ => return None,
             }),
-            Name::ListedHours | Name::BlockHours => Self::Stretches(in_order(text, hours)?),
+            Name::ListedHours | Name::BlockHours => Self::Stretches(read_hours(text)?),
             Name::ClosedDays | Name::BuyerCover | Name::SellerCover | Name::IndexWeights
                 if text == "none" =>
             {
@@ -99,6 +99,11 @@ fn in_order(text: &str, stretch: fn(&str) -> Option<Stretch>) -> Option<Vec<Stre
     let all: Vec<Stretch> = text.split(',').map(stretch).collect::<Option<_>>()?;
     let apart = all.windows(2).all(|pair| pair[0].1 < pair[1].0);
     (apart && all.len() <= MAX_STRETCHES).then_some(all)
+}
+
+/// Seconds of a day: `09:30-11:30,13:00-15:00`.
+pub(crate) fn read_hours(text: &str) -> Option<Vec<Stretch>> {
+    in_order(text, hours)
 }
 
 /// `09:30-11:30`

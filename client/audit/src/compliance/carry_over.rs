@@ -1,0 +1,230 @@
+//! Carry-over by application: limits by their formula, and applications within them.
+
+use std::collections::BTreeMap;
+
+use super::{Compliance, InForce, next};
+use crate::actors::{by_officer_or, principal};
+use crate::auditor::Auditor;
+use crate::awaited::Awaited;
+use crate::books::Books;
+use crate::code::{Date, GoodsPot, HolderKind, Instrument, PositionPart, beijing_days};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, between, same};
+use crate::goods::passed;
+use crate::kept::kept;
+use crate::pledges::must_post;
+use crate::posting::Posting;
+use crate::postings::must_come_to;
+use crate::refusals::FIRST_VINTAGE;
+use crate::terms::CarryOverLimit;
+
+/// The document of tonnes of 2019 that became those of 2020.
+const CONVERTED: &str = "CEA";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Applications {
+    /// Tonnes, and the firm's own deadline, by account and later vintage.
+    limits: BTreeMap<(u64, Instrument), (i64, Option<Date>)>,
+    made: u64,
+    pending: BTreeMap<u64, Pending>,
+}
+
+kept!(Applications: limits, made, pending);
+
+#[derive(Clone, Copy, Debug)]
+struct Pending {
+    account: u64,
+    from: Instrument,
+    to: Instrument,
+    tonnes: i64,
+}
+
+kept!(Pending: account, from, to, tonnes);
+
+impl Pending {
+    /// The later vintage.
+    fn vintage(&self) -> Checked<u64> {
+        let later = self.from.vintage().zip(self.to.vintage()).filter(|(old, new)| old < new);
+        let none = || Wrong::new("vintage", format!("one later than {}", self.from), self.to);
+        Ok(later.ok_or_else(none)?.1)
+    }
+
+    fn moved(&self, from: PositionPart, to: PositionPart) -> [Posting; 2] {
+        passed(self.from, (self.account, from), (self.account, to), self.tonnes)
+    }
+
+    fn processed(&self) -> [Posting; 4] {
+        let Self { account, from, to, tonnes } = *self;
+        [
+            Posting::Goods {
+                account,
+                instrument: from,
+                part: PositionPart::PendingOut,
+                tonnes: -tonnes,
+            },
+            Posting::GoodsPot { instrument: from, pot: GoodsPot::CarriedOut, tonnes },
+            Posting::Goods { account, instrument: to, part: PositionPart::Registered, tonnes },
+            Posting::GoodsPot { instrument: to, pot: GoodsPot::Issued, tonnes: -tonnes },
+        ]
+    }
+}
+
+impl Auditor {
+    pub(crate) fn fix_limit(&mut self, event: &Event, limit: &CarryOverLimit) -> Checked {
+        let CarryOverLimit { account, instrument, sold_from, cut_off, .. } = *limit;
+        let today = beijing_days(event.ledger_time_ms);
+        self.books.account(account)?;
+        let vintage =
+            instrument.vintage().filter(|_| self.books.instruments.contains_key(&instrument));
+        let vintage =
+            vintage.ok_or_else(|| Wrong::new("vintage", "one that was registered", instrument))?;
+        let are_its_days =
+            self.parameters.carry_over_days(vintage, today) == (sold_from.days(), cut_off.days());
+        same(
+            format!("whether {sold_from} to {cut_off} count for {instrument}"),
+            true,
+            are_its_days,
+        )?;
+        let is_over =
+            cut_off.days() < today && self.day.as_ref().is_none_or(|day| day.date > cut_off);
+        same(format!("whether all days up to {cut_off} are over and final"), true, is_over)?;
+        self.check_sold_days(sold_from, cut_off)?;
+
+        let (held, sold) = (i128::from(limit.held_tonnes), i128::from(limit.net_sold_tonnes));
+        let what = format!("tonnes that account {account} held");
+        between(what.clone(), (0, i64::MAX), limit.held_tonnes)?;
+        if limit.taken_over {
+            let began_later = self.past_days.first.is_none_or(|first| first > sold_from);
+            same(format!("whether the registry began after {sold_from}"), true, began_later)?;
+        } else {
+            let own = self.books.net_sold(account, vintage, sold_from, cut_off);
+            same(format!("tonnes that account {account} sold net"), own, sold)?;
+            let may_emit = self.books.kind(account).is_none_or(|kind| kind == HolderKind::Emitter);
+            let own = self.cut_offs.held(account, vintage, cut_off.days()).filter(|_| may_emit);
+            same(what, own.unwrap_or(held), held)?;
+        }
+        let most = self.parameters.carry_over_limit_tonnes(vintage, limit.sector, sold, today);
+        same(
+            format!("limit of account {account}, tonnes"),
+            most.min(held),
+            limit.limit_tonnes.into(),
+        )?;
+        self.compliance
+            .to_carry
+            .limits
+            .insert((account, instrument), (limit.limit_tonnes, limit.own_deadline));
+        Ok(())
+    }
+}
+
+impl Compliance {
+    /// Checks an event about an application, which another may have `awaited`; says what must
+    /// follow it.
+    pub(crate) fn take_application(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+        books: &Books,
+        in_force: InForce<'_>,
+    ) -> Checked<Option<Awaited>> {
+        let principal = principal(event, in_force.rules_version);
+        match event.what {
+            EventKind::CarryOverApplied { application, account, from, to, tonnes } => {
+                by_officer_or(principal, &[account])?;
+                next("application", &mut self.to_carry.made, application)?;
+                between("tonnes to carry over", (1, i64::MAX), tonnes)?;
+                books.must_not_be_frozen(account)?;
+                let new = Pending { account, from, to, tonnes };
+                must_come_to(
+                    event,
+                    &new.moved(PositionPart::Registered, PositionPart::PendingOut),
+                )?;
+                let converts =
+                    (from.vintage(), new.vintage()?) == (Some(FIRST_VINTAGE), FIRST_VINTAGE + 1);
+                if !converts {
+                    self.check_application(&new, books, in_force)?;
+                }
+                self.to_carry.pending.insert(application, new);
+                Ok(converts.then_some(Awaited::Conversion { application }))
+            }
+            EventKind::CarryOverProcessed { application, carry_over, ref document } => {
+                let asked = self.end_application(application)?;
+                next("carry-over", &mut self.carry_overs, carry_over)?;
+                must_post(event, &asked.processed())?;
+                if let Some(Awaited::Conversion { .. }) = awaited {
+                    return same("document of a conversion", CONVERTED, document).map(|()| None);
+                }
+                books.must_not_be_frozen(asked.account)?;
+                self.check_may_carry(asked.account, asked.vintage()?, books, in_force)?;
+                // A limit that was lowered binds what is processed, not what else waits.
+                self.check_carried((asked.account, asked.to), asked.tonnes.into())?;
+                *self.carried.entry((asked.account, asked.to)).or_default() +=
+                    i128::from(asked.tonnes);
+                Ok(Some(Awaited::RestOfOrder { kind: event.what.name() }))
+            }
+            EventKind::CarryOverDeclined { application, .. } => {
+                let asked = self.end_application(application)?;
+                by_officer_or(principal, &[asked.account])?;
+                must_come_to(
+                    event,
+                    &asked.moved(PositionPart::PendingOut, PositionPart::Registered),
+                )?;
+                Ok(None)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// Only emitters do, and none that missed a deadline.
+    pub(super) fn check_may_carry(
+        &self,
+        account: u64,
+        vintage: u64,
+        books: &Books,
+        in_force: InForce<'_>,
+    ) -> Checked {
+        let InForce { parameters, today, .. } = in_force;
+        books.must_be_of_kind(account, HolderKind::Emitter)?;
+        let mut years = parameters.carry_over_years(vintage, today);
+        match years.find(|year| self.has_missed(account, *year, parameters, today)) {
+            None => Ok(()),
+            Some(year) => {
+                Err(Wrong::new(format!("deadlines that account {account} missed"), "none", year))
+            }
+        }
+    }
+
+    /// That a limit, if one is fixed, has room for these tonnes and all that are applied for.
+    pub(super) fn check_within_limit(&self, of: (u64, Instrument), tonnes: i64) -> Checked {
+        let waiting = self.to_carry.pending.values().filter(|one| (one.account, one.to) == of);
+        let waiting: i128 = waiting.map(|one| i128::from(one.tonnes)).sum();
+        self.check_carried(of, waiting + i128::from(tonnes))
+    }
+
+    fn check_carried(&self, of: (u64, Instrument), more: i128) -> Checked {
+        let Some((limit, _)) = self.to_carry.limits.get(&of) else { return Ok(()) };
+        let all = self.carried.get(&of).copied().unwrap_or_default() + more;
+        between(
+            format!("tonnes that account {} carries into {}", of.0, of.1),
+            (0, (*limit).into()),
+            all,
+        )
+    }
+
+    fn check_application(&self, new: &Pending, books: &Books, in_force: InForce<'_>) -> Checked {
+        let (of, vintage) = ((new.account, new.to), new.vintage()?);
+        self.check_may_carry(new.account, vintage, books, in_force)?;
+        let none =
+            || Wrong::new(format!("limit of account {}", new.account), "one that is fixed", "none");
+        let (_, own_deadline) = self.to_carry.limits.get(&of).ok_or_else(none)?;
+        let deadline = in_force.parameters.carry_over_deadline(vintage, in_force.today);
+        let deadline = own_deadline.map_or(deadline, |own| deadline.max(own.days()));
+        same("whether the application is in time", true, in_force.today <= deadline)?;
+        self.check_within_limit(of, new.tonnes)
+    }
+
+    fn end_application(&mut self, number: u64) -> Checked<Pending> {
+        let none = || Wrong::new("application", "one that waits", number);
+        self.to_carry.pending.remove(&number).ok_or_else(none)
+    }
+}

@@ -1,0 +1,260 @@
+//! Offsets: each tonne of an item goes one way once, and counts when the other registry has
+//! cancelled it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::help::by_its_province;
+use super::surrender::{Application, Stage};
+use super::{Compliance, InForce, next};
+use crate::actors::{by_officer_or, by_role, principal};
+use crate::awaited::Awaited;
+use crate::books::{AccountBooks, Books};
+use crate::code::{Date, HolderKind, InstructionKind, Instrument, OffsetRefusal};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, between, same};
+use crate::holders::Holders;
+use crate::kept::kept;
+use crate::terms::OffsetItem;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Offsets {
+    items: BTreeMap<u64, Offset>,
+    /// The other registry's, of all items.
+    references: BTreeSet<String>,
+    /// The offset of each surrender that has one.
+    surrenders: BTreeMap<u64, u64>,
+    instructed: u64,
+    /// Instructions without an answer: their account, and the surrender that they would meet.
+    open: BTreeMap<u64, (Option<u64>, Option<u64>)>,
+}
+
+kept!(Offsets: items, references, surrenders, instructed, open);
+
+#[derive(Clone, Debug)]
+struct Offset {
+    /// None if it is not bound.
+    account: Option<u64>,
+    owner_uscc: String,
+    registered_on: Date,
+    left_tonnes: i64,
+    parts: u64,
+}
+
+kept!(Offset: account, owner_uscc, registered_on, left_tonnes, parts);
+
+impl Offset {
+    fn take(&mut self, number: u64, tonnes: i64) -> Checked {
+        between(format!("tonnes taken of offset {number}"), (1, self.left_tonnes), tonnes)?;
+        self.left_tonnes -= tonnes;
+        Ok(())
+    }
+}
+
+impl Offsets {
+    pub(super) fn has_surrender(&self, number: u64) -> bool {
+        self.surrenders.contains_key(&number)
+    }
+
+    fn get(&mut self, number: u64, account: Option<u64>) -> Checked<&mut Offset> {
+        let found = self.items.get_mut(&number).filter(|offset| offset.account == account);
+        found.ok_or_else(|| Wrong::new("offset", "one of this account", number))
+    }
+}
+
+/// Who is an emitter, as far as events tell: of a loaded account they have no more than a hash.
+#[derive(Clone, Copy)]
+struct Emitters<'a> {
+    books: &'a Books,
+    holders: &'a Holders,
+}
+
+impl Emitters<'_> {
+    /// Whether an account is the open one of an emitter with a credit code.
+    fn is(self, (number, account): (u64, &AccountBooks), uscc: &str) -> Option<bool> {
+        if self.holders.is_closed(number) {
+            return Some(false);
+        }
+        let holder = account.holder.as_ref()?;
+        if holder.called.0 != uscc {
+            return Some(false);
+        }
+        holder.kind.map(|kind| kind == HolderKind::Emitter)
+    }
+
+    /// Whether any account is.
+    fn have(self, uscc: &str) -> Option<bool> {
+        let mut answers = self.books.accounts().map(|account| self.is(account, uscc));
+        let mut is_known = true;
+        let found = answers.any(|answer| {
+            is_known &= answer.is_some();
+            answer == Some(true)
+        });
+        (found || is_known).then_some(found)
+    }
+
+    fn check_refusal(self, item: &OffsetItem, refusal: Option<OffsetRefusal>) -> Checked {
+        let account = self.books.account(item.account);
+        let is_bound =
+            account.map_or(Some(false), |books| self.is((item.account, books), &item.uscc));
+        let said = refusal != Some(OffsetRefusal::NotBound);
+        same("whether the item is bound to an emitter", is_bound.unwrap_or(said), said)?;
+        if said { self.check_owner(&item.owner_uscc, refusal.is_some()) } else { Ok(()) }
+    }
+
+    fn check_owner(self, uscc: &str, said: bool) -> Checked {
+        same("whether the project's owner is an emitter", self.have(uscc).unwrap_or(said), said)
+    }
+}
+
+impl Compliance {
+    /// Checks an event about an offset, which another may have `awaited`; says what must
+    /// follow it.
+    pub(crate) fn take_offset(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+        (books, holders): (&Books, &Holders),
+        in_force: InForce<'_>,
+    ) -> Checked<Option<Awaited>> {
+        let emitters = Emitters { books, holders };
+        match &event.what {
+            EventKind::OffsetReceived { offset, item, refusal } => {
+                by_role(event, "bridge")?;
+                check_switched_on(in_force)?;
+                emitters.check_refusal(item, *refusal)?;
+                self.receive(*offset, item, *refusal)?;
+                return Ok(refusal.map(|_| Awaited::Refusal { offset: *offset }));
+            }
+            EventKind::OffsetApplied { .. } => self.apply_offset(event, emitters, in_force)?,
+            EventKind::OffsetInstructed { .. } => {
+                self.instruct(event, awaited.is_some(), in_force)?
+            }
+            EventKind::OffsetAnswered { instruction, account, refused, .. } => {
+                by_role(event, "bridge")?;
+                let open = self.offsets.open.remove(instruction).filter(|(of, _)| of == account);
+                let none = || Wrong::new("instruction", "an open one of this account", instruction);
+                if let (_, Some(surrender)) = open.ok_or_else(none)? {
+                    self.confirm(surrender, *refused)?;
+                }
+            }
+            _ => {}
+        }
+        Ok(None)
+    }
+
+    pub(crate) fn has_offsets_left(&self, account: u64) -> bool {
+        self.offsets.items.values().any(|one| one.account == Some(account) && one.left_tonnes > 0)
+    }
+
+    fn receive(
+        &mut self,
+        number: u64,
+        item: &OffsetItem,
+        refusal: Option<OffsetRefusal>,
+    ) -> Checked {
+        same("number of a new offset", self.offsets.items.len() as u64 + 1, number)?;
+        between("tonnes of an item", (1, i64::MAX), item.tonnes)?;
+        if !self.offsets.references.insert(item.reference.clone()) {
+            return Err(Wrong::new(format!("item {}", item.reference), "received once", "again"));
+        }
+        let offset = Offset {
+            account: (refusal != Some(OffsetRefusal::NotBound)).then_some(item.account),
+            owner_uscc: item.owner_uscc.clone(),
+            registered_on: item.registered_on,
+            left_tonnes: item.tonnes,
+            parts: 0,
+        };
+        self.offsets.items.insert(number, offset);
+        Ok(())
+    }
+
+    fn apply_offset(
+        &mut self,
+        event: &Event,
+        emitters: Emitters<'_>,
+        in_force: InForce<'_>,
+    ) -> Checked {
+        let EventKind::OffsetApplied { surrender, offset, account, province, year, tonnes } =
+            event.what
+        else {
+            return Ok(());
+        };
+        by_officer_or(principal(event, in_force.rules_version), &[account])?;
+        check_switched_on(in_force)?;
+        let item = self.offsets.get(offset, Some(account))?;
+        item.take(offset, tonnes)?;
+        let serves = in_force.parameters.takes_reductions(year, item.registered_on, in_force.today);
+        same(format!("whether {year} takes reductions of {}", item.registered_on), true, serves)?;
+        emitters.check_owner(&item.owner_uscc, false)?;
+
+        let (helper, stage, instrument) = (None, Stage::Pending, Instrument::REDUCTIONS);
+        let new = Application { account, helper, province, year, instrument, tonnes, stage };
+        self.add_surrender(surrender, new)?;
+        self.offsets.surrenders.insert(surrender, offset);
+        self.applied_on.insert(surrender, in_force.today);
+        self.count_pending(&new, in_force)
+    }
+
+    fn instruct(&mut self, event: &Event, is_refused: bool, in_force: InForce<'_>) -> Checked {
+        let EventKind::OffsetInstructed {
+            instruction,
+            offset,
+            account,
+            part,
+            kind,
+            tonnes,
+            surrender,
+            ..
+        } = event.what
+        else {
+            return Ok(());
+        };
+        next("instruction", &mut self.offsets.instructed, instruction)?;
+        let cancels = kind == InstructionKind::Cancel;
+        self.offsets.open.insert(instruction, (account, surrender.filter(|_| cancels)));
+        let item = self.offsets.get(offset, account)?;
+        next("part", &mut item.parts, part)?;
+        let Some(surrender) = surrender else {
+            same("instruction without a surrender", InstructionKind::Release, kind)?;
+            item.take(offset, tonnes)?;
+            return match is_refused {
+                true => same("tonnes left of an item that is refused", 0, item.left_tonnes),
+                false => {
+                    by_officer_or(principal(event, in_force.rules_version), account.as_slice())
+                }
+            };
+        };
+        let is_its = self.offsets.surrenders.get(&surrender) == Some(&offset);
+        same(format!("whether surrender {surrender} is of offset {offset}"), true, is_its)?;
+        let stage = if cancels { Stage::Confirming } else { Stage::Decided };
+        let asked = self.advance(surrender, Stage::Pending, stage)?;
+        by_its_province(event, &asked)?;
+        same(format!("tonnes of surrender {surrender}"), asked.tonnes, tonnes)?;
+        if !cancels {
+            self.declined.insert(surrender);
+            return self.count_decided(&asked, false, in_force);
+        }
+        let owed = self.owed_for(&asked)?;
+        asked.check_room(owed.tonnes, owed.approved(), in_force)?;
+        owed.confirming += i128::from(tonnes);
+        Ok(())
+    }
+
+    /// What the other registry has cancelled counts, whatever has changed since the approval.
+    fn confirm(&mut self, surrender: u64, refused: bool) -> Checked {
+        let asked = self.advance(surrender, Stage::Confirming, Stage::Decided)?;
+        let (owed, tonnes) = (self.owed_for(&asked)?, i128::from(asked.tonnes));
+        owed.confirming -= tonnes;
+        owed.pending[1] -= tonnes;
+        if refused {
+            self.declined.insert(surrender);
+        } else {
+            owed.surrendered[1] += tonnes;
+        }
+        Ok(())
+    }
+}
+
+fn check_switched_on(in_force: InForce<'_>) -> Checked {
+    same("whether the bridge is switched on", true, in_force.parameters.has_bridge(in_force.today))
+}

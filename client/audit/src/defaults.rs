@@ -1,0 +1,297 @@
+//! A default: what covers a held trade once its time is over, and that nothing else fails it.
+
+use crate::actors::{by_officer_or, principal};
+use crate::auditor::Auditor;
+use crate::awaited::{Awaited, approval_of};
+use crate::books::Books;
+use crate::cluster::WHOLE_MARKET;
+use crate::code::{CashPot, Date, ParameterName as Name, PositionPart, TradeStatus, beijing_days};
+use crate::day::State;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, between, same};
+use crate::goods::passed;
+use crate::parameters::Source;
+use crate::posting::Posting;
+use crate::postings::must_come_to;
+use crate::trade::TradeLine;
+
+/// The document of money that the reserve lends without an order of two officers.
+const BY_DEFAULT: &str = "default";
+
+/// What stands for the held trades of a day at one moment.
+pub(crate) struct DefaultTerms {
+    seller_has_time: bool,
+    buyer_has_time: bool,
+    seller_cover: Vec<Source>,
+    buyer_cover: Vec<Source>,
+    /// Unless it is frozen or closed.
+    reserve_account: Option<u64>,
+    must_cover: bool,
+}
+
+/// What becomes of a held trade.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Outcome {
+    Waits,
+    Fails,
+    /// Also one that lacks nothing.
+    Covered {
+        tonnes: Drawn,
+        fen: Drawn,
+    },
+}
+
+/// How much each source gives.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Drawn {
+    own: i64,
+    reserve: i64,
+}
+
+/// The trade that a log entry has just left held for cash.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct JustHeld {
+    log_index: u64,
+    actor: String,
+    trade: u64,
+}
+
+impl JustHeld {
+    fn of(event: &Event, trade: u64) -> Self {
+        Self { log_index: event.log_index, actor: event.actor.clone(), trade }
+    }
+}
+
+impl Drawn {
+    /// Each source gives what it has before the next is asked; none if that is not enough.
+    fn of(mut lacks: i64, sources: &[Source], has: Self) -> Option<Self> {
+        let mut drawn = Self::default();
+        for source in sources {
+            let (gives, has) = match source {
+                Source::Own => (&mut drawn.own, has.own),
+                Source::Reserve => (&mut drawn.reserve, has.reserve),
+            };
+            *gives = has.min(lacks);
+            lacks -= *gives;
+        }
+        (lacks == 0).then_some(drawn)
+    }
+}
+
+impl DefaultTerms {
+    fn outcome(&self, trade: &TradeLine, books: &Books) -> Outcome {
+        if books.is_frozen(trade.seller) || books.is_frozen(trade.buyer) {
+            return Outcome::Fails;
+        }
+        let trading = books.tonnes(trade.seller, trade.instrument, PositionPart::Trading);
+        let (tonnes, fen) =
+            (trade.tonnes.saturating_sub(trading).max(0), books.shortfall(trade).max(0));
+        if (tonnes > 0 && self.seller_has_time) || (fen > 0 && self.buyer_has_time) {
+            return Outcome::Waits;
+        }
+        let registered =
+            |account| books.tonnes(account, trade.instrument, PositionPart::Registered);
+        let keeper = self.reserve_account.filter(|keeper| *keeper != trade.seller);
+        let has = Drawn { own: registered(trade.seller), reserve: keeper.map_or(0, registered) };
+        let Some(tonnes) = Drawn::of(tonnes, &self.seller_cover, has) else {
+            return Outcome::Fails;
+        };
+
+        let pot = |pot| books.banks.get(&trade.buyer_bank.into()).map_or(0, |bank| bank.pot(pot));
+        let has = Drawn { own: pot(CashPot::Fees), reserve: pot(CashPot::Reserve) };
+        match Drawn::of(fen, &self.buyer_cover, has) {
+            Some(fen) => Outcome::Covered { tonnes, fen },
+            None if self.must_cover => Outcome::Waits,
+            None => Outcome::Fails,
+        }
+    }
+
+    /// That a trade may stay held or fail after the time for top-ups. Its reason is the one
+    /// that it was held for, or something that it lacks now.
+    pub(crate) fn check_undelivered(
+        &self,
+        trade: &TradeLine,
+        (before, mark): (TradeStatus, TradeStatus),
+        books: &Books,
+    ) -> Checked {
+        let what = format!("held trade {}", trade.number);
+        let Some(short) = books.short_leg(trade) else {
+            return Err(Wrong::new(what, "delivered: it lacks nothing", mark));
+        };
+        let cash = (books.shortfall(trade) > 0).then_some(TradeStatus::HeldForCash);
+        let mut reasons = [before, short].into_iter().chain(cash);
+        if !reasons.any(|held| held == mark || held.failed() == Some(mark)) {
+            return Err(Wrong::new(what, format!("{short}, or failed for that"), mark));
+        }
+        match self.outcome(trade, books) {
+            Outcome::Waits if mark.is_failed() => Err(Wrong::new(what, "still held", mark)),
+            Outcome::Covered { .. } if mark.is_failed() => Err(Wrong::new(what, "covered", mark)),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Auditor {
+    /// None under earlier rules, and before the time for top-ups is over.
+    fn default_terms(&self, now_ms: i64) -> Option<DefaultTerms> {
+        let day = self.day.as_ref().filter(|_| self.cluster.rules_version() >= WHOLE_MARKET)?;
+        let waited_ms = now_ms.saturating_sub(day.overdue_since_ms(now_ms)?);
+        let (parameters, today) = (&self.parameters, beijing_days(now_ms));
+        let gives =
+            |keeper: &u64| !self.books.is_frozen(*keeper) && !self.holders.is_closed(*keeper);
+        Some(DefaultTerms {
+            seller_has_time: waited_ms <= parameters.deadline_ms(Name::SellerDeadline, day.date),
+            buyer_has_time: waited_ms <= parameters.deadline_ms(Name::BuyerDeadline, day.date),
+            seller_cover: parameters.cover(Name::SellerCover, today),
+            buyer_cover: parameters.cover(Name::BuyerCover, today),
+            reserve_account: parameters.reserve_account(today).filter(gives),
+            must_cover: parameters.must_cover(today),
+        })
+    }
+
+    /// A held trade that can be covered now, and with which tonnes and money.
+    fn coverable(
+        &mut self,
+        event: &Event,
+        date: Date,
+        number: u64,
+    ) -> Checked<(TradeLine, Drawn, Drawn)> {
+        let day = self.day(date)?;
+        day.must_be(&[State::Delivered])?;
+        let trade = day.trade(number)?;
+        let is_held = day.trades(TradeStatus::is_held).any(|held| held.number == number);
+        same(format!("whether trade {number} is held"), true, is_held)?;
+        let what = format!("cover of trade {number}");
+        match self
+            .default_terms(event.ledger_time_ms)
+            .map(|terms| terms.outcome(&trade, &self.books))
+        {
+            Some(Outcome::Covered { tonnes, fen }) => Ok((trade, tonnes, fen)),
+            Some(Outcome::Fails) => Err(Wrong::new(what, "none: it fails", "one")),
+            Some(Outcome::Waits) | None => Err(Wrong::new(what, "none yet", "one")),
+        }
+    }
+
+    /// Held trades are tried again or ended; says how many delivered, and what must follow.
+    pub(crate) fn try_held(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+    ) -> Checked<(u64, Option<Awaited>)> {
+        let EventKind::HeldTradesTried { date, results } = &event.what else {
+            return Ok((0, None));
+        };
+        let terms = self.default_terms(event.ledger_time_ms);
+        let (day, books) = self.day_and_books(*date)?;
+        let delivered = day.try_held(results, event.ledger_time_ms, books, terms.as_ref())?;
+        if let Some((trade, TradeStatus::HeldForCash)) = results.last() {
+            self.just_held = Some(JustHeld::of(event, *trade));
+        }
+        // Nothing is drawn unless all of it is.
+        match (awaited, &results[..]) {
+            (Some(Awaited::Covered { trade }), [(_, TradeStatus::HeldForCash)]) => {
+                Ok((delivered, Some(Awaited::Lending { trade: *trade, topped_up: false })))
+            }
+            (Some(Awaited::Covered { trade }), [(_, mark), ..]) => {
+                same(format!("trade {trade} when it is covered"), TradeStatus::Delivered, *mark)?;
+                Ok((delivered, None))
+            }
+            _ => Ok((delivered, None)),
+        }
+    }
+
+    pub(crate) fn cover_tonnes(&mut self, event: &Event) -> Checked<Option<Awaited>> {
+        let EventKind::TonnesCovered { date, trade: number, seller, instrument, owed } = event.what
+        else {
+            return Ok(None);
+        };
+        let (trade, tonnes, _) = self.coverable(event, date, number)?;
+        same(format!("seller of trade {number}"), trade.seller, seller)?;
+        same(format!("instrument of trade {number}"), trade.instrument, instrument)?;
+        same(format!("whether trade {number} lacks tonnes"), true, tonnes != Drawn::default())?;
+        let keeper = self.parameters.reserve_account(beijing_days(event.ledger_time_ms));
+        let from = |account, tonnes| {
+            passed(
+                instrument,
+                (account, PositionPart::Registered),
+                (seller, PositionPart::Trading),
+                tonnes,
+            )
+        };
+        let drawn = [from(seller, tonnes.own), from(keeper.unwrap_or(seller), tonnes.reserve)];
+        must_come_to(event, drawn.as_flattened())?;
+        let expected = self.dues.tonnes_owed(seller, instrument).saturating_add(tonnes.reserve);
+        same(format!("{instrument} that account {seller} owes the reserve"), expected, owed)?;
+        self.dues.owe_tonnes(seller, instrument, owed);
+        Ok(Some(Awaited::Covered { trade: number }))
+    }
+
+    pub(crate) fn top_up_reserve(
+        &mut self,
+        event: &Event,
+        just_held: Option<&JustHeld>,
+    ) -> Checked<Option<Awaited>> {
+        let EventKind::ReserveToppedUp { date, trade: number } = event.what else {
+            return Ok(None);
+        };
+        let is_in_default = just_held == Some(&JustHeld::of(event, number));
+        same(format!("whether trade {number} was just held for cash"), true, is_in_default)?;
+        let (trade, _, fen) = self.coverable(event, date, number)?;
+        let line =
+            Posting::CashPot { bank: trade.buyer_bank.into(), pot: CashPot::Reserve, fen: fen.own };
+        match event.postings.contains(&line) {
+            true => Ok(Some(Awaited::Lending { trade: number, topped_up: true })),
+            false => Err(Wrong::new(
+                "fees that go into the reserve",
+                format!("{line:?}"),
+                format!("{:?}", event.postings),
+            )),
+        }
+    }
+
+    /// The reserve pays for a buyer, and the trade delivers. Outside a default that needs the
+    /// approval which it returns.
+    pub(crate) fn use_reserve(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+        just_held: Option<&JustHeld>,
+    ) -> Checked<Option<Awaited>> {
+        let EventKind::ReserveUsed { date, trade, document, .. } = &event.what else {
+            return Ok(None);
+        };
+        let rules_version = self.cluster.rules_version();
+        let is_in_default = rules_version >= WHOLE_MARKET
+            && document == BY_DEFAULT
+            && (awaited.is_some() || just_held == Some(&JustHeld::of(event, *trade)));
+        if awaited.is_some() {
+            same("document of the reserve's money", BY_DEFAULT, document)?;
+        }
+        if is_in_default && !matches!(awaited, Some(Awaited::Lending { topped_up: true, .. })) {
+            let (.., fen) = self.coverable(event, *date, *trade)?;
+            same("fees that go into the reserve first, fen", fen.own, 0)?;
+        }
+        let covered = self.day(*date)?.trade(*trade)?;
+        self.dues.lend(event, &covered, self.books.shortfall(&covered))?;
+        self.books.post_all(&event.postings)?;
+        let (day, books) = self.day_and_books(*date)?;
+        day.cover(*trade, books)?;
+        Ok(approval_of(&event.what, rules_version).filter(|_| !is_in_default))
+    }
+
+    pub(crate) fn return_tonnes(&mut self, event: &Event) -> Checked {
+        let EventKind::TonnesReturned { account, instrument, owed } = event.what else {
+            return Ok(());
+        };
+        by_officer_or(principal(event, WHOLE_MARKET), &[account])?;
+        self.books.must_not_be_frozen(account)?;
+        let before = self.dues.tonnes_owed(account, instrument);
+        between(format!("{instrument} that account {account} still owes"), (0, before - 1), owed)?;
+        let keeper = self.parameters.reserve_account(beijing_days(event.ledger_time_ms));
+        let keeper = keeper.ok_or_else(|| Wrong::new("reserve account", "one", "none"))?;
+        let part = PositionPart::Registered;
+        must_come_to(event, &passed(instrument, (account, part), (keeper, part), before - owed))?;
+        self.dues.owe_tonnes(account, instrument, owed);
+        Ok(())
+    }
+}

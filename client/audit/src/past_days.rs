@@ -1,0 +1,157 @@
+//! What still matters of days that are final: objections, and gaps before the next one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::auditor::Auditor;
+use crate::cluster::WHOLE_MARKET;
+use crate::code::{Date, Instrument, TradeStatus, TradeWay};
+use crate::day::{Day, State};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, between, same};
+use crate::kept::kept;
+use crate::terms::EarlierTotals;
+
+/// Of one account to one day.
+const MAX_OBJECTIONS: u64 = 3;
+
+/// Books of an earlier release know none of this; what they cannot know is not judged.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PastDays {
+    /// The first day that was opened.
+    pub(crate) first: Option<Date>,
+    finals: BTreeSet<Date>,
+    /// Who traded on the last final day.
+    traders: Option<BTreeSet<u64>>,
+    /// What had listed trades on it.
+    listed: BTreeSet<Instrument>,
+    /// To the last day that was opened, by account.
+    objections: BTreeMap<u64, u64>,
+    /// Accounts whose objection to the final day waits for an answer.
+    unanswered: BTreeSet<u64>,
+}
+
+kept!(PastDays: first, finals, traders, listed, objections, unanswered);
+
+impl PastDays {
+    pub(crate) fn open(&mut self, date: Date, is_first: bool) -> Checked {
+        let what = format!("objections without an answer when {date} opens");
+        same(what, 0, self.unanswered.len())?;
+        self.objections.clear();
+        if is_first {
+            self.first = Some(date);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn finish(&mut self, day: &Day) {
+        let mut traders = BTreeSet::new();
+        self.listed.clear();
+        for trade in day.trades(|mark| mark != TradeStatus::Voided) {
+            traders.extend([trade.buyer, trade.seller]);
+            if trade.way == TradeWay::Listed {
+                self.listed.insert(trade.instrument);
+            }
+        }
+        self.traders = Some(traders);
+        self.finals.insert(day.date);
+    }
+
+    /// They end before the registry's own trades begin.
+    pub(crate) fn check_totals(&self, totals: &EarlierTotals) -> Checked {
+        for (tonnes, fen) in [totals.listed, totals.block, totals.auction] {
+            between("earlier tonnes and fen", (0, i64::MAX), tonnes.min(fen))?;
+        }
+        match self.first.filter(|first| *first <= totals.through) {
+            None => Ok(()),
+            Some(first) => Err(Wrong::new(
+                "last day of earlier totals",
+                format!("one before {first}"),
+                totals.through,
+            )),
+        }
+    }
+}
+
+impl Auditor {
+    /// An objection or its answer.
+    pub(crate) fn objection(&mut self, date: Date, account: u64, is_raised: bool) -> Checked {
+        let goes_on = self.cluster.rules_version() >= WHOLE_MARKET;
+        let what = format!("objections of account {account}");
+        if goes_on && self.day.is_none() && self.last_date == Some(date) {
+            let past = &mut self.past_days;
+            if !is_raised {
+                return same(
+                    format!("whether one of the {what} is open"),
+                    true,
+                    past.unanswered.remove(&account),
+                );
+            }
+            if past.traders.as_ref().is_some_and(|traders| !traders.contains(&account)) {
+                return Err(Wrong::new("objection", "of an account that traded", account));
+            }
+            if !past.unanswered.insert(account) {
+                return Err(Wrong::new(what, "one without an answer at most", "two"));
+            }
+        } else if is_raised {
+            self.day(date)?.object(account)?;
+        } else {
+            return self.day(date)?.answer(account);
+        }
+        let raised = self.past_days.objections.entry(account).or_default();
+        *raised += 1;
+        if goes_on { between(what, (1, MAX_OBJECTIONS), *raised) } else { Ok(()) }
+    }
+
+    pub(crate) fn must_be_final(&self, date: Date) -> Checked {
+        let PastDays { first, finals, .. } = &self.past_days;
+        let is_unknown = first.is_none()
+            && self.last_date.is_some_and(|last| date <= last)
+            && finals.first().is_none_or(|known| date < *known)
+            && self.day.as_ref().is_none_or(|day| date < day.date);
+        same(format!("whether {date} is a final day"), true, finals.contains(&date) || is_unknown)
+    }
+
+    /// Whether there is trading on one of these days, by the calendar as it stands.
+    pub(crate) fn has_trading_day(&self, first: i64, last: i64) -> bool {
+        let is_closed =
+            |date: Date| self.holidays.contains(&date) || self.parameters.is_closed(date);
+        // 1970-01-01 was a Thursday.
+        let is_weekend = |day: i64| matches!(day.rem_euclid(7), 2 | 3);
+        (first..=last).any(|day| !is_weekend(day) && !Date::from_days(day).is_some_and(is_closed))
+    }
+
+    pub(crate) fn can_open_one_of(&self, from: Date, to: Date) -> bool {
+        let first = self.last_date.map_or(from.days(), |last| from.days().max(last.days() + 1));
+        self.has_trading_day(first, to.days())
+    }
+
+    /// Nothing can be sold any more on the days that a carry-over counts.
+    pub(crate) fn check_sold_days(&self, from: Date, to: Date) -> Checked {
+        same(
+            format!("whether a day up to {to} can still be opened"),
+            false,
+            self.can_open_one_of(from, to),
+        )
+    }
+
+    /// It is the open day's alone: the instrument's last close stays what it was.
+    pub(crate) fn set_previous_close(&mut self, event: &Event) -> Checked {
+        let EventKind::PreviousCloseSet { date, instrument, price_fen, .. } = event.what else {
+            return Ok(());
+        };
+        let past = &self.past_days;
+        let has_gap = !past.listed.contains(&instrument)
+            || past
+                .finals
+                .last()
+                .is_none_or(|last| self.has_trading_day(last.days() + 1, date.days() - 1));
+        let day = self.day(date)?;
+        day.must_be(&[State::Open])?;
+        let is_traded = day.trades(|_| true).any(|trade| trade.instrument == instrument);
+        same(format!("whether {instrument} returns after a gap"), true, has_gap && !is_traded)?;
+        between("previous close, fen", (1, i64::MAX), price_fen)?;
+        let unknown = || Wrong::new("instrument", "one that was registered", instrument);
+        *day.last_closes_fen.get_mut(&instrument).ok_or_else(unknown)? = price_fen;
+        Ok(())
+    }
+}

@@ -1,0 +1,133 @@
+//! What version 9 of the rules refuses of earlier operations, for whoever would lose by them.
+
+use crate::auditor::Auditor;
+use crate::code::{
+    CashPart, Date, HolderKind, Instrument, ParameterName, PositionPart, beijing_days,
+};
+use crate::day::{Day, State};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same};
+use crate::posting::Posting;
+
+/// Is part of the next one.
+pub(crate) const FIRST_VINTAGE: u64 = 2019;
+
+impl Auditor {
+    /// Looks at an event before anything has taken it.
+    pub(crate) fn check_not_refused(&self, event: &Event) -> Checked {
+        let today = beijing_days(event.ledger_time_ms);
+        match &event.what {
+            EventKind::InstrumentRegistered { instrument, .. }
+                if instrument.vintage() == Some(FIRST_VINTAGE) =>
+            {
+                Err(Wrong::new("instrument", "CEA-2020, of which 2019 is part", instrument))
+            }
+            EventKind::Issued { .. } | EventKind::AccountsLoaded { .. }
+                if self.parameters.has_bridge(today) =>
+            {
+                let issues = event.postings.iter().any(|posting| {
+                    matches!(posting, Posting::Goods { instrument, .. } if instrument.vintage().is_none())
+                });
+                same("whether reductions are issued beside the bridge", false, issues)
+            }
+            EventKind::ParameterSet { name: ParameterName::ReserveAccount, value, .. } => {
+                match value.parse() {
+                    Ok(keeper @ 1..) => self.books.must_be_of_kind(keeper, HolderKind::Institution),
+                    _ => Ok(()),
+                }
+            }
+            EventKind::WithdrawalRequested { .. } => {
+                let owes = event
+                    .postings
+                    .iter()
+                    .filter_map(Posting::giver)
+                    .any(|of| self.dues.owes_reserve(of));
+                same("whether who withdraws owes the reserve", false, owes)
+            }
+            EventKind::PledgeAccepted { parties } | EventKind::PledgeActivated { parties, .. } => {
+                let pledge = self.pledges.get(parties.pledge)?;
+                let is_disputed = self
+                    .day_of_last_close(pledge.instrument)
+                    .is_some_and(|day| day.state == State::Disputed);
+                same("whether the last close is disputed", false, is_disputed)?;
+                // A loan that is overdue is refused by itself.
+                self.check_usable_on(pledge.instrument, pledge.terms.maturity)
+            }
+            EventKind::PledgeDefaulted { parties, .. } => {
+                let pledge = self.pledges.get(parties.pledge)?;
+                let stands = self.day_of_last_close(pledge.instrument).is_none_or(Day::stands);
+                let has_matured = event.ledger_time_ms >= pledge.matured_ms();
+                same("whether the close behind a default stands", true, stands || has_matured)
+            }
+            EventKind::RepoProposed { terms, .. } => {
+                self.check_usable_on(terms.instrument, terms.return_date)
+            }
+            EventKind::RepoOpened { repo, .. } => self
+                .repos
+                .terms(*repo)
+                .map_or(Ok(()), |terms| self.check_usable_on(terms.instrument, terms.return_date)),
+            _ => Ok(()),
+        }
+    }
+
+    /// That an event which is in the books has left what trades that wait need.
+    pub(crate) fn check_deliverable(&self, event: &Event) -> Checked {
+        let is_bound = matches!(
+            event.what,
+            EventKind::HoldingMoved {}
+                | EventKind::PledgeProposed { .. }
+                | EventKind::PledgeAdded { .. }
+                | EventKind::SubstitutionOffered { .. }
+                | EventKind::WithdrawalRequested { .. }
+                | EventKind::RepoOpened { .. }
+        );
+        let Some(day) = self.day.as_ref().filter(|_| is_bound) else { return Ok(()) };
+        for posting in &event.postings {
+            let (account, needed, left): (u64, i128, i64) = match *posting {
+                Posting::Goods {
+                    account,
+                    instrument,
+                    part: part @ PositionPart::Trading,
+                    tonnes: ..0,
+                } => {
+                    let sales = day
+                        .waiting()
+                        .filter(|one| (one.seller, one.instrument) == (account, instrument));
+                    let tonnes = sales.map(|sale| i128::from(sale.tonnes)).sum();
+                    (account, tonnes, self.books.tonnes(account, instrument, part))
+                }
+                Posting::Cash { account, bank, part: part @ CashPart::Available, fen: ..0 } => {
+                    let bought = day
+                        .waiting()
+                        .filter(|one| (one.buyer, one.buyer_bank.into()) == (account, bank));
+                    let fen =
+                        bought.map(|one| i128::from(one.tonnes) * i128::from(one.price_fen)).sum();
+                    (account, fen, self.books.fen(account, bank, part))
+                }
+                _ => continue,
+            };
+            if needed > left.into() {
+                let what = format!("what account {account} keeps for trades that wait");
+                return Err(Wrong::new(what, format!("{needed} or more"), left));
+            }
+        }
+        Ok(())
+    }
+
+    /// Unless that is final.
+    fn day_of_last_close(&self, instrument: Instrument) -> Option<&Day> {
+        let closed_on = self.books.instruments.get(&instrument)?.last_close_date;
+        self.day.as_ref().filter(|day| Some(day.date) == closed_on)
+    }
+
+    fn check_usable_on(&self, instrument: Instrument, date: Date) -> Checked {
+        match self.pledges.usable_until.get(&instrument).filter(|until| **until < date) {
+            None => Ok(()),
+            Some(until) => Err(Wrong::new(
+                format!("last usable day of {instrument}"),
+                format!("{date} or later"),
+                until,
+            )),
+        }
+    }
+}
