@@ -7,7 +7,7 @@ mod deeds;
 mod persons;
 mod reorganisations;
 mod restrictions;
-mod stories;
+pub(super) mod stories;
 
 use registry_core::formats::TradesHasher;
 
@@ -16,48 +16,48 @@ use super::seventh::under;
 use super::story::{MAKER, OFFICER, Step, add_event, audit, date, trade};
 use crate::{Auditor, EventKind, TradeLine};
 
-const OPEN_DAY: u32 = 20_211_217;
-const HOUR_MS: i64 = 3_600_000;
+pub(super) const OPEN_DAY: u32 = 20_211_217;
+pub(super) const HOUR_MS: i64 = 3_600_000;
 
 /// What one command leaves in the journal.
 #[derive(Clone)]
-struct Entry {
+pub(super) struct Entry {
     /// Proposed it in an entry before; the actor approves.
     maker: Option<&'static str>,
     actor: &'static str,
-    events: Vec<Change>,
+    pub(super) events: Vec<Change>,
     trades: Vec<TradeLine>,
     later_ms: i64,
 }
 
-fn alone(actor: &'static str, change: Change) -> Entry {
+pub(super) fn alone(actor: &'static str, change: Change) -> Entry {
     Entry { maker: None, actor, events: vec![change], trades: vec![], later_ms: 0 }
 }
 
-fn officers(change: Change) -> Entry {
+pub(super) fn officers(change: Change) -> Entry {
     alone(OFFICER, change).by_two(MAKER, OFFICER)
 }
 
 impl Entry {
-    fn by(self, actor: &'static str) -> Self {
+    pub(super) fn by(self, actor: &'static str) -> Self {
         Self { maker: None, actor, ..self }
     }
 
-    fn by_two(self, maker: &'static str, checker: &'static str) -> Self {
+    pub(super) fn by_two(self, maker: &'static str, checker: &'static str) -> Self {
         Self { maker: Some(maker), actor: checker, ..self }
     }
 
-    fn and(mut self, change: Change) -> Self {
+    pub(super) fn and(mut self, change: Change) -> Self {
         self.events.push(change);
         self
     }
 
-    fn later(self, later_ms: i64) -> Self {
+    pub(super) fn later(self, later_ms: i64) -> Self {
         Self { later_ms, ..self }
     }
 }
 
-fn story(version: u32, entries: &[Entry]) -> Vec<Step> {
+pub(super) fn story(version: u32, entries: &[Entry]) -> Vec<Step> {
     let mut steps = under(version, &[]);
     for Entry { maker, actor, events, trades, later_ms } in entries.iter().cloned() {
         let last = &steps.last().expect("a life").event;
@@ -84,7 +84,7 @@ fn proposed(proposal: u64) -> EventKind {
 }
 
 /// The books, or the finding in words; the journal must not end before an event that is due.
-fn judged(steps: &[Step]) -> Result<Auditor, String> {
+pub(super) fn judged(steps: &[Step]) -> Result<Auditor, String> {
     let auditor = audit(steps).map_err(|finding| finding.to_string())?;
     auditor.check_complete().map_err(|wrong| wrong.at(auditor.event_count(), "").to_string())?;
     Ok(auditor)
@@ -101,30 +101,30 @@ fn forged(entries: &[Entry], what: &str) {
 }
 
 #[track_caller]
-fn forged_under(version: u32, entries: &[Entry], what: &str) {
+pub(super) fn forged_under(version: u32, entries: &[Entry], what: &str) {
     let finding = judged(&story(version, entries)).map(|_| ()).expect_err(what);
     assert!(finding.contains(what), "{what}: {finding}");
 }
 
 /// Of the open day, at ten.
-fn traded(seller: u64, buyer: u64) -> TradeLine {
+pub(super) fn traded(seller: u64, buyer: u64) -> TradeLine {
     let traded_at_ms = date(OPEN_DAY).midnight_ms() + 10 * HOUR_MS;
     TradeLine { seller, traded_at_ms, ..trade(21, buyer) }
 }
 
-fn sha256(trade: &TradeLine) -> [u8; 32] {
+pub(super) fn sha256(trade: &TradeLine) -> [u8; 32] {
     let mut hasher = TradesHasher::new(&date(OPEN_DAY).to_string()).expect("a date");
     hasher.add(&trade.to_wire()).expect("a trade");
     hasher.finish()
 }
 
-fn streamed(trade: TradeLine) -> Entry {
+pub(super) fn streamed(trade: TradeLine) -> Entry {
     let (date, trades_sha256) = (date(OPEN_DAY), sha256(&trade));
     let what = EventKind::TradesAccepted { date, chunk: 1, first: 1, count: 1, trades_sha256 };
     Entry { trades: vec![trade], ..alone("exchange/sh", (what, vec![])) }
 }
 
-fn settled(trade: TradeLine) -> Entry {
+pub(super) fn settled(trade: TradeLine) -> Entry {
     let (date, trades_sha256) = (date(OPEN_DAY), sha256(&trade));
     let what = EventKind::TradesSettled { date, first: 1, count: 1, trades_sha256 };
     Entry { trades: vec![trade], ..alone("exchange/sh", (what, vec![])) }

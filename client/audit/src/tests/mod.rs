@@ -12,6 +12,7 @@ mod help;
 mod inclusive;
 mod life;
 mod money;
+mod ninth;
 mod node;
 mod pages;
 mod parameters;

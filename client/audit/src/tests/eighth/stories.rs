@@ -11,19 +11,19 @@ use crate::{
 };
 
 /// Two representatives of `SELLER`.
-pub(super) const A: &str = "firm/1-a";
-pub(super) const B: &str = "firm/1-b";
-pub(super) const BANK: &str = "bank/102";
+pub(in crate::tests) const A: &str = "firm/1-a";
+pub(in crate::tests) const B: &str = "firm/1-b";
+pub(in crate::tests) const BANK: &str = "bank/102";
 /// Was loaded with 300 t registered.
-pub(super) const LOADED: u64 = 4;
+pub(in crate::tests) const LOADED: u64 = 4;
 /// The next account that is opened.
-pub(super) const NEW: u64 = 6;
+pub(in crate::tests) const NEW: u64 = 6;
 
-pub(super) fn document() -> String {
+pub(in crate::tests) fn document() -> String {
     "request 7".to_owned()
 }
 
-pub(super) fn opened(holder: HolderKind) -> Entry {
+pub(in crate::tests) fn opened(holder: HolderKind) -> Entry {
     let (uscc, name) = ("913301007996550586".to_owned(), "New".to_owned());
     alone(OFFICER, (EventKind::AccountOpened { account: NEW, uscc, name, holder }, vec![]))
 }
@@ -36,7 +36,7 @@ pub(super) fn switched(number: u64, name: ParameterName, value: &str) -> Entry {
     officers(parameters::set(number, name, "", value, DAY))
 }
 
-pub(super) fn frozen(account: u64) -> Entry {
+pub(in crate::tests) fn frozen(account: u64) -> Entry {
     officers(seventh::frozen(account).1)
 }
 
@@ -45,16 +45,16 @@ pub(super) fn restricted_by(by: Authority, account: u64, scope: RestrictionScope
     officers((EventKind::AccountRestricted { account, by, scope, reason, document }, vec![]))
 }
 
-pub(super) fn restricted(account: u64, scope: RestrictionScope) -> Entry {
+pub(in crate::tests) fn restricted(account: u64, scope: RestrictionScope) -> Entry {
     restricted_by(Authority::Registry, account, scope)
 }
 
-pub(super) fn limited(account: u64, limits: Option<(i64, i64)>) -> Entry {
+pub(in crate::tests) fn limited(account: u64, limits: Option<(i64, i64)>) -> Entry {
     let limits = limits.map(|(tonnes, fen)| DailyLimits { tonnes, fen });
     officers((EventKind::LimitsSet { account, limits, document: document() }, vec![]))
 }
 
-pub(super) fn surrendered(number: u64, tonnes: i64) -> Entry {
+pub(in crate::tests) fn surrendered(number: u64, tonnes: i64) -> Entry {
     alone(A, compliance::applied(number, 2020, cea(), tonnes))
 }
 
@@ -62,7 +62,7 @@ pub(super) fn cancelled(number: u64, tonnes: i64) -> Entry {
     alone(A, compliance::cancelled(number, tonnes))
 }
 
-pub(super) fn withdrawn(withdrawal: u64, fen: i64) -> Entry {
+pub(in crate::tests) fn withdrawn(withdrawal: u64, fen: i64) -> Entry {
     let waits = Posting::Cash { account: SELLER, bank: 103, part: CashPart::PendingOut, fen };
     alone(A, (EventKind::WithdrawalRequested { withdrawal }, vec![cash(SELLER, 103, -fen), waits]))
 }
@@ -81,12 +81,12 @@ pub(super) fn help_asked(helper: u64) -> Entry {
     alone(A, (what, vec![]))
 }
 
-pub(super) fn repo_offered(buyer: u64) -> Entry {
+pub(in crate::tests) fn repo_offered(buyer: u64) -> Entry {
     let terms = RepoTerms { buyer, ..repos::terms() };
     alone(A, (EventKind::RepoProposed { repo: 1, terms, expires_at_ms: i64::MAX }, vec![]))
 }
 
-pub(super) fn repo_opened() -> Entry {
+pub(in crate::tests) fn repo_opened() -> Entry {
     let what = EventKind::RepoOpened { repo: 1, seller: SELLER, buyer: BUYER };
     alone("firm/2-a", (what, repos::opening()))
 }
@@ -97,11 +97,11 @@ pub(super) fn transfer(cause: TransferCause, giver: u64, receiver: u64) -> Chang
     (what, vec![goods(giver, part, -10), goods(receiver, part, 10)])
 }
 
-pub(super) fn pledge_offered() -> Entry {
+pub(in crate::tests) fn pledge_offered() -> Entry {
     alone(A, (pledges::offer(|_| {}), pledges::taken(100)))
 }
 
-pub(super) fn pledged() -> Vec<Entry> {
+pub(in crate::tests) fn pledged() -> Vec<Entry> {
     let accepted = alone(BANK, (pledges::accept(), vec![]));
     vec![pledge_offered(), accepted, officers((pledges::activate(), vec![]))]
 }
