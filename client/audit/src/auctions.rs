@@ -162,6 +162,7 @@ impl Auditor {
             ((applicant, PositionPart::Registered), (applicant, PositionPart::Trading));
         let lacks = notice.tonnes - self.books.tonnes(applicant, instrument, PositionPart::Trading);
         must_come_to(event, &passed(instrument, from, to, lacks.max(0)))?;
-        Ok(Some(Awaited::ApprovalForProvince { province: self.compliance.province_of(applicant)? }))
+        let province = Some(self.compliance.province_of(applicant)?);
+        Ok(Some(Awaited::Approval { province, by_operators: false }))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::actors::principal;
+use super::actors::{by_role, principal};
 use super::auctions::Auctions;
 use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
@@ -545,6 +545,7 @@ impl Auditor {
             EventKind::TonnesCovered { .. } => follows.extend(self.cover_tonnes(event)?),
             EventKind::TonnesReturned { .. } => self.return_tonnes(event)?,
             EventKind::TradingFeesCharged { account, through, .. } => {
+                by_role(event, "registry")?;
                 self.books.account(*account)?;
                 self.books.must_be_free(&event.postings)?;
                 self.must_be_final(*through)?;

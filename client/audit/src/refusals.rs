@@ -78,6 +78,7 @@ impl Auditor {
                 | EventKind::PledgeProposed { .. }
                 | EventKind::PledgeAdded { .. }
                 | EventKind::SubstitutionOffered { .. }
+                | EventKind::ClaimPaid { .. }
                 | EventKind::WithdrawalRequested { .. }
                 | EventKind::RepoOpened { .. }
         );

@@ -73,7 +73,6 @@ impl Auditor {
     pub(crate) fn fix_limit(&mut self, event: &Event, limit: &CarryOverLimit) -> Checked {
         let CarryOverLimit { account, instrument, sold_from, cut_off, .. } = *limit;
         let today = beijing_days(event.ledger_time_ms);
-        self.books.account(account)?;
         let vintage =
             instrument.vintage().filter(|_| self.books.instruments.contains_key(&instrument));
         let vintage =
@@ -89,6 +88,9 @@ impl Auditor {
             cut_off.days() < today && self.day.as_ref().is_none_or(|day| day.date > cut_off);
         same(format!("whether all days up to {cut_off} are over and final"), true, is_over)?;
         self.check_sold_days(sold_from, cut_off)?;
+        let in_force =
+            InForce::at(event, self.cluster.rules_version(), &self.parameters, &self.pledges);
+        self.compliance.check_may_carry(account, vintage, &self.books, in_force)?;
 
         let (held, sold) = (i128::from(limit.held_tonnes), i128::from(limit.net_sold_tonnes));
         let what = format!("tonnes that account {account} held");
@@ -99,8 +101,7 @@ impl Auditor {
         } else {
             let own = self.books.net_sold(account, vintage, sold_from, cut_off);
             same(format!("tonnes that account {account} sold net"), own, sold)?;
-            let may_emit = self.books.kind(account).is_none_or(|kind| kind == HolderKind::Emitter);
-            let own = self.cut_offs.held(account, vintage, cut_off.days()).filter(|_| may_emit);
+            let own = self.cut_offs.held(account, vintage, cut_off.days());
             same(what, own.unwrap_or(held), held)?;
         }
         let most = self.parameters.carry_over_limit_tonnes(vintage, limit.sector, sold, today);

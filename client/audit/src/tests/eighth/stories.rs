@@ -107,7 +107,7 @@ pub(in crate::tests) fn pledged() -> Vec<Entry> {
 }
 
 /// 900 yuan are claimed, and the pledgor has 1,000 at the pledgee.
-pub(super) fn defaulted() -> Vec<Entry> {
+pub(in crate::tests) fn defaulted() -> Vec<Entry> {
     let default = alone(BANK, (pledges::default(90_000), vec![])).later(200 * 24 * HOUR_MS);
     let deposit = alone(OFFICER, crate::tests::story::deposit(SELLER, 100_000));
     [pledged(), vec![default, deposit]].concat()
@@ -117,7 +117,7 @@ pub(super) fn enforced() -> Vec<Entry> {
     [defaulted(), vec![officers((pledges::enforce(), vec![]))]].concat()
 }
 
-pub(super) fn paid(fen: i64, left_fen: i64) -> Entry {
+pub(in crate::tests) fn paid(fen: i64, left_fen: i64) -> Entry {
     let what = EventKind::ClaimPaid { parties: pledges::parties(), fen, left_fen };
     alone(A, (what, vec![cash(SELLER, 102, -fen), pot(102, CashPot::Proceeds, fen)]))
 }

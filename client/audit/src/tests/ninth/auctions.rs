@@ -117,7 +117,7 @@ fn a_notice_is_the_exchanges_for_a_day_that_takes_trades() {
 }
 
 #[test]
-fn an_authority_sells_by_its_provinces_proposal() {
+fn an_authority_sells_by_a_proposal_of_its_province_or_an_officer() {
     let of_hubei = |side, moved: i64| {
         let what = EventKind::AuctionAnnounced {
             auction: 1,
@@ -130,8 +130,9 @@ fn an_authority_sells_by_its_provinces_proposal() {
     assert_eq!(sound(&[sells()]).books.tonnes(POOR, cea(), Trading), 150);
     forged(&[of_hubei(AuctionSide::Sells, 150)], "postings");
     forged(&[of_hubei(AuctionSide::Buys, 50)], "what an authority does");
-    forged(&[sells().by(EXCHANGE)], "ApprovalForProvince");
-    forged(&[sells().by_two("province/31", OFFICER)], "expected province/42");
+    forged(&[sells().by(EXCHANGE)], "Approval");
+    sound(&[sells().by_two(MAKER, OFFICER)]);
+    forged(&[sells().by_two("province/31", OFFICER)], "first person");
     forged(&[frozen(POOR), sells()], "account 3 frozen");
     forged(&[restricted(POOR, RestrictionScope::Units), sells()], "restrictions of account 3");
 }

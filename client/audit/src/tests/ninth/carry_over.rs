@@ -172,7 +172,8 @@ fn an_application_comes_by_the_deadline_of_all_or_its_own() {
 #[test]
 fn only_emitters_that_kept_their_deadlines_carry_over() {
     let of_buyer = application(1, BUYER, (cea(), new()), 1);
-    forged(&all![days(), fixed(taken_over(BUYER, 7)), of_buyer], "kind of account 2");
+    forged(&all![days(), of_buyer], "kind of account 2");
+    forged(&all![days(), fixed(taken_over(BUYER, 7))], "kind of account 2");
     let ready = all![days(), row(3, CarryOverYears, "2025", "2020-2020"), fixed(limit())];
     // From 2021-12-17 to the deadline for 2020.
     let last_day = |entry: Entry| entry.later(14 * DAY_MS);
@@ -185,6 +186,8 @@ fn only_emitters_that_kept_their_deadlines_carry_over() {
     forged(&all![ready, last_day(surrendered(1, 1_000)), refused, then()], "missed");
     let order = officers(compliance::carried(1, 1, 400)).later(15 * DAY_MS);
     forged(&all![ready, order], "missed");
+    forged(&all![ready, fixed(limit()).later(15 * DAY_MS)], "missed");
+    forged(&all![ready, applied(1, 1), officers(processed(1, 1)).later(15 * DAY_MS)], "missed");
 }
 
 #[test]

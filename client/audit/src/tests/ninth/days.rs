@@ -93,6 +93,7 @@ fn trading_fees_are_each_days_share_once_and_two_officers_pay_them_out() {
     let paid = all![days, charged(OPEN_DAY, 0), charged(MONDAY, 1_077)];
     forged(&all![days, charged(MONDAY, 1_076)], "expected 1077");
     forged(&all![paid, charged(MONDAY, 0)], "of days after 2021-12-20");
+    forged(&all![days, charged(MONDAY, 1_077).by("firm/2")], "expected the registry");
     forged(&[charged(OPEN_DAY, 0)], "is a final day");
     let mut other = charged(MONDAY, 1_077);
     other.events[0].1[0] = cash(POOR, 102, -1_077);

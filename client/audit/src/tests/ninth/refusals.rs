@@ -3,7 +3,8 @@
 use super::*;
 use crate::PositionPart::{Registered, Trading};
 use crate::tests::eighth::stories::{
-    A, BANK, document, pledge_offered, pledged, repo_offered, repo_opened, withdrawn,
+    A, BANK, defaulted, document, paid, pledge_offered, pledged, repo_offered, repo_opened,
+    withdrawn,
 };
 use crate::tests::eighth::{HOUR_MS, traded};
 use crate::tests::story::{BUYER, SELLER};
@@ -28,6 +29,9 @@ fn what_must_be_delivered_stays() {
     sound(&[sale(100), moved(500)]);
     refused(&[sale(100), moved(501)], "keeps for trades that wait");
     refused(&[sale(591), repo_offered(BUYER), repo_opened()], "account 1 keeps for trades");
+    let owed = streamed(TradeLine { tonnes: 23, ..traded(BUYER, SELLER) });
+    sound(&all![defaulted(), owed, paid(962, 89_038)]);
+    refused(&all![defaulted(), owed, paid(963, 89_037)], "keeps for trades that wait");
     // It has 17,244 yuan at this bank.
     let purchase = || streamed(TradeLine { buyer_bank: 103, ..traded(BUYER, SELLER) });
     sound(&[purchase(), withdrawn(1, 1_293_800)]);
