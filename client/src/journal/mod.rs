@@ -10,13 +10,15 @@ use registry_proto::registry::Consistency;
 use crate::ReadClient;
 
 pub use registry_audit::{
-    AllocationKind, AuditCounts, AuditError, AuditState, Auditor, Authority, CashPart, CashPot,
-    Checkpoint, ClusterChange, DailyLimits, Date, DecodeError, Event, EventKind as What,
-    ExportReport, FileReport, Finding, FreePart, FreezeTarget, GoodsPot, HolderKind, Instrument,
-    NodeReport, OtherTonnes, ParameterName, PledgeParties, PledgeTerms, PositionPart, Posting,
-    Reader, RepoState as RepoMark, RepoTerms, RestrictionScope, Shortage, StateError, Statement,
-    TradeLine, TradeRange, TradeStatus as TradeMark, TradeWay, TransferCause, Tree,
-    VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name, leaf_hash,
+    AllocationKind, AuctionNotice, AuctionSide, AuditCounts, AuditError, AuditState, Auditor,
+    Authority, CarryOverLimit, CashPart, CashPot, Checkpoint, ClusterChange, DailyLimits, Date,
+    DecodeError, EarlierTotals, Event, EventKind as What, ExportReport, FileReport, Finding,
+    FreePart, FreezeTarget, GoodsPot, HolderKind, InstructionKind, Instrument, LockParties,
+    NodeReport, OffsetItem, OffsetRefusal, OtherTonnes, ParameterName, PledgeParties, PledgeTerms,
+    PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms, RestrictionScope, Sector,
+    Shortage, StateError, Statement, TradeLine, TradeRange, TradeStatus as TradeMark, TradeWay,
+    TransferCause, Tree, VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name,
+    leaf_hash,
 };
 
 /// Audits the registry that a client reads: see [`registry_audit::audit_node`].
