@@ -181,8 +181,8 @@ impl Ledger {
         }
         let Volume { quantity, amount } = total.day.all();
         let average_price = divide_half_up(amount.0.into(), quantity.0.into()).map(Price);
-        let counted_from =
-            self.days.keys().next().copied().filter(|_| self.earlier_totals.is_empty());
+        let has_earlier = self.earlier_totals.keys().any(|code| code.vintage().is_some());
+        let counted_from = self.days.keys().next().copied().filter(|_| !has_earlier);
         Ok(DailyReport { date: day.date, lines, total, average_price, counted_from })
     }
 

@@ -129,7 +129,8 @@ impl Ledger {
         Ok(MarketReceipt::Application { application }.into())
     }
 
-    /// A limit that was lowered since binds. A court's freeze of the account makes it wait.
+    /// A limit that was lowered since binds, as does a deadline that turned out missed. A court's
+    /// freeze of the account makes it wait.
     fn process_carry_overs(
         &mut self,
         numbers: &[u64],
@@ -146,8 +147,10 @@ impl Ledger {
                 let message = format!("application {number} stands in this order twice");
                 return Err(Rejection::new(Reason::Malformed, field, message));
             }
-            let CarryOverApplication { account, to, quantity, .. } = *application;
+            let CarryOverApplication { account, from, to, quantity, .. } = *application;
             self.require_unfrozen(account, &field)?;
+            self.require_may_carry_over(account, check_vintages(from, to)?)
+                .map_err(|refused| Rejection { field: field.clone(), ..refused })?;
             let used = carried.entry((account, to));
             let used = used.or_insert_with(|| self.compliance.carried_into(account, to));
             Self::check_carry_over_room(self.fixed_limit(account, to)?, *used, quantity)

@@ -276,7 +276,7 @@ impl Compliance {
         let line = self.years.entry((surrender.year, surrender.account)).or_default();
         match surrender.state {
             SurrenderState::Pending | SurrenderState::Confirming => {
-                more(&mut line.pending, instrument, quantity)
+                more(&mut line.pending, instrument, quantity);
             }
             SurrenderState::Approved => {
                 more(&mut line.surrendered, instrument, quantity);

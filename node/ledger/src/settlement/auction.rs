@@ -5,6 +5,7 @@ use crate::account::positive_quantity;
 use crate::amount::format_price;
 use crate::calendar::beijing_ms_of_day;
 use crate::compliance::{ProvinceCode, less_of, more_of};
+use crate::holder::Restricted;
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -167,6 +168,7 @@ impl Ledger {
             }
         }
         self.require_unfrozen(applicant, ACCOUNT)?;
+        self.require_unrestricted(applicant, &[Restricted::Trading, Restricted::Units], ACCOUNT)?;
         let trading = self.known_balances(applicant, ACCOUNT)?.holding(instrument).trading;
         let Some(lacking) = quantity.checked_sub(trading).filter(|lacking| lacking.0 > 0) else {
             return Ok(Vec::new());

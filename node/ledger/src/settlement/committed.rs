@@ -50,13 +50,25 @@ impl Ledger {
                     self.check_tonnes_stay(it.pledgor, offer.instrument, offer.quantity)
                 })
             }
+            Command::Pledge(PledgeCommand::PayClaim { pledge, amount, .. }) => own(pledge)
+                .map_or(Ok(()), |it| self.check_money_stays(it.pledgor, it.pledgee, *amount)),
             Command::Repo(RepoCommand::Accept { repo, account }) => {
                 let offered = self.repos.get(*repo).filter(|it| it.state == RepoState::Proposed);
                 let Some(terms) = offered.map(|it| it.terms).filter(|it| it.buyer == *account)
                 else {
                     return Ok(());
                 };
-                self.check_tonnes_stay(terms.seller, terms.instrument, terms.quantity)?;
+                // The buyer asks, and is not told what the seller has sold to others.
+                self.check_tonnes_stay(terms.seller, terms.instrument, terms.quantity).map_err(
+                    |refused| {
+                        let message = format!(
+                            "account {} needs these tonnes for trades that wait; accept when \
+                             these are settled",
+                            terms.seller.0
+                        );
+                        Rejection { message, ..refused }
+                    },
+                )?;
                 let amount = terms.opening_amount().unwrap_or_default();
                 self.check_money_stays(terms.buyer, terms.buyer_bank, amount)
             }
