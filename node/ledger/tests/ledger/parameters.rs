@@ -1,11 +1,10 @@
 //! Dated parameters: their values as text, which row counts, and that each binds what it names.
-//! Numbered examples are those of the market's published rules and data.
 
 use registry_ledger::journal::Event;
 use registry_ledger::{
     Command, DayState, Ledger, LedgerTime, MARKET_RULES, PARAMETER_ROWS_LIMIT,
-    ParameterName as Name, Price, Quantity, Reason, Receipt, Scope, Scoped, Setting, Trade,
-    TradeKind, calendar,
+    ParameterName as Name, Price, Quantity, REAL_MARKET, Reason, Receipt, Scope, Scoped, Setting,
+    Trade, TradeKind, calendar,
 };
 
 use crate::compliance::{code, year};
@@ -112,6 +111,26 @@ fn a_value_is_kept_in_one_form_and_what_is_none_is_refused() {
             &["02-30", "10-07..10-01", "01-01..01-03,01-03", "01-01,"],
         ),
         (Name::Repos, &[("on", "on"), ("off", "off")], &["ON", "yes"]),
+        (Name::BuyerDeadline, &[("0", "0"), ("010080", "10080")], &["10081", "-1", "1.5", ""]),
+        (Name::SellerDeadline, &[("10080", "10080")], &["10081", "+1"]),
+        (
+            Name::BuyerCover,
+            &[("none", "none"), ("fees", "fees"), ("fees,reserve", "fees,reserve")],
+            &["", "registered", "fees,fees", "fees,reserve,fees", "fees,", "none,fees"],
+        ),
+        (
+            Name::SellerCover,
+            &[("reserve,registered", "reserve,registered")],
+            &["fees", "reserve, registered"],
+        ),
+        (Name::ReserveAccount, &[("0", "0"), ("4294967295", "4294967295")], &["4294967296"]),
+        (Name::TradingFee, &[("0", "0"), ("0.60", "0.6"), ("10", "10")], &["10.01", "0.006"]),
+        (
+            Name::IndexWeights,
+            &[("none", "none"), ("2024=40.50,2025=59.5", "2024=40.5,2025=59.5")],
+            &["2025=99", "2025=60,2024=40", "2025=50,2025=50", "2024=0,2025=100", "2018=100", ""],
+        ),
+        (Name::MinimumGroup, &[("3", "3"), ("10000", "10000")], &["2", "10001"]),
     ];
     for (name, read, refused) in rows {
         let by_year = name.scoped() == Scoped::AlwaysByYear;
@@ -153,7 +172,7 @@ fn the_defaults_are_those_published_and_values_of_their_parameter() {
         (2099, "2100-12-31 2025-2099 2025-2099 50"),
     ];
     for (of, by_year) in rows {
-        let defaults = Name::ALL.iter().map(|name| {
+        let defaults = Name::ALL.iter().filter(|name| name.since() < REAL_MARKET).map(|name| {
             let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
             let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
             let value = Ledger::new().parameter(*name, scope, today());
@@ -168,11 +187,32 @@ fn the_defaults_are_those_published_and_values_of_their_parameter() {
 }
 
 #[test]
-fn example_3_6_limits_are_of_the_instruments_own_close() {
-    let limits = |close| Ledger::new().price_limits(cea(), today(), Price(close));
-    assert_eq!(limits(8_210).listed, Some((Price(7_389), Price(9_031))));
-    assert_eq!(limits(8_210).block, Some((Price(5_747), Price(10_673))));
-    assert_eq!(limits(4_346).listed.unwrap().0, Price(3_911));
+fn the_defaults_of_the_ninth_version_are_those_published() {
+    let rows = [
+        (2020, "1990-01-01", "2019-01-01 2020-12-31 2020-12-31 2019-2019"),
+        (2024, "1990-01-01", "2023-01-01 2024-12-31 2024-12-31 2022-2023"),
+        (2025, "2024-01-22", "2024-01-01 2025-12-31 2026-06-10 2023-2024"),
+        (2026, "2024-01-22", "2025-01-01 2026-12-31 2026-12-31 2024-2025"),
+    ];
+    for (of, registered_from, carry_over) in rows {
+        let defaults = Name::ALL.iter().filter(|name| name.since() == REAL_MARKET).map(|name| {
+            let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
+            let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
+            let value = Ledger::new().parameter(*name, scope, today());
+            assert_eq!(Setting::parse(*name, scope, &value.to_string()).unwrap().value(), &value);
+            value.to_string()
+        });
+        assert_eq!(
+            defaults.collect::<Vec<_>>().join(" "),
+            format!(
+                "off {registered_from} 2017-03-14 2024-12-31 0 0 reserve,fees registered,reserve \
+                 0 off 0 100000 {carry_over} 2020=100 10"
+            )
+        );
+    }
+    let weights = ["2023-08-27", "2023-08-28", "2026-01-04", "2026-01-05"]
+        .map(|on| Ledger::new().parameter(Name::IndexWeights, Scope::All, date(on)).to_string());
+    assert_eq!(weights, ["2020=100", "none", "none", "2025=100"]);
 }
 
 #[test]

@@ -11,7 +11,8 @@ use crate::world::{
     submit, to_trading, today, trade,
 };
 use crate::{
-    account, cash, compliance, control, holder, inclusive, opening, parameters, pledge, repo,
+    account, auctions, carry_over, cash, committed, compliance, consents, control, default, fees,
+    holder, inclusive, locks, offsets, opening, parameters, pledge, prices, publication, repo,
     served,
 };
 
@@ -349,6 +350,16 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
         .chain(compliance::ROWS)
         .chain(parameters::ROWS)
         .chain(served::ROWS)
+        .chain(auctions::ROWS)
+        .chain(carry_over::ROWS)
+        .chain(committed::ROWS)
+        .chain(consents::ROWS)
+        .chain(default::ROWS)
+        .chain(fees::ROWS)
+        .chain(locks::ROWS)
+        .chain(offsets::ROWS)
+        .chain(prices::ROWS)
+        .chain(publication::ROWS)
 }
 
 #[test]
@@ -383,6 +394,7 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::PositionBeforeRecords,
         Reason::CursorMismatch,
         Reason::ObligationOpen, // served.rs
+        Reason::NoConsent,      // consents.rs
         // Of the cluster: cluster.rs.
         Reason::UnknownCity,
         Reason::UnknownNode,

@@ -5,6 +5,7 @@ mod accounts;
 mod cities;
 mod market;
 mod money;
+mod real_market;
 mod salt;
 
 use registry_ledger::{

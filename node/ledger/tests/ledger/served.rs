@@ -1,27 +1,27 @@
 //! A year under version 7 of the rules: deadlines and arrears, and surrender for a firm that
-//! cannot do it itself. Numbered examples are those of the allocation plans.
+//! cannot do it itself.
 
 use registry_ledger::journal::{Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, AllocationKind, Command, ComplianceCommand, ComplianceReceipt, EntryFilter,
-    HELP_ASKED_LIMIT, Holding, Ledger, ParameterName as Name, Price, Quantity, Reason, Receipt,
-    Scope, SurrenderState, calendar,
+    HELP_ASKED_LIMIT, Holding, Ledger, ParameterName as Name, Quantity, Reason, Receipt, Scope,
+    calendar,
 };
 
 use crate::compliance::{
-    FUND, NOBODY, OWN, apply, approve, carry, ccer, code, correct, decline, holding, hubei, issue,
-    province, recall, record, sold, world, year,
+    FUND, NOBODY, OWN, apply, approve, carry, ccer, code, decline, holding, hubei, issue, province,
+    record, sold, world, year,
 };
 use crate::freeze::freeze_account;
 use crate::journal::Replay;
 use crate::parameters::{set, under_market_rules};
 use crate::rejections::Row;
-use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, date, hex};
+use crate::world::{BUYER, POOR, SELLER, World, cea, date, hex};
 
-const FIRM: AccountId = SELLER;
+pub(crate) const FIRM: AccountId = SELLER;
 /// Of another province.
 const HELPER: AccountId = POOR;
-const VINTAGE: &str = "CEA-2025";
+pub(crate) const VINTAGE: &str = "CEA-2025";
 
 fn on(world: &mut World, day: &str) {
     world.now = calendar::beijing_midnight(date(day));
@@ -29,7 +29,7 @@ fn on(world: &mut World, day: &str) {
 
 /// A week before the deadline of 2025. The firm owes 1,000,000 t for it and has nothing; its
 /// province has 2,000,000 t, the helper 500.
-fn owing() -> World {
+pub(crate) fn owing() -> World {
     let mut world = under_market_rules(world());
     on(&mut world, "2026-12-24");
     world.ok(record(FIRM, 2025, 1_000_000));
@@ -45,7 +45,7 @@ fn after(mut world: World, commands: impl IntoIterator<Item = Command>) -> World
     world
 }
 
-fn frozen(mut world: World, account: AccountId) -> World {
+pub(crate) fn frozen(mut world: World, account: AccountId) -> World {
     freeze_account(&mut world, account);
     world
 }
@@ -61,7 +61,7 @@ fn entrust_of(account: AccountId, of: u32, instrument: &str, tonnes: i64) -> Com
     })
 }
 
-fn entrust(tonnes: i64) -> Command {
+pub(crate) fn entrust(tonnes: i64) -> Command {
     entrust_of(FIRM, 2025, VINTAGE, tonnes)
 }
 
@@ -91,7 +91,7 @@ fn asked() -> World {
     after(owing(), [ask(300)])
 }
 
-fn pre_allocate(instrument: &str, tonnes: i64) -> Command {
+pub(crate) fn pre_allocate(instrument: &str, tonnes: i64) -> Command {
     Command::Compliance(ComplianceCommand::Allocate {
         province: hubei(),
         account: BUYER,
@@ -102,17 +102,17 @@ fn pre_allocate(instrument: &str, tonnes: i64) -> Command {
     })
 }
 
-fn shortfall(world: &World) -> i64 {
+pub(crate) fn shortfall(world: &World) -> i64 {
     world.ledger.obligation(FIRM, year(2025), None).unwrap().shortfall().0
 }
 
 /// Registered, and pending out.
-fn tonnes(world: &World, account: AccountId) -> (i64, i64) {
+pub(crate) fn tonnes(world: &World, account: AccountId) -> (i64, i64) {
     let held = holding(world, account, code(VINTAGE));
     (held.registered.0, held.pending_out.0)
 }
 
-fn of_receipt(receipt: Receipt) -> ComplianceReceipt {
+pub(crate) fn of_receipt(receipt: Receipt) -> ComplianceReceipt {
     let Receipt::Compliance(receipt) = receipt else { panic!("{receipt:?}") };
     *receipt
 }
@@ -169,27 +169,6 @@ pub(crate) const ROWS: &[Row] = &[
 ];
 
 #[test]
-fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
-    for (withheld, surplus, gap) in [(1_200_000, 200_000, 0), (800_000, 0, 200_000)] {
-        let mut world = frozen(owing(), FIRM);
-        let done = of_receipt(world.ok(entrust(withheld)));
-        let ComplianceReceipt::Entrusted { surrender, surplus: got, shortfall: owes } = done else {
-            panic!("{done:?}");
-        };
-        assert_eq!((surrender.quantity.0, got.0, owes.0), (withheld - surplus, surplus, gap));
-        assert_eq!((surrender.state, surrender.holder()), (SurrenderState::Approved, OWN));
-        assert_eq!(shortfall(&world), gap);
-        assert_eq!(
-            (tonnes(&world, FIRM).0, tonnes(&world, OWN).0),
-            (surplus, 2_000_000 - withheld)
-        );
-        let allocations = world.ledger.allocations_after(EntryFilter::default(), 0, 9);
-        assert_eq!(allocations.iter().map(|entry| entry.quantity.0).sum::<i64>(), surplus);
-        world.ledger.check_invariants().unwrap();
-    }
-}
-
-#[test]
 fn an_entrusted_surrender_leaves_room_for_what_waits() {
     let mut world = after(asked(), [give(HELPER, 1), entrust(1_000_000)]);
     assert_eq!((tonnes(&world, FIRM).0, shortfall(&world)), (300, 300));
@@ -243,39 +222,6 @@ fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
 }
 
 #[test]
-fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrears() {
-    let rows = [
-        (2023, "2024-12-31", "2019 2023"),
-        (2024, "2025-12-31", "2019 2023 2024"),
-        (2023, "2025-01-01", "2019 2023 2024 2025 2026"),
-        (2024, "2026-01-01", "2019 2023 2024 2025 2026"),
-        (2025, "2026-12-31", "2025 2026"),
-        (2026, "2027-12-31", "2025 2026"),
-        (2025, "2027-01-01", "2025 2026 2027"),
-    ];
-    let vintages = ["2019", "2023", "2024", "2025", "2026", "2027"];
-    let mut ready = under_market_rules(world());
-    for instrument in vintages.map(|vintage| code(&format!("CEA-{vintage}"))) {
-        if instrument != code(VINTAGE) {
-            ready.ok(Command::RegisterInstrument { instrument, reference_price: Price(1) });
-        }
-        ready.ok(issue(FIRM, instrument, 1));
-    }
-    for (of, day, expected) in rows {
-        let mut world = after(ready.clone(), [record(FIRM, of, 100)]);
-        on(&mut world, day);
-        // The last moment of a deadline, or the first after it.
-        world.now.0 += if day.ends_with("12-31") { 24 * HOUR_MS - 1 } else { 0 };
-        let taken = vintages.into_iter().filter(|vintage| {
-            let command = apply(FIRM, of, code(&format!("CEA-{vintage}")), 1);
-            let refused = world.apply_as("firm/1", command).outcome.err();
-            refused.inspect(|why| assert_eq!(why.reason, Reason::VintageNotAllowed)).is_none()
-        });
-        assert_eq!(taken.collect::<Vec<_>>().join(" "), expected, "{of} on {day}");
-    }
-}
-
-#[test]
 fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor_a_later_one() {
     let mut old = after(world(), [record(FIRM, 2020, 100), issue(FIRM, cea(), 1)]);
     old.ok(issue(FIRM, code(VINTAGE), 1));
@@ -304,32 +250,6 @@ fn rows_move_a_years_deadline_and_vintages() {
     assert_eq!(world.refused(old.clone()).reason, Reason::VintageNotAllowed);
     after(world.clone(), [set(Name::ArrearsVintages, of_2025, "2020", None), old.clone()]);
     after(world, [set(Name::SurrenderDeadline, of_2025, "2027-01-15", None), old]);
-}
-
-#[test]
-fn example_8_4_reductions_are_a_share_of_the_obligation_rounded_down() {
-    let mut world = after(owing(), [correct(1, 1_234_567), issue(FIRM, ccer(), 200_000)]);
-    for (share, limit) in [("5", 61_728), ("7.5", 92_592)] {
-        let mut world = after(world.clone(), [set(Name::CcerShare, Scope::All, share, None)]);
-        assert_eq!(world.refused(apply(FIRM, 2025, ccer(), limit + 1)).reason, Reason::CcerShare);
-        world.ok(apply(FIRM, 2025, ccer(), limit));
-    }
-    world.ok(apply(FIRM, 2025, ccer(), 61_728));
-}
-
-#[test]
-fn example_5_2_a_pre_allocation_is_a_share_of_the_last_emissions_rounded_down() {
-    // 70 % of 2,557 t are 1,789.9 t. Emissions of the vintage's own year do not count.
-    let mut world = after(owing(), [record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
-    world.ok(pre_allocate("CEA-2020", 1_000));
-    assert_eq!(world.refused(pre_allocate("CEA-2020", 790)).reason, Reason::PreAllocationLimit);
-    world.ok(pre_allocate("CEA-2020", 789));
-    world.ok(recall(BUYER, cea(), 10));
-    world.ok(pre_allocate("CEA-2020", 10));
-
-    assert_eq!(world.refused(pre_allocate(VINTAGE, 4_501)).reason, Reason::PreAllocationLimit);
-    world.ok(set(Name::PreAllocationShare, Scope::Year(year(2025)), "60", None));
-    world.ok(pre_allocate(VINTAGE, 5_400));
 }
 
 #[test]
