@@ -77,7 +77,13 @@ macro_rules! parameters {
 
             /// What stands without a row.
             pub(super) fn default_of(self, year: u16, on: Date) -> Value {
-                match (self, year, on) { $((Self::$name, $year, $($on,)? ..) => $default,)+ }
+                match self {
+                    $(Self::$name => {
+                        let $year = year;
+                        $(let $on = on;)?
+                        $default
+                    })+
+                }
             }
         }
     };
