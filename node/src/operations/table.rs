@@ -138,7 +138,7 @@ operations! {
     }
     LockService {
         100 OfferLock: lock::offer, by &[FIRM_OWN], of account |asked| asked.account_id, since 9;
-        101 WithdrawLock: lock::withdraw, by &[FIRM_OWN],
+        101 WithdrawLock: lock::withdraw, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id, since 9;
         102 AcceptLock: lock::accept, by &[CLEARING_OWN],
             of house |asked| asked.house_account_id, since 9;
