@@ -96,8 +96,10 @@ impl AccountArg {
 }
 
 /// The account of a firm's certificate: 17 of `firm/17`, and of its representative `firm/17-a`.
+/// A clearing house is named by its account too.
 pub(crate) fn own_account(holder: &Holder) -> Option<u64> {
-    let number = holder.name.split('-').next().filter(|_| holder.role == "firm")?;
+    let has_one = matches!(holder.role.as_str(), "firm" | "clearing");
+    let number = holder.name.split('-').next().filter(|_| has_one)?;
     number.parse().ok()
 }
 

@@ -4,9 +4,12 @@ use clap::{Args, Parser, Subcommand};
 use registry_client::Connector;
 
 use crate::commands::account::AccountCommand;
+use crate::commands::auction::AuctionCommand;
 use crate::commands::audit::Audit;
 use crate::commands::backup::BackupCommand;
 use crate::commands::bank::{BankCommand, CashCommand};
+use crate::commands::bank_consent::ConsentCommand;
+use crate::commands::carry_over::CarryOverCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::completion::Completion;
 use crate::commands::compliance::ComplianceCommand;
@@ -22,7 +25,9 @@ use crate::commands::inclusive::InclusiveCommand;
 use crate::commands::instrument::InstrumentCommand;
 use crate::commands::journal::JournalCommand;
 use crate::commands::load::LoadPopulation;
+use crate::commands::lock::LockCommand;
 use crate::commands::man::Man;
+use crate::commands::offset::OffsetCommand;
 use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::{FreezeCommand, PledgeCommand};
@@ -194,6 +199,21 @@ pub(crate) enum Command {
     /// Sell tonnes and buy them back on an agreed day (firm, exchange, registry).
     #[command(subcommand)]
     Repo(RepoCommand),
+    /// Notices of one-way auctions (exchange, province, registry).
+    #[command(subcommand)]
+    Auction(AuctionCommand),
+    /// CCER that their own registry has frozen for a surrender (firm, registry).
+    #[command(subcommand)]
+    Offset(OffsetCommand),
+    /// Turn old vintages into a later one, within a limit (firm, registry).
+    #[command(subcommand)]
+    CarryOver(CarryOverCommand),
+    /// Lock tonnes for a clearing house, release or take them (firm, clearing house).
+    #[command(subcommand)]
+    Lock(LockCommand),
+    /// Let a bank see a firm's emissions and shortfall (firm, bank).
+    #[command(subcommand)]
+    Consent(ConsentCommand),
     /// Make a file of sample firms for trials; asks no node.
     ///
     /// Their names are invented, and their credit codes are valid.

@@ -263,6 +263,13 @@ const LINES: &[&str] = &[
     "repo return --repo 7",
     "repo return --repo 7 --account 1",
     "repo list --account 1 --state open --after 3",
+    "auction list --date 2025-10-17",
+    "consent give --account 1 --bank 102 --until 2027-06-30",
+    "carry-over process --applied-until 2026-03-20 --document D",
+    "cash charge-trading-fees --traded-since 2026-01-05 --through 2026-01-30",
+    "compliance surrender --account 1 --year 2025 --offset 3 --quantity 5",
+    "lock take --lock 3 --quantity 5 --to 21 --document D",
+    "offset list --account 1 --province 42",
     "generate-population --firms 10 --out p.csv",
     "generate-day --figures f.csv --date 2021-12-16 --population p.csv --out t.csv",
     "load-population --population p.csv --reference-price 43.06 --trades t.csv --trades-out u.csv \
@@ -382,6 +389,11 @@ fn lines_that_cannot_be_meant_are_usage_errors() {
         "parameter set listed-band 7.5 --instrument= --document D",
         "parameter set ccer-share 5 --year 0 --document D",
         "parameter set ccer-share 5 --year 2025 --instrument CCER --document D",
+        "carry-over process --document D",
+        "cash charge-trading-fees --through 2026-01-30",
+        "cash charge-trading-fees --through 2026-01-30 --account 1",
+        "compliance surrender --account 1 --year 2025 --quantity 5",
+        "instrument earlier-totals --instrument CEA --through 2025-12-31 --block-tonnes 5 --document D",
         "bank list --output yaml",
         "bank list --timeout 0",
         "bank list --request-id a/b",
@@ -393,11 +405,12 @@ fn lines_that_cannot_be_meant_are_usage_errors() {
 }
 
 /// Each list with two values, and how the program must hold them.
-const LISTS: [(&str, &str, &str); 5] = [
+const LISTS: [(&str, &str, &str); 6] = [
     ("endpoints", "bank list --endpoints", "127.0.0.1:1,127.0.0.1:2"),
     ("dates", "day holidays --dates", "2022-01-03,2022-01-31"),
     ("trades", "day retry-held --date 2021-12-16 --trades", "1,2"),
     ("trades", "day fail-held --date 2021-12-16 --trades", "1,2"),
+    ("applications", "carry-over process --document D --applications", "1,2"),
     ("without", "cluster rules activate --to 2 --document D --without", "sh-1,wh-1"),
 ];
 

@@ -17,10 +17,12 @@ pub(crate) const PRICES: &[&str] = &["registry", "exchange", "auditor", "bank", 
 /// Who may read what is public.
 pub(crate) const PUBLIC: &[&str] = &[
     "registry", "exchange", "operator", "auditor", "bank", "firm", "province", "platform",
-    "display",
+    "display", "bridge", "clearing",
 ];
 /// Who may see what a firm owes.
 pub(crate) const OBLIGATIONS: &[&str] = &["registry", "auditor", "firm", "province"];
+/// Who may ask for a holder: its own people, and officers on its request.
+pub(crate) const HOLDERS: &[&str] = &["registry", "firm"];
 
 /// The error, with advice when it means that the node is of an earlier release: these roles
 /// may make the call.
@@ -47,6 +49,14 @@ pub(crate) fn upgraded(error: ClientError, global: &Global, roles: &[&str]) -> E
         ClientError::Denied { message, .. } if !message.contains("registry.v1.") => error.into(),
         _ => explained(error, global, roles, advice),
     }
+}
+
+/// [`upgraded`] for `map_err`.
+pub(crate) fn call_of<'a>(
+    global: &'a Global,
+    roles: &'a [&'a str],
+) -> impl FnOnce(ClientError) -> Error {
+    move |error| upgraded(error, global, roles)
 }
 
 /// Whether the caller may not make the call, or the node does not have it.

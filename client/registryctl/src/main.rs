@@ -16,6 +16,7 @@ mod exit;
 mod help;
 #[cfg(test)]
 mod hints_tests;
+mod instrument_arg;
 mod language;
 mod later;
 mod lists;

@@ -15,6 +15,14 @@ pub(crate) async fn account(named: Option<&AccountArg>, global: &Global) -> Resu
     Ok(global.holder()?.as_ref().and_then(own_account).ok_or_else(refused)?)
 }
 
+/// The same for a list, where who has no account asks about all: 0.
+pub(crate) async fn account_or_all(named: Option<&AccountArg>, global: &Global) -> Result<u64> {
+    match named {
+        Some(named) => named.number(global).await,
+        None => Ok(global.holder()?.as_ref().and_then(own_account).unwrap_or_default()),
+    }
+}
+
 /// The bank that is named, or the caller.
 pub(crate) fn bank(named: Option<u32>, global: &Global) -> Result<u32> {
     if let Some(named) = named {

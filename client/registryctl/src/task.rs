@@ -2,8 +2,11 @@
 
 use crate::args::{Command, Global};
 use crate::commands::account::AccountCommand;
+use crate::commands::auction::AuctionCommand;
 use crate::commands::backup::BackupCommand;
 use crate::commands::bank::{BankCommand, CashCommand};
+use crate::commands::bank_consent::ConsentCommand;
+use crate::commands::carry_over::CarryOverCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::compliance::ComplianceCommand;
 use crate::commands::control::ControlCommand;
@@ -12,9 +15,12 @@ use crate::commands::failover::FailoverCommand;
 use crate::commands::inclusive::InclusiveCommand;
 use crate::commands::instrument::InstrumentCommand;
 use crate::commands::journal::JournalCommand;
+use crate::commands::lock::LockCommand;
+use crate::commands::offset::OffsetCommand;
 use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::FreezeCommand;
+use crate::commands::price::PriceCommand;
 use crate::commands::repo::RepoCommand;
 use crate::context::Caller;
 use crate::exit::Usage;
@@ -78,6 +84,11 @@ impl Task {
                 | AccountCommand::Find(_)
                 | AccountCommand::Reorganisations(_),
             )
+            | Command::Auction(AuctionCommand::List(_))
+            | Command::Offset(OffsetCommand::List(_) | OffsetCommand::Instructions(_))
+            | Command::CarryOver(CarryOverCommand::Limit(_) | CarryOverCommand::Applications(_))
+            | Command::Lock(LockCommand::List(_))
+            | Command::Consent(ConsentCommand::List(_) | ConsentCommand::Show(_))
             | Command::Bank(BankCommand::List)
             | Command::Cash(
                 CashCommand::Withdrawals(_)
@@ -101,6 +112,12 @@ impl Task {
             | Command::Control(_)
             | Command::Pledge(_)
             | Command::Freeze(_)
+            | Command::Auction(_)
+            | Command::Offset(_)
+            | Command::CarryOver(_)
+            | Command::Lock(_)
+            | Command::Consent(_)
+            | Command::Price(PriceCommand::SetPreviousClose(_))
             | Command::Instrument(_) => Self::Write,
             Command::Inclusive(command) => match command {
                 InclusiveCommand::Load(_) | InclusiveCommand::Credit(_) => Self::Load,

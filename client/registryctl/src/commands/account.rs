@@ -15,6 +15,7 @@ use registry_client::proto::{
 use super::{books, control};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;
 use crate::views::{self, account, holder, stamp};
@@ -155,7 +156,7 @@ pub(crate) struct Move {
     #[arg(long)]
     account: AccountArg,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// Position that gives the tonnes; the other one receives them.
     #[arg(long, value_enum)]

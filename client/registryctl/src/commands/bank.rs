@@ -6,10 +6,11 @@ use registry_client::ClientError;
 use registry_client::proto::{DepositRequest, ListBanksRequest, OpenBankRequest};
 
 use super::cash_flow::{
-    Answer, Fee, Reconciliation, Reject, Report, ReserveCommand, SuspenseCommand, Withdraw,
-    Withdrawals, note_missing,
+    Answer, Fee, PayOut, Reconciliation, Reject, Report, ReserveCommand, ReturnTonnes,
+    SuspenseCommand, Withdraw, Withdrawals, note_missing,
 };
 use super::instructions::Instructions;
+use super::trading_fees::TradingFees;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::output::{Page, Record};
@@ -59,6 +60,20 @@ pub(crate) enum CashCommand {
     Withdrawals(Withdrawals),
     /// Take a fee from an account (registry).
     Fee(Fee),
+    /// Take the fees for trades, of one account or of all (registry).
+    ///
+    /// The rate is the parameter trading-fee. An account pays for all days that it has not paid
+    /// for, and for none twice.
+    ChargeTradingFees(TradingFees),
+    /// Propose to pay fees or reserve money out of the market (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Payout(PayOut),
+    /// Give back tonnes that the reserve delivered for a seller (registry, firm).
+    ///
+    /// They come from the registered position. `query overview` shows what an account owes.
+    ReturnTonnes(ReturnTonnes),
     /// Money whose owner is not known: take it in, allocate it, return it (registry).
     #[command(subcommand)]
     Suspense(SuspenseCommand),
@@ -115,6 +130,9 @@ impl CashCommand {
             Self::RejectWithdrawal(reject) => reject.run(global).await,
             Self::Withdrawals(list) => list.run(global).await,
             Self::Fee(fee) => fee.charge(global).await,
+            Self::ChargeTradingFees(fees) => fees.run(global).await,
+            Self::Payout(payout) => payout.propose(global).await,
+            Self::ReturnTonnes(back) => back.run(global).await,
             Self::Suspense(command) => command.run(global).await,
             Self::Reserve(command) => command.run(global).await,
             Self::Report(report) => report.run(global).await,

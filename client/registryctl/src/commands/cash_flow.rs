@@ -2,23 +2,25 @@
 //! balances.
 
 use anyhow::Result;
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AllocateSuspenseRequest, ChargeFeeRequest, ConfirmWithdrawalRequest, DepositToSuspenseRequest,
-    FundReserveRequest, GetReconciliationRequest, ListWithdrawalsRequest, PotsReply,
+    FundReserveRequest, GetReconciliationRequest, ListWithdrawalsRequest, Payout, PotsReply,
     RejectWithdrawalRequest, RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest,
-    ReserveUse, ReturnSuspenseRequest, WithdrawalReply,
+    ReserveUse, ReturnSuspenseRequest, ReturnTonnesRequest, WithdrawalReply,
 };
 
 use super::bank::in_yuan;
+use super::compliance::Tonnes;
 use super::control;
 use super::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
+use crate::later;
 use crate::output::{self};
 use crate::output::{Format, Page, Record};
 use crate::views::{account, cash, stamp};
@@ -99,6 +101,37 @@ pub(crate) struct Fee {
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     document: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct PayOut {
+    /// Which of the registry's own money is paid out.
+    #[arg(long, value_enum)]
+    from: OwnMoney,
+    #[command(flatten)]
+    money: BankMoney,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum OwnMoney {
+    /// The fees that it has taken.
+    Fees,
+    /// The settlement risk reserve.
+    Reserve,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReturnTonnes {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    #[command(flatten)]
+    tonnes: Tonnes,
 }
 
 /// Money that arrived without an owner who is known.
@@ -359,6 +392,37 @@ impl Fee {
         let reply = reply.map_err(|error| money.told(error))?;
         let balance = account::cash(&reply.balance.unwrap_or_default());
         let record = Record::default().with("account_id", account_id).and(balance);
+        Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl PayOut {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let payout = Payout {
+            bank_id: self.money.bank,
+            from_reserve: self.from == OwnMoney::Reserve,
+            amount_yuan: self.money.amount.clone(),
+            document: self.document.clone(),
+        };
+        control::propose(global, Command::Payout(payout)).await
+    }
+}
+
+impl ReturnTonnes {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let account_id = self.account.number(global).await?;
+        let request = ReturnTonnesRequest {
+            request_id: global.write_id(),
+            account_id,
+            instrument: self.tonnes.instrument.clone(),
+            quantity_tco2e: self.tonnes.quantity,
+        };
+        let reply = global.firm()?.return_tonnes(request).await;
+        let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
+        let record = Record::default()
+            .with("account_id", account_id)
+            .with("instrument", self.tonnes.instrument.as_str())
+            .with("owed_tco2e", reply.owed_tco2e.to_string());
         Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
     }
 }

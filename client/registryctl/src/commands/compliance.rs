@@ -25,6 +25,7 @@ use super::{consent, effect};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::{account, compliance, stamp};
 
@@ -136,7 +137,7 @@ pub(crate) enum ComplianceCommand {
 #[derive(Debug, Args)]
 pub(crate) struct Tonnes {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     pub(super) instrument: String,
     /// Whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
@@ -253,10 +254,10 @@ pub(crate) struct CarryOver {
     #[arg(long)]
     account: AccountArg,
     /// Instrument that is given up, such as CEA-2024.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     from: String,
     /// Instrument that is received, such as CEA-2025.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     to: String,
     /// Whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
@@ -319,7 +320,7 @@ pub(crate) struct Transfer {
     #[arg(long)]
     to: AccountArg,
     /// Move only this instrument, such as CEA-2020; left out, everything that is registered moves.
-    #[arg(long, requires = "quantity", default_value = "", hide_default_value = true)]
+    #[arg(long, value_parser = instrument, requires = "quantity", default_value = "", hide_default_value = true)]
     instrument: String,
     /// Whole tonnes to move; needs --instrument.
     #[arg(

@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::ClientError;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{AskHelpRequest, DeclineHelpRequest, GiveHelpRequest, Surrender};
 
@@ -67,7 +66,11 @@ impl AskHelp {
             instrument: self.tonnes.instrument.clone(),
             quantity_tco2e: self.tonnes.quantity,
         };
-        let reply = global.firm()?.ask_help(request).await.map_err(explained(global, ASKERS))?;
+        let reply = global
+            .firm()?
+            .ask_help(request)
+            .await
+            .map_err(later::call_of(global, later::HOLDERS))?;
         let Surrender { surrender_id: id, helper_account_id: helper, .. } =
             reply.surrender.clone().unwrap_or_default();
         Ok(surrender_page(&reply).with_headline(format!(
@@ -91,7 +94,7 @@ impl GiveHelp {
             consent::ask(&effects, &quantity.to_string())?;
         }
         let reply =
-            global.firm()?.give_help(request).await.map_err(explained(global, &["firm"]))?;
+            global.firm()?.give_help(request).await.map_err(later::call_of(global, &["firm"]))?;
         let province = reply.surrender.as_ref().map_or(0, |given| given.province);
         Ok(surrender_page(&reply).with_headline(format!(
             "given: the tonnes are set aside until province {province} decides, `compliance \
@@ -108,19 +111,15 @@ impl DeclineHelp {
             surrender_id: self.surrender,
             reason: self.reason.clone(),
         };
-        let reply =
-            global.firm()?.decline_help(request).await.map_err(explained(global, ASKERS))?;
+        let reply = global
+            .firm()?
+            .decline_help(request)
+            .await
+            .map_err(later::call_of(global, later::HOLDERS))?;
         let account = reply.surrender.as_ref().map_or(0, |declined| declined.account_id);
         Ok(surrender_page(&reply).with_headline(format!(
             "declined: no tonnes have moved; what account {account} still owes it has to \
              surrender itself, or ask for anew"
         )))
     }
-}
-
-/// Who may ask for help, and take that back.
-const ASKERS: &[&str] = &["registry", "firm"];
-
-fn explained(global: &Global, roles: &[&str]) -> impl FnOnce(ClientError) -> anyhow::Error {
-    move |error| later::upgraded(error, global, roles)
 }

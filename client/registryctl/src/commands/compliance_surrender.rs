@@ -8,14 +8,15 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     ApplySurrenderRequest, ApproveSurrenderRequest, DeclineSurrenderRequest, EntrustedSurrender,
-    SurrenderReply,
+    SurrenderReply, SurrenderState,
 };
 
 use super::compliance::Tonnes;
 use super::order::{self, SecondPerson};
-use super::{consent, effect};
+use super::{consent, effect, offset};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::instrument_arg::instrument;
 use crate::output::Page;
 use crate::views::{account, compliance, stamp};
 
@@ -27,8 +28,15 @@ pub(crate) struct Apply {
     /// Year of the emissions that the tonnes are surrendered for, such as 2024.
     #[arg(long)]
     year: u32,
-    #[command(flatten)]
-    tonnes: Tonnes,
+    /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
+    #[arg(long, value_parser = instrument, required_unless_present = "offset")]
+    instrument: Option<String>,
+    /// Surrender CCER of this offset, as `offset list` shows it, and none of the holdings.
+    #[arg(long)]
+    offset: Option<u64>,
+    /// Whole tonnes of CO2 equivalent.
+    #[arg(long, allow_negative_numbers = true)]
+    quantity: i64,
     #[command(flatten)]
     second: SecondPerson,
 }
@@ -80,9 +88,13 @@ impl Apply {
             request_id: self.second.request_id(global),
             account_id: self.account.number(global).await?,
             year: self.year,
-            instrument: self.tonnes.instrument.clone(),
-            quantity_tco2e: self.tonnes.quantity,
+            instrument: self.instrument.as_deref().unwrap_or("CCER").to_owned(),
+            quantity_tco2e: self.quantity,
+            offset_id: self.offset.unwrap_or_default(),
         };
+        if let Some(offset_id) = self.offset {
+            offset::require(global, request.account_id, offset_id).await?;
+        }
         if self.second.propose {
             return order::propose(global, request.account_id, Order::Surrender(request)).await;
         }
@@ -103,7 +115,12 @@ impl Decision {
             surrender_id: self.surrender,
         };
         let province = ProvinceClient::new(global.connector()?);
-        Ok(surrender_page(&province.approve_surrender(request).await?))
+        let reply = province.approve_surrender(request).await?;
+        let page = surrender_page(&reply);
+        Ok(match reply.surrender.unwrap_or_default().state() {
+            SurrenderState::Confirming => page.with_headline(compliance::CONFIRMING.to_owned()),
+            _ => page,
+        })
     }
 }
 

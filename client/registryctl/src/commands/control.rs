@@ -9,17 +9,17 @@ use prost::Message as _;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     ApproveRequest, ControlledCommand, DeclineRequest, FirmOrder, ListProposalsRequest, Proposal,
-    ProposeRequest, WithdrawRequest,
+    ProposeReply, ProposeRequest, WithdrawRequest,
 };
 use registry_client::{ClientError, RegistryClient, RejectedError, TwoOfficers, hex, unhex};
 use sha2::{Digest as _, Sha256};
 
 use super::effect::{present_name, with_effects};
 use crate::args::Global;
-use crate::exit::Usage;
+use crate::exit::{Advice, Usage};
 use crate::output::{Page, Record};
 use crate::views::approval::approved;
-use crate::views::{order, pledge, proposal, proposal_words, stamp};
+use crate::views::{carry_over, order, pledge, proposal, proposal_words, stamp};
 
 /// Fewest hexadecimal digits of a hash that say which content was looked at.
 const FEWEST_DIGITS: usize = 16;
@@ -128,17 +128,7 @@ pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
     let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
     let does = proposal_words::does_to(&command, name.as_deref());
     let command = ControlledCommand { command: Some(command) };
-    let content = command.encode_to_vec();
-    let request = ProposeRequest {
-        request_id: global.write_id(),
-        content: content.into(),
-        ..Default::default()
-    };
-    let reply = global.registry()?.propose(request).await?;
-    let record = Record::default()
-        .with("proposal_id", reply.proposal_id)
-        .with("content_sha256", hex(&reply.content_sha256))
-        .with("expires_at_ms", reply.expires_at_ms);
+    let (reply, record) = send(global, &command).await?;
     let headline = match is_firm {
         true => format!(
             "proposal {} waits for another representative; it would {does}",
@@ -150,6 +140,47 @@ pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
     };
     let page = Page::default().with_headline(headline).one(record);
     Ok(with_effects_of(page, global, &command).await.stamp(stamp(reply.stamp)))
+}
+
+/// Proposes the orders into which one job is cut, and lists them at the end of its page.
+pub(super) async fn propose_each(
+    global: &Global,
+    page: Page,
+    orders: Vec<Command>,
+) -> Result<Page> {
+    if orders.len() > 1 && global.request_id.is_some() {
+        bail!(Usage("--request-id cannot be used here: this makes several proposals".to_owned()));
+    }
+    let (count, mut proposals, mut at) = (orders.len(), Vec::new(), None);
+    for order in orders {
+        let (reply, record) = match send(global, &ControlledCommand { command: Some(order) }).await
+        {
+            Err(error) if count > 1 => {
+                let advice = "`control list` shows which orders were proposed: withdraw them, and \
+                              run the command again";
+                return Err(error.context(Advice(advice.to_owned())));
+            }
+            sent => sent?,
+        };
+        proposals.push(record);
+        at = reply.stamp;
+    }
+    let headline = format!("orders that wait for another officer: {count}");
+    Ok(page.with_headline(headline).many("proposals", proposals).stamp(stamp(at)))
+}
+
+async fn send(global: &Global, command: &ControlledCommand) -> Result<(ProposeReply, Record)> {
+    let request = ProposeRequest {
+        request_id: global.write_id(),
+        content: command.encode_to_vec().into(),
+        ..Default::default()
+    };
+    let reply = global.registry()?.propose(request).await?;
+    let record = Record::default()
+        .with("proposal_id", reply.proposal_id)
+        .with("content_sha256", hex(&reply.content_sha256))
+        .with("expires_at_ms", reply.expires_at_ms);
+    Ok((reply, record))
 }
 
 async fn with_effects_of(page: Page, global: &Global, command: &ControlledCommand) -> Page {
@@ -180,6 +211,12 @@ impl ControlCommand {
                     _ => page,
                 };
                 let page = page.one(proposal::content(&found)?);
+                let page = match proposal::command(&found) {
+                    Some(Command::CarryOverLimits(of)) => {
+                        page.list("firms", &of.firms, carry_over::figures)
+                    }
+                    _ => page,
+                };
                 let command = ControlledCommand::decode(&found.content[..])?;
                 Ok(with_effects_of(page, global, &command).await)
             }

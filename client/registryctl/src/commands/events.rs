@@ -11,6 +11,7 @@ use super::feed::{self, OnReply};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::output::{self, Lines, Page};
 use crate::views::event;
 
@@ -52,7 +53,7 @@ pub(crate) struct AboutWhat {
     #[arg(long)]
     account: Option<AccountArg>,
     /// Only events of this instrument, such as CEA-2020.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
     /// Only events of this bank, by its code, such as 102.
     #[arg(long)]

@@ -11,6 +11,7 @@ use registry_client::sample::{
 
 use super::{files, notes};
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 
 /// Make sample firms: invented names, valid credit codes.
@@ -44,7 +45,7 @@ pub(crate) struct GenerateDay {
     seed: u64,
     /// Instrument that is traded, such as CEA-2020; left out, the one that the file names for the
     /// day, or CEA-2020 if it names none.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
     /// Number of listed trades; left out, so many that one has about 500 t.
     #[arg(long)]

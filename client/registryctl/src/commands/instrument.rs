@@ -4,7 +4,8 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    Issuance, ListInstrumentsRequest, RegisterInstrumentRequest, SetUsableUntilRequest,
+    EarlierTotals, Issuance, ListInstrumentsRequest, RegisterInstrumentRequest,
+    SetUsableUntilRequest, Volume,
 };
 
 use super::bank::in_yuan;
@@ -12,6 +13,7 @@ use super::control;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::{account, stamp};
 
@@ -29,6 +31,13 @@ pub(crate) enum InstrumentCommand {
     ///
     /// No pledge runs longer, and no carry-over comes later, nor any surrender but of arrears.
     UsableUntil(UsableUntil),
+    /// Propose what was traded before this registry's first day (registry).
+    ///
+    /// The daily report counts it into its totals since 2021. It replaces what was entered before.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    EarlierTotals(Earlier),
     /// List instruments with tonnes issued and last close (registry, exchange, auditor).
     List,
 }
@@ -36,7 +45,7 @@ pub(crate) enum InstrumentCommand {
 #[derive(Debug, Args)]
 pub(crate) struct Register {
     /// CEA- and the year of the vintage, such as CEA-2021, or CCER.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// Price that the limits of the first trading day are computed from, in yuan per tonne: the
     /// previous close.
@@ -50,12 +59,45 @@ pub(crate) struct Issue {
     #[arg(long)]
     account: AccountArg,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// Whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
     /// Reference of the allocation decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Earlier {
+    /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
+    #[arg(long, value_parser = instrument)]
+    instrument: String,
+    /// Last day that the totals count, YYYY-MM-DD, before the first settlement day.
+    #[arg(long, value_name = "DATE")]
+    through: Day,
+    /// Tonnes of listed trades.
+    #[arg(long, requires = "listed_yuan")]
+    listed_tonnes: Option<i64>,
+    /// Yuan of listed trades.
+    #[arg(long, requires = "listed_tonnes")]
+    listed_yuan: Option<String>,
+    /// Tonnes of block trades.
+    #[arg(long, requires = "block_yuan")]
+    block_tonnes: Option<i64>,
+    /// Yuan of block trades.
+    #[arg(long, requires = "block_tonnes")]
+    block_yuan: Option<String>,
+    /// Tonnes of auctions.
+    #[arg(long, requires = "auction_yuan")]
+    auction_tonnes: Option<i64>,
+    /// Yuan of auctions.
+    #[arg(long, requires = "auction_tonnes")]
+    auction_yuan: Option<String>,
+    /// Reference of the exchange's notice, kept for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -68,6 +110,7 @@ impl InstrumentCommand {
             Self::Register(register) => register.run(global).await,
             Self::Issue(issue) => issue.run(global).await,
             Self::UsableUntil(until) => until.run(global).await,
+            Self::EarlierTotals(earlier) => control::propose(global, earlier.command()).await,
             Self::List => list(global).await,
         }
     }
@@ -94,7 +137,7 @@ impl Register {
 #[derive(Debug, Args)]
 pub(crate) struct UsableUntil {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// Last day, YYYY-MM-DD; left out, there is no last day.
     #[arg(long, default_value = "", hide_default_value = true)]
@@ -113,6 +156,22 @@ impl UsableUntil {
             .with("instrument", self.instrument.as_str())
             .with("usable_until_date", self.date.as_str());
         Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Earlier {
+    fn command(&self) -> Command {
+        let volume = |tonnes: Option<i64>, yuan: &Option<String>| {
+            Some(Volume { quantity_tco2e: tonnes?, amount_yuan: yuan.clone()? })
+        };
+        Command::EarlierTotals(EarlierTotals {
+            instrument: self.instrument.clone(),
+            through_date: self.through.to_string(),
+            listed: volume(self.listed_tonnes, &self.listed_yuan),
+            block: volume(self.block_tonnes, &self.block_yuan),
+            auction: volume(self.auction_tonnes, &self.auction_yuan),
+            document: self.document.clone(),
+        })
     }
 }
 

@@ -11,6 +11,7 @@ use registry_client::workflow::{LoadOptions, load_population, renumber};
 use super::control::Checker;
 use super::{dry_run, files, progress};
 use crate::args::Global;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 
 /// Fill an empty registry with banks, an instrument, firms, allowances and money.
@@ -20,7 +21,7 @@ pub(crate) struct LoadPopulation {
     #[arg(long)]
     population: PathBuf,
     /// Instrument that the firms hold, such as CEA-2020.
-    #[arg(long, default_value = DEFAULT_INSTRUMENT)]
+    #[arg(long, value_parser = instrument, default_value = DEFAULT_INSTRUMENT)]
     instrument: String,
     /// Price that the limits of the first trading day are computed from, in yuan per tonne: the
     /// previous close.

@@ -1,12 +1,15 @@
 //! A file per command group.
 
 pub(crate) mod account;
+pub(crate) mod auction;
 pub(crate) mod audit;
 mod awaited;
 pub(crate) mod backup;
 pub(crate) mod bank;
+pub(crate) mod bank_consent;
 pub(crate) mod books;
 pub(crate) mod can_stop;
+pub(crate) mod carry_over;
 pub(crate) mod cash_flow;
 pub(crate) mod cluster;
 pub(crate) mod completion;
@@ -34,10 +37,13 @@ pub(crate) mod instructions;
 pub(crate) mod instrument;
 pub(crate) mod journal;
 pub(crate) mod load;
+pub(crate) mod lock;
 pub(crate) mod man;
 pub(crate) mod node;
 mod notes;
+pub(crate) mod offset;
 mod order;
+mod paging;
 pub(crate) mod parameter;
 pub(crate) mod pki;
 pub(crate) mod pledge;
@@ -50,6 +56,7 @@ pub(crate) mod rules;
 pub(crate) mod runbook;
 pub(crate) mod settle_day;
 pub(crate) mod stop;
+mod trading_fees;
 mod whoami;
 
 use anyhow::Result;
@@ -88,6 +95,11 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Audit(command) => Box::pin(command.run(global)).await?,
         Command::Inclusive(command) => Box::pin(command.run(global)).await?,
         Command::Repo(command) => Box::pin(command.run(global)).await?,
+        Command::Auction(command) => Box::pin(command.run(global)).await?,
+        Command::Offset(command) => Box::pin(command.run(global)).await?,
+        Command::CarryOver(command) => Box::pin(command.run(global)).await?,
+        Command::Lock(command) => Box::pin(command.run(global)).await?,
+        Command::Consent(command) => Box::pin(command.run(global)).await?,
         Command::GeneratePopulation(command) => command.run()?,
         Command::GenerateDay(command) => command.run()?,
         Command::LoadPopulation(command) => Box::pin(command.run(global)).await?,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand, ValueEnum};
-use registry_client::pki::{self, AuthorityOf, Layout, Renewal, Role};
+use registry_client::pki::{self, AuthorityOf, LaterRole, Layout, Renewal, Role};
 
 use crate::exit::Usage;
 use crate::language::titled;
@@ -132,6 +132,10 @@ enum IssueRole {
     Platform,
     /// Screen in a hall that shows prices.
     Display,
+    /// Bridge to the registry of CCER.
+    Bridge,
+    /// Clearing house, named by the number of its account.
+    Clearing,
     /// Node of the cluster; needs --id.
     Node,
 }
@@ -147,7 +151,16 @@ impl IssueRole {
             Self::Auditor => Some(Role::Auditor),
             Self::Province => Some(Role::Province),
             Self::Platform => Some(Role::Platform),
-            Self::Display | Self::Node => None,
+            Self::Display | Self::Bridge | Self::Clearing | Self::Node => None,
+        }
+    }
+
+    fn later(self) -> Option<LaterRole> {
+        match self {
+            Self::Display => Some(LaterRole::Display),
+            Self::Bridge => Some(LaterRole::Bridge),
+            Self::Clearing => Some(LaterRole::Clearing),
+            _ => None,
         }
     }
 }
@@ -208,11 +221,11 @@ impl Init {
 impl Issue {
     fn run(&self) -> Result<Page> {
         let Holder { dir, role, name } = &self.holder;
-        let path = match (role.user(), self.id) {
-            (Some(role), _) => pki::issue_user(dir, role, name)?,
-            (None, _) if *role == IssueRole::Display => pki::issue_display(dir, name)?,
-            (None, Some(id)) => pki::issue_node(dir, id, name)?,
-            (None, None) => bail!(Usage("a node needs --id".to_owned())),
+        let path = match (role.user(), role.later(), self.id) {
+            (Some(role), ..) => pki::issue_user(dir, role, name)?,
+            (_, Some(role), _) => pki::issue_later(dir, role, name)?,
+            (.., Some(id)) => pki::issue_node(dir, id, name)?,
+            (.., None) => bail!(Usage("a node needs --id".to_owned())),
         };
         written(titled("issued"), &path)
     }
@@ -226,10 +239,10 @@ impl Renew {
     fn run(&self) -> Result<Page> {
         let renewal = Renewal { days: self.days, new_key: self.new_key };
         let Holder { dir, role, name } = &self.holder;
-        let path = match role.user() {
-            Some(role) => pki::renew_user(dir, role, name, renewal)?,
-            None if *role == IssueRole::Display => pki::renew_display(dir, name, renewal)?,
-            None => pki::renew_node(dir, name, renewal)?,
+        let path = match (role.user(), role.later()) {
+            (Some(role), _) => pki::renew_user(dir, role, name, renewal)?,
+            (_, Some(role)) => pki::renew_later(dir, role, name, renewal)?,
+            (None, None) => pki::renew_node(dir, name, renewal)?,
         };
         written(titled("renewed"), &path)
     }

@@ -2,12 +2,16 @@
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    DailyPrice, GetDailyPriceRequest, GetPriceBoardRequest, ListDailyPricesRequest, Stamp,
+    DailyPrice, GetDailyPriceRequest, GetPriceBoardRequest, ListDailyPricesRequest, PreviousClose,
+    Stamp,
 };
 
+use super::control;
 use crate::args::Global;
 use crate::date::{self, AskedDay, Day};
+use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{market, stamp};
@@ -22,12 +26,19 @@ pub(crate) enum PriceCommand {
     Show(Show),
     /// List the prices of several days.
     List(List),
+    /// Propose a previous close after a gap in trading (registry, exchange).
+    ///
+    /// The day must be open, and have no trade of the instrument yet. Its price limits follow.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    SetPreviousClose(SetPreviousClose),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Show {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
     /// Trading day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
@@ -37,7 +48,7 @@ pub(crate) struct Show {
 #[derive(Debug, Args)]
 pub(crate) struct List {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// First day, YYYY-MM-DD; left out, the first of all.
     #[arg(long, default_value = "")]
@@ -50,11 +61,38 @@ pub(crate) struct List {
     page_size: u32,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct SetPreviousClose {
+    /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
+    #[arg(long, value_parser = instrument)]
+    instrument: String,
+    /// Trading day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// The previous close, in yuan per tonne.
+    #[arg(long, allow_hyphen_values = true)]
+    price: String,
+    /// Reference of the exchange's notice, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
 impl PriceCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Show(show) => show.run(global).await,
             Self::List(list) => list.run(global).await,
+            Self::SetPreviousClose(set) => {
+                let close = PreviousClose {
+                    date: set.date.to_string(),
+                    instrument: set.instrument.clone(),
+                    price_yuan: set.price.clone(),
+                    document: set.document.clone(),
+                };
+                control::propose(global, Command::PreviousClose(close)).await
+            }
         }
     }
 }

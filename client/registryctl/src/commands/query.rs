@@ -11,6 +11,7 @@ use registry_client::proto::{
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::{self, AskedDay, Day};
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;
 use crate::views::query::Sees;
@@ -124,7 +125,7 @@ pub(crate) struct Trade {
 #[derive(Debug, Args)]
 pub(crate) struct Holders {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// For the next page: the number that the page before ends with.
     #[arg(long, default_value_t = 0)]
@@ -137,7 +138,7 @@ pub(crate) struct Holders {
 #[derive(Debug, Args)]
 pub(crate) struct Candles {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// First day, YYYY-MM-DD; left out, the first of all.
     #[arg(long, default_value = "")]

@@ -12,6 +12,7 @@ use super::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::{repo, stamp};
 
@@ -49,7 +50,7 @@ pub(crate) struct Propose {
     #[arg(long)]
     buyer_bank: u32,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// Whole tonnes, the same both ways.
     #[arg(long, allow_hyphen_values = true)]

@@ -25,18 +25,23 @@ pub(crate) use refusal::Refusal;
 const WIDTH: usize = 100;
 
 /// The groups as help lists them: what people own and trade, then what the registry rests on.
-const ORDER: [&str; 23] = [
+const ORDER: [&str; 28] = [
     "console",
     "account",
     "query",
     "price",
     "day",
+    "auction",
     "cash",
     "bank",
     "pledge",
     "freeze",
+    "lock",
     "instrument",
     "compliance",
+    "offset",
+    "carry-over",
+    "consent",
     "parameter",
     "repo",
     "inclusive",

@@ -105,6 +105,7 @@ pub(crate) fn instrument(instrument: &Instrument) -> Record {
             "usable_until_date",
         ],
     )
+    .followed_by(columns(instrument, &["code"]))
     .narrowed_to(&[
         "instrument",
         "issued_tco2e",

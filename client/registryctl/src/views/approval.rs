@@ -2,7 +2,10 @@
 
 use registry_client::proto::{ApproveReply, approve_reply};
 
-use super::{account, cash, cluster, compliance, day, inclusive, parameter, pledge, repo, stamp};
+use super::{
+    account, carry_over, cash, cluster, compliance, day, inclusive, lock, market, parameter,
+    pledge, repo, stamp,
+};
 use crate::output::{Page, Record};
 
 /// What an approval did.
@@ -36,6 +39,18 @@ pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
         }
         Some(approve_reply::Result::Withdrawal(open)) => page.one(cash::withdrawal(open)),
         Some(approve_reply::Result::Repo(step)) => page.one(repo::repo(step)),
+        Some(approve_reply::Result::Lock(step)) => page.one(lock::lock(step)),
+        Some(approve_reply::Result::CarryOverLimits(fixed)) => {
+            page.list("limits", &fixed.limits, carry_over::limit)
+        }
+        Some(approve_reply::Result::CarryOvers(done)) => {
+            page.list("applications", &done.applications, carry_over::application)
+        }
+        Some(approve_reply::Result::Auction(entered)) => page.one(market::auction(entered)),
+        Some(approve_reply::Result::EarlierTotals(totals)) => {
+            page.one(market::earlier_totals(totals))
+        }
+        Some(approve_reply::Result::Pots(pots)) => page.one(cash::pots(pots)),
         Some(approve_reply::Result::Freeze(step)) => page.one(
             Record::default()
                 .with("freeze_id", step.freeze_id)

@@ -2,8 +2,8 @@
 
 use registry_client::hex;
 use registry_client::proto::{
-    Allocation, Cancellation, CarryOver, Emissions, EntrustedDone, NonTradeTransfer, Obligation,
-    Surrender, TransferDone,
+    Allocation, Cancellation, CarryOver, Consent, Emissions, EntrustedDone, NonTradeTransfer,
+    Obligation, Surrender, TransferDone,
 };
 use serde_json::Value;
 
@@ -55,6 +55,9 @@ pub(crate) fn emissions(entry: &Emissions) -> Record {
 pub(crate) const APPLIED: &str =
     "asked: nothing is surrendered before the province approves it, `compliance approve`";
 
+pub(crate) const CONFIRMING: &str = "approved: the obligation falls once the registry of CCER has \
+                                     cancelled the tonnes";
+
 pub(crate) fn surrender(entry: &Surrender) -> Record {
     let record = columns(
         entry,
@@ -77,17 +80,21 @@ pub(crate) fn surrender(entry: &Surrender) -> Record {
         true => record.with("entrusted", true),
         false => record.with_nothing("entrusted", false),
     };
-    record.with("document", entry.document.as_str()).narrowed_to(&[
-        "surrender_id",
-        "account_id",
-        "year",
-        "instrument",
-        "quantity_tco2e",
-        "state",
-        "reason",
-        "helper_account_id",
-        "entrusted",
-    ])
+    record
+        .with("document", entry.document.as_str())
+        .followed_by(columns(entry, &["offset_id"]))
+        .narrowed_to(&[
+            "surrender_id",
+            "account_id",
+            "year",
+            "instrument",
+            "quantity_tco2e",
+            "state",
+            "reason",
+            "helper_account_id",
+            "entrusted",
+            "offset_id",
+        ])
 }
 
 pub(crate) fn entrusted(done: &EntrustedDone) -> Record {
@@ -180,6 +187,10 @@ fn terms(line: &Obligation) -> Record {
         true => keys.into_iter().fold(Record::default(), |all, key| all.with(key, Value::Null)),
         false => columns(line, &keys),
     }
+}
+
+pub(crate) fn consent(consent: &Consent) -> Record {
+    columns(consent, &["account_id", "bank_id", "until_date"])
 }
 
 pub(crate) fn transfer(done: &TransferDone) -> Record {

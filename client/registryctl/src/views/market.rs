@@ -1,6 +1,6 @@
-//! The price board.
+//! The price board, auctions, and what was traded before.
 
-use registry_client::proto::DailyPrice;
+use registry_client::proto::{Auction, AuctionNotice, DailyPrice, EarlierTotals};
 
 use super::message::columns;
 use crate::output::Record;
@@ -32,6 +32,10 @@ pub(crate) fn price(price: &DailyPrice) -> Record {
             "listed_upper_limit_yuan",
             "block_lower_limit_yuan",
             "block_upper_limit_yuan",
+            "auction_tco2e",
+            "auction_yuan",
+            "opening_price_yuan",
+            "code",
         ],
     ))
     .compared_with("previous_close_yuan", &["open_yuan", "high_yuan", "low_yuan", "close_yuan"])
@@ -61,6 +65,54 @@ pub(crate) fn price_of_a_day(line: &DailyPrice) -> Record {
     price(line).narrowed_to(&kept)
 }
 
+pub(crate) fn notice(notice: &AuctionNotice) -> Record {
+    columns(
+        notice,
+        &[
+            "date",
+            "instrument",
+            "side",
+            "account_id",
+            "quantity_tco2e",
+            "lowest_price_yuan",
+            "highest_price_yuan",
+            "hours",
+            "reference",
+        ],
+    )
+}
+
+pub(crate) fn auction(auction: &Auction) -> Record {
+    columns(auction, &["auction_number"])
+        .and(notice(&auction.notice.clone().unwrap_or_default()))
+        .and(columns(auction, &["traded_tco2e"]))
+        .narrowed_to(&[
+            "auction_number",
+            "instrument",
+            "side",
+            "account_id",
+            "quantity_tco2e",
+            "lowest_price_yuan",
+            "traded_tco2e",
+        ])
+}
+
+pub(crate) fn earlier_totals(totals: &EarlierTotals) -> Record {
+    let volumes = [
+        ("listed_tco2e", "listed_yuan", &totals.listed),
+        ("block_tco2e", "block_yuan", &totals.block),
+        ("auction_tco2e", "auction_yuan", &totals.auction),
+    ];
+    let mut record = columns(totals, &["instrument", "through_date"]);
+    for (tonnes, yuan, volume) in volumes {
+        let volume = volume.as_ref();
+        record = record
+            .with(tonnes, volume.map_or(0, |of| of.quantity_tco2e).to_string())
+            .with(yuan, volume.map_or("0.00", |of| of.amount_yuan.as_str()));
+    }
+    record.with("document", totals.document.as_str())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -70,7 +122,8 @@ mod tests {
     fn the_limits_stand_behind_the_columns_that_spreadsheets_had_before() {
         let sheet = Page::default().list("prices", &[], price).into_sheet(None).expect("a sheet");
         let end = "block_yuan,close_fixed,settled,listed_lower_limit_yuan,listed_upper_limit_yuan,\
-                   block_lower_limit_yuan,block_upper_limit_yuan\n";
+                   block_lower_limit_yuan,block_upper_limit_yuan,auction_tco2e,auction_yuan,\
+                   opening_price_yuan,code\n";
         assert!(sheet.ends_with(end), "{sheet}");
     }
 

@@ -16,7 +16,16 @@ use crate::language;
 use crate::output::Record;
 
 /// Messages whose fields stand among those of the message that has them.
-const AMONG_OTHERS: [&str; 3] = ["PledgeParties", "RepoTerms", "DailyLimits"];
+const AMONG_OTHERS: [&str; 8] = [
+    "PledgeParties",
+    "RepoTerms",
+    "DailyLimits",
+    "AuctionNotice",
+    "OffsetItem",
+    "CarryOverLimit",
+    "CarryOverFigures",
+    "EarlierTotals",
+];
 /// Numbers that may exceed what readers of JSON take for one.
 const LARGE: [&str; 2] = ["_tco2e", "_grams"];
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod account;
 pub(crate) mod approval;
+pub(crate) mod carry_over;
 pub(crate) mod cash;
 pub(crate) mod certificates;
 pub(crate) mod cluster;
@@ -10,8 +11,10 @@ pub(crate) mod day;
 pub(crate) mod event;
 pub(crate) mod holder;
 pub(crate) mod inclusive;
+pub(crate) mod lock;
 pub(crate) mod market;
 pub(crate) mod message;
+pub(crate) mod offset;
 pub(crate) mod order;
 pub(crate) mod parameter;
 pub(crate) mod pledge;

@@ -6,7 +6,7 @@ use registry_client::proto::{
 };
 use serde_json::Value;
 
-use super::{cash, compliance, message, pledge, repo};
+use super::{cash, compliance, lock, message, pledge, repo};
 use crate::language;
 use crate::output::Record;
 use crate::words::grouped;
@@ -23,6 +23,10 @@ pub(super) fn does(of: &FirmOrder) -> String {
         return "do what this version does not know; upgrade before you approve it".to_owned();
     };
     match order {
+        Order::Surrender(of) if of.offset_id != 0 => {
+            let (tonnes, offset, year) = (grouped(of.quantity_tco2e), of.offset_id, of.year);
+            format!("apply to use {tonnes} t of offset {offset} of account {account} for {year}")
+        }
         Order::Surrender(of) => {
             let (tonnes, instrument, year) = (grouped(of.quantity_tco2e), &of.instrument, of.year);
             format!("apply to surrender {tonnes} t of {instrument} of account {account} for {year}")
@@ -53,6 +57,14 @@ pub(super) fn does(of: &FirmOrder) -> String {
         Order::RepoAcceptance(of) => {
             let repo = of.repo_id;
             format!("accept repo {repo} and pay for it from account {account}")
+        }
+        Order::Lock(of) => {
+            let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
+            let (house, reference) = (of.house_account_id, &of.reference);
+            format!(
+                "lock {tonnes} t of {instrument} of account {account} for clearing house {house} \
+                 ({reference})"
+            )
         }
         Order::ClaimPayment(of) => {
             let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
@@ -115,6 +127,7 @@ pub(crate) fn waits_for(order: &Order) -> Option<String> {
         Order::Pledge(_) => pledge::waits_for(PledgeStatus::Proposed).map(str::to_owned),
         Order::Substitution(_) => Some(pledge::OTHER_TONNES_OFFERED.to_owned()),
         Order::Repo(_) => Some(repo::OFFERED.to_owned()),
+        Order::Lock(_) => Some(lock::OFFERED.to_owned()),
         Order::Cancellation(_)
         | Order::PledgeAddition(_)
         | Order::RepoAcceptance(_)

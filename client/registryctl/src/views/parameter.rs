@@ -17,6 +17,11 @@ pub(crate) enum Form {
     Hours,
     Days,
     Switch,
+    Minutes,
+    /// A number without a unit.
+    Whole,
+    /// Words or weights with commas between them, or `none`.
+    List,
     /// Of a later version.
     Unknown,
 }
@@ -40,6 +45,24 @@ fn described(name: Name) -> (Form, &'static str) {
         Name::Repos => (Form::Switch, "the making of repos"),
         Name::SecondPerson => (Form::Switch, "the need for a second person"),
         Name::Persons => (Form::Switch, "the admission of persons"),
+        Name::CcerBridge => (Form::Switch, "the bridge to the registry of CCER"),
+        Name::CcerRegisteredFrom => (Form::Day, "the first day of registration of CCER"),
+        Name::OldCcerBefore => (Form::Day, "the end of the old scheme of CCER"),
+        Name::OldCcerUntil => (Form::Day, "the last day to use old CCER"),
+        Name::BuyerDeadline => (Form::Minutes, "a buyer's time to top up"),
+        Name::SellerDeadline => (Form::Minutes, "a seller's time to top up"),
+        Name::BuyerCover => (Form::List, "the cover of a buyer's default"),
+        Name::SellerCover => (Form::List, "the cover of a seller's default"),
+        Name::ReserveAccount => (Form::Whole, "the account of the reserve's tonnes"),
+        Name::MustCover => (Form::Switch, "the duty to cover"),
+        Name::TradingFee => (Form::Percent, "the trading fee"),
+        Name::CarryOverBaseIndustry => (Form::Tonnes, "the base of carry-over in industry"),
+        Name::CarryOverSalesFrom => (Form::Day, "the first day of sales for carry-over"),
+        Name::CarryOverCutOff => (Form::Day, "the cut-off of carry-over"),
+        Name::CarryOverDeadline => (Form::Day, "the deadline of carry-over"),
+        Name::CarryOverYears => (Form::Vintages, "the years to be met for carry-over"),
+        Name::IndexWeights => (Form::List, "the weights of the composite index"),
+        Name::MinimumGroup => (Form::Whole, "the smallest group that is published"),
         Name::Unspecified => (Form::Unknown, "a parameter that this version does not know"),
     }
 }
@@ -62,6 +85,7 @@ pub(crate) fn measured(name: Name, value: &str) -> String {
     match form(name) {
         Form::Percent => format!("{value}%"),
         Form::Tonnes => format!("{} t", grouped(value)),
+        Form::Minutes => format!("{value} minutes"),
         _ => value.to_owned(),
     }
 }
@@ -106,6 +130,7 @@ fn setting(name: Name, value: &str, instrument: &str, year: u32) -> Record {
     let record = match form(name) {
         Form::Percent => record.with("unit", "%"),
         Form::Tonnes => record.with_words("unit", "t", say("t").into_owned()),
+        Form::Minutes => record.with_words("unit", "minutes", say("minutes").into_owned()),
         _ => record.with("unit", ""),
     };
     record.with("instrument", instrument).with("year", (year != 0).then_some(year))

@@ -8,7 +8,7 @@ use registry_client::proto::{ControlledCommand, Proposal};
 use sha2::{Digest as _, Sha256};
 
 use super::message::{self, columns};
-use super::{compliance, order, parameter, pledge, proposal_words, word};
+use super::{compliance, market, order, parameter, pledge, proposal_words, word};
 use crate::output::Record;
 use crate::words::moment;
 
@@ -104,8 +104,10 @@ fn approver(command: &Command, maker: &str) -> Option<&'static str> {
 const SHOWN_DIGITS: usize = 16;
 
 /// Commands that people call otherwise than the protos do.
-const CALLED: [(&str, &str); 10] = [
+const CALLED: [(&str, &str); 12] = [
     ("carry_over", "carry-over"),
+    ("carry_over_limits", "limits of carry-over"),
+    ("carry_over_processing", "processing of carry-over"),
     ("non_trade_transfer", "transfer without a trade"),
     ("court_release", "release by a court"),
     ("freeze_order", "freeze"),
@@ -158,6 +160,14 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
         Command::AccountRestriction(order) => {
             columns(&order, &["account_id", "scope", "reason", "document", "by_exchange"])
         }
+        Command::CarryOverLimits(order) => {
+            columns(&order, &["to_instrument", "cut_off_date", "document"])
+                .with("firm_count", order.firms.len())
+        }
+        Command::AuthorityAuction(order) => {
+            columns(&order, &["province"]).and(market::notice(&order.notice.unwrap_or_default()))
+        }
+        Command::EarlierTotals(totals) => market::earlier_totals(&totals),
         Command::ParameterChange(change) => parameter::change(&change),
         Command::Allocation(order) => columns(
             &order,

@@ -3,7 +3,8 @@
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
-    AccountChange, BookLoading, FreezeOrder, NonTradeTransfer, OpeningHolding, ParameterChange,
+    AccountChange, AuthorityAuction, BookLoading, EarlierTotals, FreezeOrder, NonTradeTransfer,
+    OpeningHolding, ParameterChange, Payout,
 };
 
 use super::{holder, order, parameter};
@@ -57,6 +58,22 @@ pub(crate) fn does(command: &Command) -> String {
             let (account, document) = (of.account_id, &of.document);
             format!("turn {tonnes} t of {from} in account {account} into {to} ({document})")
         }
+        Command::CarryOverLimits(of) => {
+            let (firms, to, document) = (of.firms.len(), &of.to_instrument, &of.document);
+            format!("fix what firms may carry over into {to}, {firms} of them ({document})")
+        }
+        Command::CarryOverProcessing(of) => {
+            let (count, document) = (of.application_ids.len(), &of.document);
+            format!("carry out applications to carry over, {count} of them ({document})")
+        }
+        Command::AuthorityAuction(order) => auctioning(order),
+        Command::PreviousClose(of) => {
+            let (instrument, date, price) = (&of.instrument, &of.date, &of.price_yuan);
+            let document = &of.document;
+            format!("give {instrument} a previous close of {price} yuan on {date} ({document})")
+        }
+        Command::EarlierTotals(totals) => counting(totals),
+        Command::Payout(payout) => paying_out(payout),
         Command::NonTradeTransfer(order) => transfer(order),
         Command::EntrustedSurrender(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
@@ -128,6 +145,31 @@ fn loading(books: &BookLoading) -> String {
     });
     let (accounts, tonnes) = (grouped(books.accounts.len()), grouped(tonnes.sum::<i128>()));
     format!("open accounts with what they hold: {accounts}, with {tonnes} t ({})", books.document)
+}
+
+fn auctioning(order: &AuthorityAuction) -> String {
+    let (province, notice) = (order.province, order.notice.clone().unwrap_or_default());
+    let (tonnes, instrument) = (grouped(notice.quantity_tco2e), &notice.instrument);
+    let (date, price, reference) = (&notice.date, &notice.lowest_price_yuan, &notice.reference);
+    format!(
+        "let province {province} auction {tonnes} t of {instrument} on {date}, at {price} yuan or \
+         more ({reference})"
+    )
+}
+
+fn counting(totals: &EarlierTotals) -> String {
+    let EarlierTotals { instrument, through_date: date, document, listed, block, auction } = totals;
+    let volumes = [listed, block, auction].into_iter().flatten();
+    let tonnes = grouped(volumes.map(|volume| i128::from(volume.quantity_tco2e)).sum::<i128>());
+    format!("count {tonnes} t of {instrument} as traded through {date} ({document})")
+}
+
+fn paying_out(payout: &Payout) -> String {
+    let (yuan, bank, document) = (grouped(&payout.amount_yuan), payout.bank_id, &payout.document);
+    match payout.from_reserve {
+        true => format!("pay out {yuan} yuan of the reserve at bank {bank} ({document})"),
+        false => format!("pay out {yuan} yuan of the fees at bank {bank} ({document})"),
+    }
 }
 
 fn renaming(change: &AccountChange) -> String {

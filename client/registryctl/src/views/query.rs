@@ -74,7 +74,10 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Sees) -> Page {
             .list("freezes", &reply.freezes, pledge::freeze)
             .list("obligations", &reply.obligations, compliance::obligation)
             .list("surrenders", &reply.surrenders, compliance::surrender)
-            .list("repos", &reply.repos, repo::repo),
+            .list("repos", &reply.repos, repo::repo)
+            .list("tonnes_owed", &reply.tonnes_owed, |owed| {
+                columns(owed, &["instrument", "owed_tco2e"])
+            }),
         false => page,
     };
     let page = page.many("withdrawals", withdrawals.collect()).many("pledges", pledges.collect());

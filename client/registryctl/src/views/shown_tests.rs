@@ -8,8 +8,8 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{AccountChange, ControlledCommand, Event, FirmOrder, Proposal};
 
 use super::{
-    account, cash, cluster, compliance, day, event, holder, inclusive, market, parameter, pledge,
-    proposal, proposal_words, query, repo,
+    account, carry_over, cash, cluster, compliance, day, event, holder, inclusive, lock, market,
+    offset, parameter, pledge, proposal, proposal_words, query, repo,
 };
 use crate::language::Language;
 
@@ -94,6 +94,12 @@ fn commands_about_accounts() -> Vec<Command> {
         Command::AccountClosure(message()),
         Command::AccountClosure(Default::default()),
         Command::NonTradeTransfer(message()),
+        Command::CarryOverLimits(message()),
+        Command::CarryOverProcessing(message()),
+        Command::AuthorityAuction(message()),
+        Command::PreviousClose(message()),
+        Command::EarlierTotals(message()),
+        Command::Payout(message()),
     ];
     orders.chain(others).collect()
 }
@@ -164,6 +170,14 @@ fn programs_read_what_they_always_read() {
         query::candle,
         repo::repo,
         repo::terms,
+        carry_over::limit,
+        carry_over::standing,
+        carry_over::application,
+        compliance::consent,
+        lock::lock,
+        market::auction,
+        offset::offset,
+        offset::instruction,
     ];
     let of_pledge = pledge::pledge(&message(), Some(&message()));
     all.push(("pledge::pledge".to_owned(), of_pledge.into_json().into()));

@@ -202,6 +202,7 @@ fn kind(trade: &Trade) -> String {
     match trade.kind() {
         TradeKind::Listed => "listed",
         TradeKind::Block => "block",
+        TradeKind::Auction => "auction",
         TradeKind::Unspecified => "",
     }
     .to_owned()

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::proto::{HeldTradesRequest, TradeResultsReply, TradeStatus};
+use registry_client::proto::{HeldTradesRequest, TradeResult, TradeResultsReply, TradeStatus};
 
 use super::AskedDate;
 use super::short::Holders;
@@ -78,7 +78,9 @@ impl Numbers {
     }
 
     pub(super) async fn fail(&self, global: &Global) -> Result<Page> {
-        Ok(self.page(&global.registry()?.fail_held(self.request(global)).await?))
+        let reply = global.registry()?.fail_held(self.request(global)).await?;
+        let (verdict, notes) = ended(&reply.results);
+        Ok(notes.into_iter().fold(self.page(&reply).with_headline(verdict), Page::note))
     }
 
     fn request(&self, global: &Global) -> HeldTradesRequest {
@@ -94,5 +96,69 @@ impl Numbers {
             .one(Record::default().with("date", self.date.as_str()))
             .many("results", reply.results.iter().map(day::result).collect())
             .stamp(stamp(reply.stamp))
+    }
+}
+
+/// What became of trades that were to be ended, and what is left to do.
+fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
+    let of = |status| results.iter().filter(move |result| result.status() == status);
+    let lacks = |status, reason| of(status).any(|result| result.reason == reason);
+    let [delivered, covered, held, failed] = [
+        TradeStatus::Delivered,
+        TradeStatus::ReserveCovered,
+        TradeStatus::Held,
+        TradeStatus::Failed,
+    ]
+    .map(|status| of(status).count());
+    let notes = [
+        (
+            delivered > 0,
+            "a seller owes the tonnes that the reserve delivered for it: `query overview` shows \
+             them, `cash return-tonnes` gives them back",
+        ),
+        (
+            covered > 0,
+            "a buyer owes what the reserve paid for it: `cash reconciliation` shows it, `cash \
+             reserve repay` pays it back",
+        ),
+        (
+            lacks(TradeStatus::Held, "CASH_SHORT"),
+            "money is lacking, and the buyer still has time or the reserve at its bank is too \
+             small: wait, or fill it with `cash reserve fund`, then end the trade again",
+        ),
+        (
+            lacks(TradeStatus::Held, "GOODS_SHORT"),
+            "tonnes are lacking, and a party still has time or the money cannot be covered yet: \
+             end the trade again later",
+        ),
+        (
+            lacks(TradeStatus::Failed, "CASH_SHORT"),
+            "a trade failed for lack of money: with the parameter must-cover on, such a trade \
+             waits until `cash reserve fund` has filled the reserve",
+        ),
+    ];
+    let verdict = format!(
+        "{delivered} delivered, {covered} paid by the reserve, {held} still held, {failed} failed"
+    );
+    (
+        verdict,
+        notes.iter().filter(|(is_so, _)| *is_so).map(|(_, note)| (*note).to_owned()).collect(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_trade_that_still_lacks_money_is_not_called_failed_and_names_the_remedy() {
+        let held = TradeResult {
+            trade_number: 7,
+            status: TradeStatus::Held.into(),
+            reason: "CASH_SHORT".to_owned(),
+        };
+        let (verdict, notes) = ended(&[held]);
+        assert_eq!(verdict, "0 delivered, 0 paid by the reserve, 1 still held, 0 failed");
+        assert!(matches!(&notes[..], [note] if note.contains("`cash reserve fund`")), "{notes:?}");
     }
 }

@@ -64,6 +64,9 @@ pub(crate) enum DayCommand {
     /// Try held trades again after a top-up (registry).
     RetryHeld(held::Numbers),
     /// End held trades for good, once the time for top-ups is over (registry).
+    ///
+    /// Since version 9 of the rules a trade that can be covered is delivered, and one whose party
+    /// still has time stays held. Only the others fail.
     FailHeld(held::Numbers),
     /// List the trades of a day in the order of acceptance (registry, exchange, auditor).
     Trades(trade::List),

@@ -25,8 +25,8 @@ pub(crate) struct Submit {
     date: date::Day,
     /// File of the trades, CSV or xlsx, with the registry's account numbers.
     ///
-    /// Columns: trade_number, kind (listed or block), instrument, buyer_account, seller_account,
-    /// buyer_bank, seller_bank, quantity_tco2e, price_yuan, traded_at (such as
+    /// Columns: trade_number, kind (listed, block or auction), instrument, buyer_account,
+    /// seller_account, buyer_bank, seller_bank, quantity_tco2e, price_yuan, traded_at (such as
     /// 2021-12-16T09:30:00.000+08:00).
     #[arg(long)]
     trades: PathBuf,

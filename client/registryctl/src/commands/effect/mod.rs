@@ -7,6 +7,7 @@ mod cluster;
 mod day;
 mod goods;
 mod holder;
+mod market;
 mod order;
 mod parameter;
 mod pledge;
@@ -90,11 +91,17 @@ impl Look<'_> {
             Command::CityLeave(order) => self.city_leave(&order.city).await,
             Command::CityReturn(order) => self.city_return(&order.city).await,
             Command::RecoveryRight(order) => self.recovery_right(&order.city).await,
+            Command::CarryOverLimits(order) => Ok(market::limits(order)),
+            Command::CarryOverProcessing(order) => self.processing(order).await,
+            Command::AuthorityAuction(order) => self.authority_auction(order).await,
             // Their content says what they do.
             Command::BookLoading(_)
             | Command::Allocation(_)
             | Command::EmissionsCorrection(_)
             | Command::CarryOver(_)
+            | Command::PreviousClose(_)
+            | Command::EarlierTotals(_)
+            | Command::Payout(_)
             | Command::InclusiveQuota(_)
             | Command::RecoveryOverride(_)
             | Command::RulesActivation(_) => Ok(Vec::new()),

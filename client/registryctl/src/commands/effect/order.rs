@@ -28,7 +28,11 @@ impl Look<'_> {
             Some(Order::Substitution(of)) => self.security(of.pledge_id).await,
             Some(Order::ClaimPayment(of)) => self.security(of.pledge_id).await,
             Some(
-                Order::Surrender(_) | Order::Withdrawal(_) | Order::Pledge(_) | Order::Repo(_),
+                Order::Surrender(_)
+                | Order::Withdrawal(_)
+                | Order::Pledge(_)
+                | Order::Repo(_)
+                | Order::Lock(_),
             ) => {
                 let who = named(&self.account(account_id).await?);
                 Ok(vec![format!("this commits {who}, and counts against no limit")])

@@ -1,9 +1,9 @@
 //! `parameter`: what authorities change from time to time.
 
-mod typed;
+pub(super) mod typed;
 
 use anyhow::Result;
-use clap::builder::NonEmptyStringValueParser;
+use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
 use clap::{Args, Subcommand, ValueEnum, value_parser};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ListParametersRequest, ParameterChange, ParameterName};
@@ -11,6 +11,7 @@ use registry_client::proto::{ListParametersRequest, ParameterChange, ParameterNa
 use super::control;
 use crate::args::Global;
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{parameter, stamp};
@@ -64,6 +65,42 @@ enum Name {
     SecondPerson,
     /// Whether accounts can be opened for persons: on or off.
     Persons,
+    /// Whether CCER come as offsets from their own registry: on or off.
+    CcerBridge,
+    /// First day of registration of the CCER that a year takes; needs --year.
+    CcerRegisteredFrom,
+    /// CCER that were registered before this day are of the old scheme.
+    OldCcerBefore,
+    /// Last day to apply with CCER of the old scheme.
+    OldCcerUntil,
+    /// Minutes that a buyer has to top up, if longer than the day's window.
+    BuyerDeadline,
+    /// Minutes that a seller has to top up, if longer than the day's window.
+    SellerDeadline,
+    /// Where money comes from that a buyer lacks, such as reserve,fees, or none.
+    BuyerCover,
+    /// Where tonnes come from that a seller lacks, such as registered,reserve, or none.
+    SellerCover,
+    /// Number of the account that has the reserve's tonnes, or 0.
+    ReserveAccount,
+    /// Whether a trade that lacks money stays held until it is covered: on or off.
+    MustCover,
+    /// Per cent of a trade's amount that buyer and seller each pay.
+    TradingFee,
+    /// Base of carry-over for steel, cement and aluminium; by the vintage carried into.
+    CarryOverBaseIndustry,
+    /// First day whose trades count for a carry-over; needs --year.
+    CarryOverSalesFrom,
+    /// Last such day, at whose end the holdings count; needs --year.
+    CarryOverCutOff,
+    /// Last day to apply for a carry-over; needs --year.
+    CarryOverDeadline,
+    /// Years whose deadline a firm must have met, such as 2023-2024; needs --year.
+    CarryOverYears,
+    /// Vintages and per cent in the composite index, such as 2024=40,2025=60, or none.
+    IndexWeights,
+    /// Fewest firms whose tonnes are published as a sum.
+    MinimumGroup,
 }
 
 #[derive(Debug, Args)]
@@ -75,7 +112,7 @@ pub(crate) struct Set {
     #[arg(allow_negative_numbers = true)]
     value: String,
     /// Only for this instrument, such as CEA-2025; left out, for all.
-    #[arg(long, conflicts_with = "year", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(long, conflicts_with = "year", value_parser = NonEmptyStringValueParser::new().try_map(|typed| instrument(&typed)))]
     instrument: Option<String>,
     /// Only for this year or vintage, such as 2025; left out, for all.
     #[arg(long, value_parser = value_parser!(u32).range(1..))]
@@ -97,7 +134,7 @@ pub(crate) struct List {
     #[arg(long, default_value = "")]
     date: Day,
     /// As they stand for this instrument; left out, for those without rows of their own.
-    #[arg(long, default_value = "")]
+    #[arg(long, value_parser = instrument, default_value = "")]
     instrument: String,
     /// As they stand for this year of emissions and this vintage; left out, the year before the
     /// day's.
@@ -138,6 +175,24 @@ impl Name {
             Self::Repos => ParameterName::Repos,
             Self::SecondPerson => ParameterName::SecondPerson,
             Self::Persons => ParameterName::Persons,
+            Self::CcerBridge => ParameterName::CcerBridge,
+            Self::CcerRegisteredFrom => ParameterName::CcerRegisteredFrom,
+            Self::OldCcerBefore => ParameterName::OldCcerBefore,
+            Self::OldCcerUntil => ParameterName::OldCcerUntil,
+            Self::BuyerDeadline => ParameterName::BuyerDeadline,
+            Self::SellerDeadline => ParameterName::SellerDeadline,
+            Self::BuyerCover => ParameterName::BuyerCover,
+            Self::SellerCover => ParameterName::SellerCover,
+            Self::ReserveAccount => ParameterName::ReserveAccount,
+            Self::MustCover => ParameterName::MustCover,
+            Self::TradingFee => ParameterName::TradingFee,
+            Self::CarryOverBaseIndustry => ParameterName::CarryOverBaseIndustry,
+            Self::CarryOverSalesFrom => ParameterName::CarryOverSalesFrom,
+            Self::CarryOverCutOff => ParameterName::CarryOverCutOff,
+            Self::CarryOverDeadline => ParameterName::CarryOverDeadline,
+            Self::CarryOverYears => ParameterName::CarryOverYears,
+            Self::IndexWeights => ParameterName::IndexWeights,
+            Self::MinimumGroup => ParameterName::MinimumGroup,
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::views::parameter::Form;
 const UNTIL: [char; 5] = ['~', '〜', '–', '—', '至'];
 
 /// `year` is the row's, or 0.
-pub(super) fn value(form: Form, typed: &str, year: u32) -> String {
+pub(in crate::commands) fn value(form: Form, typed: &str, year: u32) -> String {
     let text: String = typed.chars().map(narrow).collect();
     let text = text.trim().to_ascii_lowercase();
     let certain = match form {
@@ -17,14 +17,16 @@ pub(super) fn value(form: Form, typed: &str, year: u32) -> String {
         Form::Day => text.parse::<Day>().ok().map(String::from),
         Form::Vintages => ends(&text, "-", |year| Some(without_unit(year, &["年"]).to_owned())),
         Form::Hours => list(&text, |hours| ends(hours, "-", |time| two_and_two(time, ':'))),
-        Form::Days if text == "无" => Some("none".to_owned()),
+        Form::Days | Form::List if text == "无" => Some("none".to_owned()),
         Form::Days => list(&text, |days| ends(days, "..", |day| day_of(day, year))),
         Form::Switch => match text.as_str() {
             "开" | "开启" => Some("on".to_owned()),
             "关" | "关闭" => Some("off".to_owned()),
             _ => None,
         },
-        Form::Unknown => None,
+        Form::Minutes => Some(without_unit(&text, &["minutes", "min", "分钟"]).to_owned()),
+        Form::List => list(&text, |item| Some(without_unit(item.trim(), &["%"]).to_owned())),
+        Form::Whole | Form::Unknown => None,
     };
     certain.unwrap_or(text)
 }
@@ -105,6 +107,9 @@ mod tests {
             (Form::Days, "无", "none"),
             (Form::Switch, "OFF", "off"),
             (Form::Switch, "开", "on"),
+            (Form::Minutes, "120 分钟", "120"),
+            (Form::List, "Reserve、 fees", "reserve,fees"),
+            (Form::List, "2024=40%，2025=60%", "2024=40,2025=60"),
         ];
         for (form, typed, expected) in rows {
             assert_eq!(value(form, typed, 2026), expected, "{typed}");

@@ -13,6 +13,7 @@ use crate::args::Global;
 use crate::commands::compliance::Hashed;
 use crate::commands::control;
 use crate::exit::Usage;
+use crate::instrument_arg::instrument;
 use crate::output::Page;
 use crate::views::{next, pledge, stamp};
 
@@ -44,7 +45,7 @@ pub(crate) struct Impose {
     #[arg(long)]
     account: Option<AccountArg>,
     /// Freeze only tonnes of this instrument, such as CEA-2020; needs --quantity.
-    #[arg(long, requires = "quantity")]
+    #[arg(long, value_parser = instrument, requires = "quantity")]
     instrument: Option<String>,
     /// Whole tonnes to freeze; needs --instrument.
     #[arg(long, requires = "instrument", allow_negative_numbers = true)]

@@ -21,6 +21,7 @@ use crate::commands::files;
 use crate::commands::order::{self, SecondPerson};
 use crate::commands::{consent, effect};
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{day, pledge, stamp};
@@ -50,7 +51,7 @@ pub(super) struct Lines {
 #[derive(Debug, Args)]
 pub(super) struct Tonnes {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: String,
     /// Whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]

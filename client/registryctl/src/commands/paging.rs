@@ -1,0 +1,22 @@
+//! The flags of a list that comes in pages, and its page.
+
+use clap::Args;
+use registry_client::proto::Stamp;
+
+use crate::output::Page;
+use crate::views::{next, stamp};
+
+#[derive(Debug, Args)]
+pub(crate) struct Paging {
+    /// For the next page: the number that the page before ends with.
+    #[arg(long, default_value_t = 0)]
+    pub(super) after: u64,
+    /// Lines per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    pub(super) page_size: u32,
+}
+
+/// A list with where it goes on.
+pub(super) fn paged(list: Page, next_after: u64, at: Option<Stamp>) -> Page {
+    list.one(next("next_after", next_after)).stamp(stamp(at))
+}

@@ -1,0 +1,22 @@
+//! Locks for a clearing house.
+
+use registry_client::proto::Lock;
+
+use super::message::columns;
+use crate::output::Record;
+
+pub(crate) const OFFERED: &str =
+    "offered: the tonnes are set aside, and locked once the house accepts, `lock accept`";
+
+pub(crate) fn lock(lock: &Lock) -> Record {
+    let kept = [
+        "lock_id",
+        "state",
+        "account_id",
+        "house_account_id",
+        "instrument",
+        "quantity_tco2e",
+        "taken_tco2e",
+    ];
+    columns(lock, &kept).and(columns(lock, &["reference", "offered_at_ms"])).narrowed_to(&kept)
+}
