@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use registry_ledger::{
     AccountId, BankClearing, BankId, Clearing, DailyPrice, Date, DayState, DaySummary, Fen,
     InstrumentCode, LedgerTime, Price, Quantity, Reason, Receipt, Trade, TradeKind, TradeNumber,
-    TradeStatus,
+    TradeStatus, Volume,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -150,6 +150,10 @@ impl Day {
             listed_amount: Fen(fits(sum_fen)),
             block_quantity: Quantity(fits(tonnes(block.clone()))),
             block_amount: Fen(fits(fen(block))),
+            auction: Volume {
+                quantity: Quantity(fits(tonnes(of(TradeKind::Auction)))),
+                amount: Fen(fits(fen(of(TradeKind::Auction)))),
+            },
             settled: false,
         }
     }

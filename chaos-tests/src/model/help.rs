@@ -16,7 +16,7 @@ const HELPER: &str = "helper_account_id";
 pub(super) fn helper_of(entry: &Surrender) -> Option<AccountId> {
     match entry.giver {
         Some(Giver::Helper { account }) => Some(account),
-        Some(Giver::Province { .. }) | None => None,
+        Some(Giver::Province { .. } | Giver::OtherRegistry { .. }) | None => None,
     }
 }
 

@@ -331,6 +331,16 @@ impl Model {
             Command::Inclusive(command) => self.inclusive(command),
             Command::Repo(command) => self.repo(command),
             Command::Holder(command) => self.decide_holder(actor, command),
+            Command::Offset(_)
+            | Command::CarryOver(_)
+            | Command::Lock(_)
+            | Command::AnnounceAuction { .. }
+            | Command::SetPreviousClose { .. }
+            | Command::SetEarlierTotals(_)
+            | Command::SetConsent { .. }
+            | Command::ReturnTonnes { .. }
+            | Command::ChargeTradingFees { .. }
+            | Command::PayOut { .. } => refuse(Reason::RulesVersion, "rules_version"),
         }
     }
 

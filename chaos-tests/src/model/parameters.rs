@@ -44,7 +44,7 @@ fn default_of(name: Name, scope: Scope) -> String {
         (Name::CarryOverBase, _) => "10000".to_owned(),
         (Name::CarryOverShare, _) => "150".to_owned(),
         (Name::Repos, _) => "on".to_owned(),
-        (Name::SecondPerson | Name::Persons, _) => "off".to_owned(),
+        _ => "off".to_owned(),
     }
 }
 
@@ -157,7 +157,7 @@ impl Model {
     pub(super) fn band(&self, kind: TradeKind, of: InstrumentCode, date: Date) -> (i64, i64) {
         let name = match kind {
             TradeKind::Listed => Name::ListedBand,
-            TradeKind::Block => Name::BlockBand,
+            TradeKind::Block | TradeKind::Auction => Name::BlockBand,
         };
         let band = written::hundredths(&self.parameter_of_trades(name, of, date)) as i64;
         let close = self.close_before(of, date).0;
@@ -175,7 +175,7 @@ impl Model {
     ) -> Vec<[i64; 2]> {
         let name = match kind {
             TradeKind::Listed => Name::ListedHours,
-            TradeKind::Block => Name::BlockHours,
+            TradeKind::Block | TradeKind::Auction => Name::BlockHours,
         };
         let midnight = beijing_midnight_ms(date);
         let in_ms = |(first, last): (i64, i64)| {

@@ -49,6 +49,7 @@ pub(super) fn trades_sha256(date: Date, trades: &[&Trade]) -> [u8; 32] {
         bytes.push(match trade.kind {
             TradeKind::Listed => 1,
             TradeKind::Block => 2,
+            TradeKind::Auction => 3,
         });
         bytes.extend(trade.instrument.to_bytes());
         bytes.extend(u64::from(trade.buyer.0).to_be_bytes());
@@ -147,6 +148,7 @@ impl Model {
         let size_fits = match trade.kind {
             TradeKind::Listed => trade.quantity.0 < threshold,
             TradeKind::Block => trade.quantity.0 >= threshold,
+            TradeKind::Auction => true,
         };
         if !size_fits {
             return bad(Reason::TradeSize, "quantity_tco2e");

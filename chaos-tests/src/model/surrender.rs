@@ -23,7 +23,7 @@ pub(super) const COUNTED: [SurrenderState; 2] = [SurrenderState::Approved, Surre
 fn source(entry: &Surrender) -> AccountId {
     match entry.giver {
         Some(Giver::Helper { account } | Giver::Province { account, .. }) => account,
-        None => entry.account,
+        Some(Giver::OtherRegistry { .. }) | None => entry.account,
     }
 }
 
@@ -178,7 +178,7 @@ impl Model {
         match entry.state {
             SurrenderState::Pending => Ok(entry.clone()),
             SurrenderState::Asked => refuse(Reason::HelpNotGiven, NUMBER),
-            SurrenderState::Approved | SurrenderState::Declined => {
+            SurrenderState::Approved | SurrenderState::Declined | SurrenderState::Confirming => {
                 refuse(Reason::SurrenderClosed, NUMBER)
             }
         }
@@ -217,6 +217,7 @@ impl Model {
         let name = |entry: &Surrender| match entry.giver.as_ref()? {
             Giver::Helper { .. } => Some(format!("help {:?}", entry.state)),
             Giver::Province { .. } => Some("entrusted".to_owned()),
+            Giver::OtherRegistry { .. } => Some(format!("offset {:?}", entry.state)),
         };
         self.surrenders().iter().filter_map(name).collect()
     }

@@ -117,6 +117,7 @@ fn line(record: &TradeRecord) -> TradeLine {
         way: match trade.kind {
             TradeKind::Listed => TradeWay::Listed,
             TradeKind::Block => TradeWay::Block,
+            TradeKind::Auction => TradeWay::Auction,
         },
         instrument: Instrument::from_text(&trade.instrument.to_string()).unwrap(),
         buyer: trade.buyer.0.into(),

@@ -82,6 +82,7 @@ impl Workload {
             Name::CarryOverShare => (or_all(year), &["0", "33.33", "150", "1000"]),
             Name::Repos => (Scope::All, &["off", "off", "on"]),
             Name::SecondPerson | Name::Persons => (Scope::All, &["on", "on", "off"]),
+            _ => return None,
         };
         Some(setting(name, scope, self.rng.pick(values)?))
     }

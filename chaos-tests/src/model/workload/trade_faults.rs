@@ -52,6 +52,7 @@ impl Workload {
             12 => match trade.kind {
                 TradeKind::Listed => Trade { quantity: Quantity(threshold), ..trade },
                 TradeKind::Block => Trade { quantity: Quantity(threshold - 1), ..trade },
+                TradeKind::Auction => return None,
             },
             13 => Trade { price: Price(high + 1), ..trade },
             14 => Trade { price: Price(low - 1), ..trade },
