@@ -15,6 +15,7 @@ mod look_first;
 mod payments;
 mod pledges;
 mod queries;
+mod real_market;
 mod refusal;
 mod renamed;
 mod repo;

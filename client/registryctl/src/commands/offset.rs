@@ -22,7 +22,7 @@ const READERS: &[&str] = &["registry", "auditor", "firm", "province", "bridge"];
 pub(crate) enum OffsetCommand {
     /// List offsets and what is left of them (registry, auditor, province, firm).
     ///
-    /// A firm uses one with `compliance surrender --offset`.
+    /// A firm uses one with `compliance apply --offset`.
     List(List),
     /// List what the registry of CCER is to cancel or release (registry, auditor).
     Instructions(Instructions),

@@ -8,10 +8,9 @@ use super::message::columns;
 use crate::output::Record;
 
 pub(crate) fn figures(firm: &CarryOverFigures) -> Record {
-    columns(
-        firm,
-        &["account_id", "sector", "held_tco2e", "net_sold_tco2e", "taken_over", "apply_until_date"],
-    )
+    columns(firm, &["account_id", "sector"])
+        .with("held_at_cut_off_tco2e", firm.held_tco2e.to_string())
+        .and(columns(firm, &["net_sold_tco2e", "taken_over", "apply_until_date"]))
 }
 
 pub(crate) fn limit(limit: &CarryOverLimit) -> Record {
@@ -23,7 +22,7 @@ pub(crate) fn limit(limit: &CarryOverLimit) -> Record {
         .narrowed_to(&[
             "account_id",
             "sector",
-            "held_tco2e",
+            "held_at_cut_off_tco2e",
             "net_sold_tco2e",
             "apply_until_date",
             "limit_tco2e",
@@ -39,10 +38,10 @@ pub(crate) fn standing(reply: &GetCarryOverLimitReply) -> Record {
         .with("limit_tco2e", limit.map(|tonnes| tonnes.to_string()))
         .with("carried_or_applied_tco2e", reply.used_tco2e.to_string())
         .with("limit_left_tco2e", left.map(|tonnes| tonnes.to_string()))
+        .with("held_at_cut_off_tco2e", reply.held_tco2e.to_string())
         .and(columns(
             reply,
             &[
-                "held_tco2e",
                 "net_sold_tco2e",
                 "sold_from_date",
                 "cut_off_date",
