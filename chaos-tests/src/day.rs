@@ -10,6 +10,7 @@ use registry_client::proto::{
     ConfirmClearingRequest, DayRequest, DayState, SubmitManifestRequest, SubmitTradesReply, Trade,
     TradeRecord, TradeStatus,
 };
+use registry_client::workflow::announce_auctions;
 use registry_client::{ExchangeClient, RegistryClient, SubmitOptions};
 
 /// What the exchange says of a day's trades: the manifest and the clearing's hash.
@@ -178,6 +179,20 @@ impl ExchangeDay {
         chunk_trades: usize,
     ) -> anyhow::Result<u64> {
         registry.open_day(crate::market::open_day(self.date())).await.context("opening the day")?;
+        self.settle_open(registry, exchange, chunk_trades).await
+    }
+
+    /// The same of a day that is open.
+    ///
+    /// # Errors
+    /// When a step is refused or not answered in time.
+    pub async fn settle_open(
+        &self,
+        registry: &RegistryClient,
+        exchange: &ExchangeClient,
+        chunk_trades: usize,
+    ) -> anyhow::Result<u64> {
+        announce_auctions(exchange, self.date(), &self.trades).await?;
         self.submit(exchange, chunk_trades, |_| {}).await?;
         self.confirm(registry, exchange).await?;
         let report = exchange.deliver_day(self.date(), 0, |_| {}).await.context("delivering")?;

@@ -8,8 +8,8 @@ use anyhow::{Context as _, bail, ensure};
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{DailyPrice, GetDailyPriceRequest, Trade};
 use registry_client::sample::{
-    DayFigures, DayOptions, HeldPlan, Population, SampleTrade, TopUp, fund, generate_day,
-    read_instrument_figures,
+    AuctionFigures, DayFigures, HeldPlan, Population, PublishedDay, SampleTrade, TopUp, fund,
+    read_published_days,
 };
 use registry_client::workflow::{
     AccountNumbers, DayPlan, LoadOptions, LoadProgress, LoadReport, SettleProgress, SettleReport,
@@ -23,8 +23,7 @@ pub const FIGURES: &str = "deploy/sample-days/figures.csv";
 /// One day with the firms that trade on it.
 #[derive(Clone, Debug)]
 pub struct SampleDay {
-    figures: DayFigures,
-    instrument: String,
+    published: PublishedDay,
     population: Population,
     trades: Vec<SampleTrade>,
     top_ups: Vec<TopUp>,
@@ -36,10 +35,10 @@ pub struct SampleDay {
 ///
 /// # Errors
 /// When the file is absent or malformed.
-pub fn published_days(repository: &Path) -> anyhow::Result<Vec<(String, DayFigures)>> {
+pub fn published_days(repository: &Path) -> anyhow::Result<Vec<PublishedDay>> {
     let path = repository.join(FIGURES);
     let file = File::open(&path).with_context(|| format!("opening {}", path.display()))?;
-    let table = read_instrument_figures(file);
+    let table = read_published_days(file);
     Ok(table.with_context(|| format!("reading {}", path.display()))?.rows)
 }
 
@@ -49,20 +48,15 @@ impl SampleDay {
     ///
     /// # Errors
     /// When no trades add up to the figures.
-    pub fn make(
-        figures: DayFigures,
-        firms: usize,
-        seed: u64,
-        instrument: &str,
-    ) -> anyhow::Result<Self> {
+    pub fn make(published: PublishedDay, firms: usize, seed: u64) -> anyhow::Result<Self> {
         let mut population = Population::generate(firms, seed);
-        let options = DayOptions { instrument: instrument.to_owned(), ..DayOptions::default() };
-        let trades = generate_day(&figures, &population, seed, &options)
+        let figures = &published.figures;
+        let trades = published
+            .generate(&population, seed, None)
             .with_context(|| format!("making the trades of {}", figures.date))?;
         let top_ups = fund(&mut population, &trades, HeldPlan::default())
             .with_context(|| format!("funding the trades of {}", figures.date))?;
-        let instrument = instrument.to_owned();
-        Ok(Self { figures, instrument, population, trades, top_ups, others: Vec::new() })
+        Ok(Self { published, population, trades, top_ups, others: Vec::new() })
     }
 
     /// The same day with trades of other instruments behind its own, among firms that can
@@ -75,13 +69,19 @@ impl SampleDay {
     /// What was published.
     #[must_use]
     pub fn figures(&self) -> &DayFigures {
-        &self.figures
+        &self.published.figures
+    }
+
+    /// What was published of its auctions.
+    #[must_use]
+    pub fn auctions(&self) -> AuctionFigures {
+        self.published.auctions
     }
 
     /// `YYYY-MM-DD`.
     #[must_use]
     pub fn date(&self) -> String {
-        self.figures.date.to_string()
+        self.figures().date.to_string()
     }
 
     /// The firms, funded.
@@ -112,9 +112,9 @@ impl SampleDay {
         run: &str,
         progress: impl Fn(LoadProgress),
     ) -> anyhow::Result<LoadReport> {
-        let mut options = LoadOptions::new(run, self.figures.previous_close_fen)
+        let mut options = LoadOptions::new(run, self.figures().previous_close_fen)
             .with_reserves_for(&self.population, &self.trades);
-        options.instrument.clone_from(&self.instrument);
+        options.instrument.clone_from(&self.published.instrument);
         load_population(officers, &self.population, &options, progress)
             .await
             .context("loading the firms")
@@ -167,10 +167,11 @@ impl SampleDay {
         reads: &ReadClient,
         report: &SettleReport,
     ) -> anyhow::Result<DailyPrice> {
-        let figures = &self.figures;
-        let line = must_show(reads, &self.instrument, figures).await?;
-        let mut tonnes = figures.listed_quantity_tco2e + figures.block_quantity_tco2e;
-        let mut fen = figures.listed_amount_fen + figures.block_amount_fen;
+        let PublishedDay { figures, auctions, .. } = &self.published;
+        let line = must_show(reads, &self.published).await?;
+        let mut tonnes =
+            figures.listed_quantity_tco2e + figures.block_quantity_tco2e + auctions.quantity_tco2e;
+        let mut fen = figures.listed_amount_fen + figures.block_amount_fen + auctions.amount_fen;
         for trade in &self.others {
             tonnes += trade.quantity_tco2e;
             fen += trade.quantity_tco2e * parse_fen(&trade.price_yuan)?;
@@ -188,14 +189,11 @@ impl SampleDay {
 ///
 /// # Errors
 /// Names each figure that differs.
-pub async fn must_show(
-    reads: &ReadClient,
-    instrument: &str,
-    figures: &DayFigures,
-) -> anyhow::Result<DailyPrice> {
+pub async fn must_show(reads: &ReadClient, published: &PublishedDay) -> anyhow::Result<DailyPrice> {
+    let PublishedDay { instrument, figures, auctions, .. } = published;
     let date = figures.date.to_string();
     let request = GetDailyPriceRequest {
-        instrument: instrument.to_owned(),
+        instrument: instrument.clone(),
         date: date.clone(),
         ..Default::default()
     };
@@ -205,6 +203,8 @@ pub async fn must_show(
         [session.open_fen, session.high_fen, session.low_fen].map(format_fen)
     });
     let [open, high, low] = prices;
+    // A node of an earlier release says nothing of auctions.
+    let auction_yuan = if line.auction_yuan.is_empty() { "0.00" } else { &line.auction_yuan };
     let rows = [
         (
             "previous close",
@@ -219,6 +219,8 @@ pub async fn must_show(
         ("listed yuan", format_fen(figures.listed_amount_fen), line.listed_yuan.clone()),
         ("block tonnes", figures.block_quantity_tco2e.to_string(), line.block_tco2e.to_string()),
         ("block yuan", format_fen(figures.block_amount_fen), line.block_yuan.clone()),
+        ("auctioned tonnes", auctions.quantity_tco2e.to_string(), line.auction_tco2e.to_string()),
+        ("auctioned yuan", format_fen(auctions.amount_fen), auction_yuan.to_owned()),
     ];
     must_agree(&format!("{instrument} on {date}"), &rows)?;
     ensure!(line.settled, "the price line of {date} is not settled");

@@ -9,7 +9,7 @@ use registry_chaos_tests::cluster::{find_binary, repository_root};
 use registry_chaos_tests::sample_day::{FIGURES, must_show};
 use registry_chaos_tests::scratch::{self, LeftRunning};
 use registry_client::proto::{Candle, ListCandlesRequest};
-use registry_client::sample::read_instrument_figures;
+use registry_client::sample::read_published_days;
 use registry_client::{Cluster, Identity, ReadClient};
 use tokio::process::Command;
 
@@ -21,6 +21,15 @@ const BROUGHT: &str = "\
 2024/3/4,CEA22,50,50,50,50,50,10,500,0,0
 2024/3/5,CEA22,50,51,51,51,51,20,1020,0,0
 2024/3/5,CEA21,70,70,72,70,71,3000,213000,100000,6900000
+";
+
+/// Made up, like those above: auctions on the busiest day and on another, and after each of two
+/// gaps a previous close that no days lead to.
+const WITH_AUCTIONS: &str = "\
+date,previous_close_yuan,open_yuan,high_yuan,low_yuan,close_yuan,listed_tco2e,listed_yuan,block_tco2e,block_yuan,instrument,auction_tco2e,auction_yuan
+2025-03-03,50.00,50.00,50.00,50.00,50.00,10,500.00,0,0.00,CEA-2023,1000,48000.07
+2025-03-05,80.00,80.00,80.00,80.00,80.00,20,1600.00,0,0.00,CEA-2023,130000,9999999.99
+2025-03-07,40.00,,,,40.00,0,0.00,0,0.00,CEA-2023,0,0.00
 ";
 
 async fn demo(folder: &Path, options: &[&str]) -> anyhow::Result<Output> {
@@ -41,8 +50,8 @@ async fn kept(folder: &Path, options: &[&str]) -> anyhow::Result<(ReadClient, St
     let identity = Identity::from_pki(&folder.join("work/pki"), "registry-officer-1")?;
     let reads = ReadClient::new(Cluster::new([node], identity).connector()?);
     let published = fs::read_to_string(folder.join("work/published-days.csv"))?;
-    for (instrument, figures) in read_instrument_figures(published.as_bytes())?.rows {
-        must_show(&reads, &instrument, &figures).await?;
+    for day in read_published_days(published.as_bytes())?.rows {
+        must_show(&reads, &day).await?;
     }
     Ok((reads, published))
 }
@@ -78,6 +87,20 @@ async fn days_that_are_brought_are_settled() -> anyhow::Result<()> {
     let candles = candles(&reads, "CEA-2022").await?;
     let dates: Vec<&str> = candles.iter().map(|candle| candle.date.as_str()).collect();
     assert_eq!(dates, ["2024-03-04", "2024-03-05", "2024-03-07", "2024-03-08"]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn days_are_settled_with_their_auctions_and_across_gaps() -> anyhow::Result<()> {
+    let folder = scratch::folder("demo-auctions")?;
+    let _left = LeftRunning(folder.join("work"));
+    fs::create_dir_all(&folder)?;
+    fs::write(folder.join("days.csv"), WITH_AUCTIONS)?;
+    let (reads, published) = kept(&folder, &["--figures", "days.csv"]).await?;
+    assert_eq!(published, WITH_AUCTIONS);
+    let candles = candles(&reads, "CEA-2023").await?;
+    let tonnes: Vec<i64> = candles.iter().map(|candle| candle.volume_tco2e).collect();
+    assert_eq!(tonnes, [1_010, 130_020, 0]);
     Ok(())
 }
 

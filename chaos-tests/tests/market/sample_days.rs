@@ -3,11 +3,16 @@
 use std::time::Duration;
 
 use registry_chaos_tests::books::Books;
-use registry_chaos_tests::cluster::{Cluster, Layout, repository_root};
-use registry_chaos_tests::sample_day::{SampleDay, published_days};
+use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command, repository_root};
+use registry_chaos_tests::sample_day::{SampleDay, must_show, published_days};
 use registry_chaos_tests::scratch;
 use registry_client::amount::parse_signed_fen;
-use registry_client::proto::{Consistency, DayState, ListBanksRequest, TradeStatus};
+use registry_client::proto::{
+    Consistency, DayState, ListAuctionsRequest, ListBanksRequest, TradeStatus,
+};
+use registry_client::sample::read_published_days;
+
+use super::words;
 
 const FIRMS: usize = 300;
 const DEADLINE: Duration = Duration::from_secs(60);
@@ -31,8 +36,8 @@ const DATES: [&str; 12] = [
 /// The days are weeks apart, so each trades an instrument of its own, whose
 /// reference price is the close published for the trading day before.
 const INSTRUMENTS: [&str; 12] = [
-    "CEA-2019", "CEA-2020", "CEA-2021", "CEA-2022", "CEA-2023", "CEA-2024", "CEA-2025", "CEA-2026",
-    "CEA-2027", "CEA-2028", "CEA-2029", "CEA-2030",
+    "CEA-2020", "CEA-2021", "CEA-2022", "CEA-2023", "CEA-2024", "CEA-2025", "CEA-2026", "CEA-2027",
+    "CEA-2028", "CEA-2029", "CEA-2030", "CEA-2031",
 ];
 
 #[tokio::test(flavor = "multi_thread")]
@@ -42,11 +47,11 @@ async fn every_published_day_settles_to_its_published_figures() -> anyhow::Resul
     let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
     let officers = cluster.officers()?;
     let published = published_days(&repository_root())?;
-    let published: Vec<_> = published.into_iter().map(|(_, figures)| figures).collect();
-    assert_eq!(published.iter().map(|figures| figures.date.to_string()).collect::<Vec<_>>(), DATES);
+    assert_eq!(published.iter().map(|day| day.figures.date.to_string()).collect::<Vec<_>>(), DATES);
 
-    for (seed, (figures, instrument)) in published.into_iter().zip(INSTRUMENTS).enumerate() {
-        let day = SampleDay::make(figures, FIRMS, seed as u64, instrument)?;
+    for (seed, (mut day, instrument)) in published.into_iter().zip(INSTRUMENTS).enumerate() {
+        instrument.clone_into(&mut day.instrument);
+        let day = SampleDay::make(day, FIRMS, seed as u64)?;
         let date = day.date();
         let loaded = day.load(&officers, &date, |_| {}).await?;
         let mut expected =
@@ -78,5 +83,44 @@ async fn every_published_day_settles_to_its_published_figures() -> anyhow::Resul
         assert_eq!(interbank.sum::<i64>(), 0, "{date}");
         cluster.agreed_state(DEADLINE).await?;
     }
+    Ok(())
+}
+
+/// The figures are made up: no published day with an auction is among our sources.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_day_with_an_auction_goes_through_the_commands_to_the_fen() -> anyhow::Result<()> {
+    const MADE_UP: &str = "\
+日期,品种,前收盘价,开盘价,最高价,最低价,收盘价,挂牌成交量,挂牌成交额,大宗成交量,大宗成交额,单向竞价成交量,单向竞价成交额
+2025/3/4,CEA24,70,70,72,70,71,3000,213000,100000,6900000,130000,5200123.45
+";
+    let plan = scratch::plan("sample-auction", Layout::DualCity, |_| {})?;
+    let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
+    let folder = cluster.plan().work_dir();
+    std::fs::write(folder.join("figures.csv"), MADE_UP)?;
+    let settle = "settle-day --date 2025-03-04 --trades day.xlsx --cover-shortfall \
+                  --registry-identity pki/registry-officer-1 --exchange-identity pki/exchange-sh";
+    for line in [
+        "generate-population --firms 20 --out firms.csv",
+        "generate-day --figures figures.csv --population firms.csv --out trades.csv \
+         --funded-population funded.csv",
+        "load-population --population funded.csv --trades trades.csv --trades-out day.xlsx \
+         --instrument CEA-2024 --reference-price 70 --checker-identity pki/registry-officer-2",
+        settle,
+        settle,
+    ] {
+        let mut command = registryctl_command()?;
+        command.current_dir(folder).args(words(line));
+        command.args(["--identity", "pki/registry-officer-1", "--endpoints"]);
+        let done = command.arg(cluster.plan().endpoints().join(",")).output().await?;
+        assert!(done.status.success(), "{line}: {}", String::from_utf8_lossy(&done.stderr));
+    }
+    let registry = cluster.registry()?;
+    let line =
+        must_show(registry.reads(), &read_published_days(MADE_UP.as_bytes())?.rows[0]).await?;
+    assert_eq!((line.auction_tco2e, line.auction_yuan.as_str()), (130_000, "5200123.45"));
+    assert!(registry.reads().all_trades("2025-03-04", TradeStatus::Held).await?.is_empty());
+    let request = ListAuctionsRequest { date: "2025-03-04".to_owned(), ..Default::default() };
+    let auctions = registry.reads().list_auctions(request).await?.auctions;
+    assert_eq!(auctions.iter().map(|of| of.traded_tco2e).collect::<Vec<_>>(), [130_000]);
     Ok(())
 }

@@ -12,7 +12,7 @@ use super::money::yuan;
 use super::rules::{self, volume_weighted_average_fen};
 use super::trade::{SampleTrade, TradeKind, is_instrument};
 
-const WITH_INSTRUMENT: &[Column] = &[
+pub(super) const WITH_AUCTIONS: &[Column] = &[
     Column::needed("date", &["日期", "交易日期", "交易日"], Holds::Date),
     Column::needed("previous_close_yuan", &["前收盘价", "昨收盘价", "前收盘"], Holds::Yuan),
     Column::optional("open_yuan", &["开盘价"], Holds::Yuan),
@@ -25,7 +25,10 @@ const WITH_INSTRUMENT: &[Column] = &[
     Column::needed("block_yuan", &["大宗协议成交额", "大宗成交额"], Holds::Yuan),
     Column::needed("instrument", &["交易品种", "品种", "产品", "产品代码"], Holds::Code)
         .or_absent(),
+    Column::optional("auction_tco2e", &["单向竞价成交量"], Holds::Tonnes).or_absent(),
+    Column::optional("auction_yuan", &["单向竞价成交额"], Holds::Yuan).or_absent(),
 ];
+pub(super) const WITH_INSTRUMENT: &[Column] = WITH_AUCTIONS.split_at(WITH_AUCTIONS.len() - 2).0;
 const COLUMNS: &[Column] = WITH_INSTRUMENT.split_at(WITH_INSTRUMENT.len() - 1).0;
 
 /// What the market publishes of one trading day. Prices in fen per tonne,
@@ -63,7 +66,7 @@ pub struct SessionPrices {
 }
 
 impl DayFigures {
-    /// The figures that a day's trades, given in order, add up to.
+    /// The figures that a day's trades, given in order, add up to; auctions are in none of them.
     #[must_use]
     pub fn of_trades(date: Date, previous_close_fen: i64, trades: &[SampleTrade]) -> Self {
         let mut figures = Self {
@@ -98,6 +101,7 @@ impl DayFigures {
                         figures.block_quantity_tco2e.saturating_add(trade.quantity_tco2e);
                     figures.block_amount_fen = figures.block_amount_fen.saturating_add(amount_fen);
                 }
+                TradeKind::Auction => {}
             }
         }
         let average =
@@ -149,24 +153,31 @@ pub fn read_figure_table<R: Read>(input: R) -> Result<Table<DayFigures>, Fault> 
 
 /// Reads published figures with their instrument, one day of one instrument a row, in the file's
 /// order. A file without the column `instrument` is of [`DEFAULT_INSTRUMENT`]. The exchange's
-/// codes arrive as the registry's: `CEA` as `CEA-2020`, `CEA24` as `CEA-2024`.
+/// codes arrive as the registry's: `CEA` as `CEA-2020`, `CEA24` as `CEA-2024`. Auctions are
+/// not read: see [`super::read_published_days`].
 ///
 /// # Errors
 /// As [`read_figures`]; a date that comes twice with one instrument.
 pub fn read_instrument_figures<R: Read>(input: R) -> Result<Table<(String, DayFigures)>, Fault> {
     let mut seen = BTreeSet::new();
-    registry_tables::read(input, WITH_INSTRUMENT, |row| {
-        let figures = read_row(row)?;
-        let instrument = read_instrument(row)?;
-        if !seen.insert((figures.date, instrument.clone())) {
-            let remedy = match row.text("instrument") {
-                "" => "give every day one row, or add the column instrument; this day stands above",
-                _ => "give every day one row for each instrument; this one stands above",
-            };
-            return Err(row.refuse("date", remedy));
-        }
-        Ok((instrument, figures))
-    })
+    registry_tables::read(input, WITH_INSTRUMENT, |row| read_new_row(row, &mut seen))
+}
+
+/// A row whose day and instrument are not among those seen.
+pub(super) fn read_new_row(
+    row: &Row<'_>,
+    seen: &mut BTreeSet<(Date, String)>,
+) -> Result<(String, DayFigures), Fault> {
+    let figures = read_row(row)?;
+    let instrument = read_instrument(row)?;
+    if !seen.insert((figures.date, instrument.clone())) {
+        let remedy = match row.text("instrument") {
+            "" => "give every day one row, or add the column instrument; this day stands above",
+            _ => "give every day one row for each instrument; this one stands above",
+        };
+        return Err(row.refuse("date", remedy));
+    }
+    Ok((instrument, figures))
 }
 
 fn read_instrument(row: &Row<'_>) -> Result<String, Fault> {
@@ -266,7 +277,7 @@ pub fn write_instrument_figures<W: Write>(
     Ok(())
 }
 
-fn cells(day: &DayFigures) -> [String; COLUMNS.len()] {
+pub(super) fn cells(day: &DayFigures) -> [String; COLUMNS.len()] {
     let price = |of: fn(&SessionPrices) -> i64| {
         day.session.as_ref().map_or(String::new(), |s| yuan(of(s).into()))
     };

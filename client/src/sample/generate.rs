@@ -1,6 +1,6 @@
 //! A day's trades from its published figures.
 
-use time::{OffsetDateTime, Time};
+use time::{Date, OffsetDateTime, Time};
 
 use super::block::block_fills;
 use super::figures::DayFigures;
@@ -150,9 +150,7 @@ pub fn generate_day(
     // Stable: listed trades of the same millisecond keep their order.
     timed.sort_by_key(|(time_of_day_ms, _, _)| *time_of_day_ms);
 
-    let midnight_ms = OffsetDateTime::new_in_offset(figures.date, Time::MIDNIGHT, BEIJING)
-        .unix_timestamp()
-        * 1_000;
+    let midnight_ms = midnight_ms(figures.date);
     let mut parties = Parties::new(population, random("parties"));
     let trades = timed.into_iter().zip(1..).map(|((time_of_day_ms, kind, fill), trade_number)| {
         let (buyer, seller) = parties.pair();
@@ -171,6 +169,11 @@ pub fn generate_day(
         }
     });
     Ok(trades.collect())
+}
+
+/// When a day begins in Beijing.
+pub(super) fn midnight_ms(date: Date) -> i64 {
+    OffsetDateTime::new_in_offset(date, Time::MIDNIGHT, BEIJING).unix_timestamp() * 1_000
 }
 
 /// Keeps the arithmetic below far from overflow, for figures that come from
@@ -192,7 +195,11 @@ fn check_magnitudes(figures: &DayFigures) -> Result<(), GenerateError> {
 }
 
 /// Gives the fills times in trading hours, in their order.
-fn at_times(kind: TradeKind, fills: Vec<Fill>, random: &mut Random) -> Vec<(i64, TradeKind, Fill)> {
+pub(super) fn at_times(
+    kind: TradeKind,
+    fills: Vec<Fill>,
+    random: &mut Random,
+) -> Vec<(i64, TradeKind, Fill)> {
     let mut times: Vec<i64> = fills
         .iter()
         .map(|_| match random.between(0, 2 * SESSION_MS - 1) {

@@ -5,9 +5,11 @@
 //! holds it against the market's rules; [`Population`] makes the banks and
 //! firms; [`generate_day`] makes trades whose totals and prices are exactly
 //! the published ones; [`fund()`] gives the firms what they need to deliver
-//! them, save for a chosen few. Everything is a pure function of its inputs,
+//! them, save for a chosen few. A [`PublishedDay`] is such a row with its
+//! instrument and its auctions. Everything is a pure function of its inputs,
 //! in integers only: a seed gives the same day for ever, on every machine.
 
+mod auction;
 mod block;
 mod cells;
 mod figures;
@@ -18,6 +20,7 @@ mod listed;
 mod money;
 mod names;
 mod population;
+mod published;
 mod rules;
 mod trade;
 pub mod uscc;
@@ -26,7 +29,10 @@ pub mod uscc;
 mod fund_tests;
 #[cfg(test)]
 mod generate_tests;
+#[cfg(test)]
+mod published_tests;
 
+pub use auction::AuctionFigures;
 pub use cells::{SampleFileError, credit_code};
 pub use figures::{
     DayFigures, SessionPrices, read_figure_table, read_figures, read_instrument_figures,
@@ -38,5 +44,6 @@ pub use generate::{
 };
 pub use names::{SETTLEMENT_BANKS, SettlementBank};
 pub use population::{DEFAULT_FIRM_COUNT, Firm, Population};
+pub use published::{PublishedDay, read_published_days, write_published_days};
 pub use rules::contradictions;
 pub use trade::{BEIJING, SampleTrade, TradeKind, read_trade_table, read_trades, write_trades};

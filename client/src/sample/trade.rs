@@ -23,9 +23,11 @@ const COLUMNS: &[Column] = &[
     Column::needed("price_yuan", &["成交价", "成交价格", "价格", "单价", "price"], Holds::Yuan),
     Column::needed("traded_at", &["成交时间", "交易时间"], Holds::Moment),
 ];
+/// The numbers are the exchange's codes.
 const KINDS: &[(&str, &[&str])] = &[
-    ("listed", &["挂牌协议", "挂牌", "挂牌协议交易"]),
-    ("block", &["大宗协议", "大宗", "大宗协议交易"]),
+    ("listed", &["挂牌协议", "挂牌", "挂牌协议交易", "10"]),
+    ("block", &["大宗协议", "大宗", "大宗协议交易", "20"]),
+    ("auction", &["单向竞价", "单向竞价交易", "21"]),
 ];
 
 /// Beijing time, in which the market's days begin and end.
@@ -38,6 +40,8 @@ pub enum TradeKind {
     Listed,
     /// Block (大宗): 100,000 t or more, within 30 % of the previous close.
     Block,
+    /// One-way auction (单向竞价): of any size, within the prices of its notice.
+    Auction,
 }
 
 /// One trade as the exchange would send it.
@@ -45,7 +49,7 @@ pub enum TradeKind {
 pub struct SampleTrade {
     /// The exchange's number, unique in the day.
     pub trade_number: u64,
-    /// Listed or block.
+    /// How it was made.
     pub kind: TradeKind,
     /// Such as `CEA-2020`.
     pub instrument: String,
@@ -112,7 +116,11 @@ fn read_row(row: &Row<'_>) -> Result<SampleTrade, Fault> {
         kind: match row.text("kind") {
             "listed" => TradeKind::Listed,
             "block" => TradeKind::Block,
-            _ => return Err(row.refuse("kind", "write listed (挂牌协议) or block (大宗协议)")),
+            "auction" => TradeKind::Auction,
+            _ => {
+                let remedy = "write listed (挂牌协议), block (大宗协议) or auction (单向竞价)";
+                return Err(row.refuse("kind", remedy));
+            }
         },
         instrument: instrument.to_owned(),
         buyer_account: row.id("buyer_account")?,
@@ -144,6 +152,7 @@ pub fn write_trades<W: Write>(output: W, trades: &[SampleTrade]) -> Result<(), S
         let kind = match trade.kind {
             TradeKind::Listed => "listed",
             TradeKind::Block => "block",
+            TradeKind::Auction => "auction",
         };
         writer.write_record([
             trade.trade_number.to_string().as_str(),
@@ -258,13 +267,34 @@ mod tests {
     }
 
     #[test]
+    fn a_kind_has_its_word_its_chinese_name_and_the_exchanges_code() {
+        let kinds = [
+            (TradeKind::Listed, ["listed", "挂牌协议", "10"]),
+            (TradeKind::Block, ["block", "大宗协议", "20"]),
+            (TradeKind::Auction, ["auction", "单向竞价", "21"]),
+        ];
+        for (kind, names) in kinds {
+            for name in names {
+                let mut fields = GOOD;
+                fields[1] = name;
+                let trades = read(&fields).expect(name);
+                assert_eq!(trades[0].kind, kind, "{name}");
+                let mut text = Vec::new();
+                write_trades(&mut text, &trades).unwrap();
+                assert!(String::from_utf8_lossy(&text).contains(&format!("\n1,{},", names[0])));
+            }
+        }
+    }
+
+    #[test]
     fn every_bad_field_is_named() {
         let cases = [
             (0, "0", "write a whole number of at least 1"),
             (0, "-1", "write a whole number of at least 1"),
             (0, "1.5", "write a whole number of at least 1"),
             (0, "9223372036854775808", "write a whole number of at least 1"),
-            (1, "auction", "write listed"),
+            (1, "swap", "write listed"),
+            (1, "22", "write listed"),
             (2, "CEA", "write an instrument"),
             (2, "CEA-20", "write an instrument"),
             (3, "0", "write a whole number of at least 1"),

@@ -1,6 +1,7 @@
 //! Whole jobs made of many calls. Each can be run again after it was cut
 //! short and goes on where the registry stands.
 
+mod auctions;
 mod compare;
 mod held;
 mod load;
@@ -13,6 +14,7 @@ mod settle;
 mod settle_tests;
 mod wire;
 
+pub use auctions::announce_auctions;
 pub use held::{HeldTrade, TopUp, TopUpKind, TopUps};
 pub use load::{AccountNumbers, LoadOptions, LoadProgress, LoadReport, load_population};
 pub use plan::{DayPlan, SettleProgress, SettleReport, Stage};

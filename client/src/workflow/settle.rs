@@ -10,6 +10,7 @@ use registry_proto::registry::{
     OpenDayRequest, SubmitManifestRequest, Trade,
 };
 
+use super::auctions::announce_auctions;
 use super::compare::{PlanBooks, state_name};
 use super::held::{self, HeldTrade, TopUp, TopUps};
 use super::plan::{DayPlan, SettleProgress, SettleReport, Stage};
@@ -18,7 +19,8 @@ use crate::amount::format_fen;
 use crate::{ExchangeClient, RegistryClient, SubmitOptions};
 
 /// Settles one day: open, chunks, manifest, clear, compare, confirm, deliver,
-/// top up and retry what is held, statements, final.
+/// top up and retry what is held, statements, final. Trades of auctions get their
+/// notices from [`announce_auctions`].
 ///
 /// Before every step the day is compared with the plan, so that neither is a
 /// day with other trades changed nor its end reported as this plan's.
@@ -140,6 +142,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
         let total = self.books.totals.trade_count;
         let chunk_trades = self.plan.chunk_trades.max(1);
         let started = self.start(Stage::Submit, 0, total);
+        announce_auctions(self.exchange, &self.plan.date, &self.plan.trades).await?;
         let options = SubmitOptions {
             run: self.plan.run.clone(),
             in_flight: self.plan.in_flight,

@@ -54,6 +54,7 @@ pub fn wire_trade(trade: &SampleTrade) -> Trade {
         kind: match trade.kind {
             sample::TradeKind::Listed => TradeKind::Listed,
             sample::TradeKind::Block => TradeKind::Block,
+            sample::TradeKind::Auction => TradeKind::Auction,
         }
         .into(),
         instrument: trade.instrument.clone(),

@@ -112,7 +112,7 @@ async fn settle(
     let shown = history.shown().clone();
     let date = shown.figures.date.to_string();
     console.heading(&format!("The firms and trades of {date}, made from seed {}", settings.seed));
-    let day = SampleDay::make(shown.figures, settings.firms, settings.seed, &shown.instrument)?;
+    let day = SampleDay::make(shown.day(), settings.firms, settings.seed)?;
     let others = history.trades_behind(&date, day.trades().len())?;
     let day = day.beside(others);
     let firms = day.population().firms().len();

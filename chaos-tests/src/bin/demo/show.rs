@@ -171,6 +171,10 @@ pub(crate) fn prices(console: &mut Console, day: &SampleDay, line: &DailyPrice) 
     let header =
         ["", "open", "high", "low", "close", "listed t", "listed yuan", "block t", "block yuan"];
     console.table(&header, rows.to_vec());
+    if day.auctions().quantity_tco2e > 0 {
+        let (tonnes, yuan) = (grouped(line.auction_tco2e), grouped(&line.auction_yuan));
+        console.say(&format!("  and by auction {tonnes} t for {yuan} yuan, as published"));
+    }
 }
 
 /// What each node holds.

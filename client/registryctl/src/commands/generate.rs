@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::Args;
 use registry_client::sample::{
-    DEFAULT_FIRM_COUNT, DEFAULT_INSTRUMENT, DayFigures, DayOptions, HeldPlan, Population, fund,
-    generate_day, read_instrument_figures,
+    DEFAULT_FIRM_COUNT, DEFAULT_INSTRUMENT, HeldPlan, Population, PublishedDay, fund,
+    read_published_days,
 };
 
 use super::{files, notes};
@@ -76,43 +76,42 @@ impl GeneratePopulation {
 }
 
 impl GenerateDay {
-    /// The figures that are asked for, and the instrument of their trades.
-    fn row(&self) -> Result<(String, DayFigures)> {
+    /// The figures that are asked for, under the instrument of their trades.
+    fn row(&self) -> Result<PublishedDay> {
         let (file, date) = (self.figures.display(), self.date.as_deref());
-        let mut rows = files::table(&self.figures, read_instrument_figures)?.rows;
-        let names_others = rows.iter().any(|(instrument, _)| instrument != DEFAULT_INSTRUMENT);
-        rows.retain(|(_, day)| date.is_none_or(|date| day.date.to_string() == date));
-        let Some(date) = rows.first().map(|(_, day)| day.date) else {
+        let mut rows = files::table(&self.figures, read_published_days)?.rows;
+        let names_others = rows.iter().any(|day| day.instrument != DEFAULT_INSTRUMENT);
+        rows.retain(|day| date.is_none_or(|date| day.figures.date.to_string() == date));
+        let Some(date) = rows.first().map(|day| day.figures.date) else {
             bail!("{} has no row for {}", file, date.unwrap_or("any day"));
         };
-        if rows.iter().any(|(_, day)| day.date != date) {
+        if rows.iter().any(|day| day.figures.date != date) {
             bail!("{} has several days; choose one: --date", file);
         }
-        let named: Vec<&str> = rows.iter().map(|(instrument, _)| instrument.as_str()).collect();
+        let named: Vec<&str> = rows.iter().map(|day| day.instrument.as_str()).collect();
         let named = named.join(", ");
         let asked = self.instrument.as_ref();
-        rows.retain(|(instrument, _)| {
+        rows.retain(|day| {
             // Files without the column are made into any instrument, and so are days that had none.
-            named == DEFAULT_INSTRUMENT || asked.is_none_or(|asked| asked == instrument)
+            named == DEFAULT_INSTRUMENT || asked.is_none_or(|asked| *asked == day.instrument)
         });
-        let [(instrument, figures)] = rows.as_slice() else {
+        let [day @ PublishedDay { instrument, .. }] = rows.as_slice() else {
             bail!("on {date}, {file} has figures of {named}; choose among these: --instrument");
         };
         let asked = asked.unwrap_or(instrument);
         if names_others && asked != instrument {
             notes::tell(&format!("the figures of {instrument} are made into trades of {asked}"));
         }
-        Ok((asked.clone(), figures.clone()))
+        Ok(PublishedDay::new(asked, day.figures.clone()).with_auctions(day.auctions))
     }
 
     pub(crate) fn run(&self) -> Result<Page> {
-        let (instrument, figures) = self.row()?;
+        let day = self.row()?;
         let mut population = files::population(&self.population)?;
-        let options = DayOptions { instrument, listed_trades: self.listed_trades };
-        let trades = generate_day(&figures, &population, self.seed, &options)?;
+        let trades = day.generate(&population, self.seed, self.listed_trades)?;
         files::write_trade_file(&self.out, &trades)?;
         let mut record = Record::default()
-            .with("date", figures.date.to_string())
+            .with("date", day.figures.date.to_string())
             .with("trades", trades.len())
             .with("file", self.out.display().to_string());
         if let Some(path) = &self.funded_population {

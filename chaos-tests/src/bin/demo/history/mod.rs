@@ -19,10 +19,13 @@ use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, link_control, repository_root};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::link::{Command, Links};
+use registry_chaos_tests::market::open_day;
 use registry_chaos_tests::pledging::recent_trading_days;
 use registry_chaos_tests::sample_day::{FIGURES, must_show};
-use registry_client::proto::{Account, Trade};
-use registry_client::sample::{Population, write_instrument_figures};
+use registry_client::amount::format_fen;
+use registry_client::proto::controlled_command::Command as Controlled;
+use registry_client::proto::{Account, PreviousClose, Trade};
+use registry_client::sample::{Population, write_published_days};
 use registry_client::workflow::{AccountNumbers, wire_trades};
 use registry_client::{ReadClient, TwoOfficers};
 use registry_core::random::Random;
@@ -92,10 +95,17 @@ impl History {
             traders: &traders,
             seed: settings.seed,
         };
+        let days = plan.days()?;
+        let gaps = days.values().flatten().filter(|line| line.follows_gap).map(|line| {
+            let (instrument, figures) = (&line.day.instrument, &line.day.figures);
+            let (date, price) = (figures.date, format_fen(figures.previous_close_fen));
+            format!("no days lead {instrument} to {price}, its previous close on {date}: two officers set it")
+        });
+        let notes = published.notes.into_iter().chain(gaps).collect();
         Ok(Self {
-            days: plan.days()?,
+            days,
             shown,
-            notes: published.notes,
+            notes,
             acts: last_days.first_chunk().filter(|_| !is_brought).cloned(),
             traders,
             accounts: AccountNumbers::default(),
@@ -135,6 +145,9 @@ impl History {
         self.settle(console, cluster, earlier).await?;
         if self.days.get(&date).is_some_and(|lines| lines.len() > 1) {
             self.supply(&officers, date).await?;
+        }
+        if self.days[&date].iter().any(|line| line.follows_gap) {
+            self.open(&officers, date).await?;
         }
         Ok(())
     }
@@ -178,7 +191,8 @@ impl History {
             self.supply(&officers, *date).await?;
             let text = date.to_string();
             let day = ExchangeDay::new(&text, self.trades_behind(&text, 0)?)?;
-            let settled = day.settle(officers.maker(), &exchange, CHUNK_TRADES).await;
+            self.open(&officers, *date).await?;
+            let settled = day.settle_open(officers.maker(), &exchange, CHUNK_TRADES).await;
             let delivered = settled.with_context(|| format!("settling {date}"))?;
             let made = day.sums().trade_count();
             ensure!(delivered == made, "{delivered} of {made} trades of {date} delivered");
@@ -194,10 +208,27 @@ impl History {
         Ok(())
     }
 
+    /// Opens a day, and sets the previous close of the instruments that return after a gap.
+    async fn open(&self, officers: &TwoOfficers, date: Date) -> anyhow::Result<()> {
+        let opened = officers.maker().open_day(open_day(&date.to_string())).await;
+        opened.with_context(|| format!("opening {date}"))?;
+        for Line { day, .. } in self.days[&date].iter().filter(|line| line.follows_gap) {
+            let close = PreviousClose {
+                date: date.to_string(),
+                instrument: day.instrument.clone(),
+                price_yuan: format_fen(day.figures.previous_close_fen),
+                document: PUBLISHED_FILE.to_owned(),
+            };
+            let set = officers.carry_out("", Controlled::PreviousClose(close)).await;
+            set.with_context(|| format!("setting the previous close of {date}"))?;
+        }
+        Ok(())
+    }
+
     /// Makes ready the instruments that first trade on this day.
     async fn supply(&mut self, officers: &TwoOfficers, date: Date) -> anyhow::Result<()> {
         for line in &self.days[&date] {
-            if self.supplied.insert(line.instrument.clone()) {
+            if self.supplied.insert(line.day.instrument.clone()) {
                 traders::supply(officers, &self.traders, &self.accounts, &self.days, line).await?;
             }
         }
@@ -206,7 +237,7 @@ impl History {
 
     async fn must_be_on_the_board(&self, reads: &ReadClient, date: Date) -> anyhow::Result<()> {
         for line in self.days[&date].iter().filter(|line| line.is_published) {
-            must_show(reads, &line.instrument, &line.figures).await?;
+            must_show(reads, &line.day).await?;
         }
         Ok(())
     }
@@ -233,11 +264,10 @@ impl History {
     /// Writes [`PUBLISHED_FILE`].
     pub(crate) fn write_published(&self, work_dir: &Path) -> anyhow::Result<()> {
         let published = self.lines().filter(|line| line.is_published);
-        let rows: Vec<_> =
-            published.map(|line| (line.instrument.clone(), line.figures.clone())).collect();
+        let rows: Vec<_> = published.map(|line| line.day.clone()).collect();
         let path = work_dir.join(PUBLISHED_FILE);
         let writing = || format!("writing {}", path.display());
-        write_instrument_figures(File::create(&path).with_context(writing)?, &rows)
+        write_published_days(File::create(&path).with_context(writing)?, &rows)
             .with_context(writing)
     }
 

@@ -5,9 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use registry_client::amount::format_fen;
-use registry_client::sample::{
-    DayFigures, DayOptions, GenerateError, Population, SampleTrade, generate_day,
-};
+use registry_client::sample::{DayFigures, GenerateError, Population, PublishedDay, SampleTrade};
 use registry_core::random::Random;
 use time::Date;
 
@@ -21,9 +19,10 @@ const LISTED_TRADES: u64 = 12;
 /// What one instrument does on one day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Line {
-    pub(super) instrument: String,
-    pub(super) figures: DayFigures,
+    pub(super) day: PublishedDay,
     pub(super) is_published: bool,
+    /// No days lead to its previous close: two officers set it.
+    pub(super) follows_gap: bool,
     /// None for the day that is shown step by step: it has firms and trades of its own.
     pub(super) trades: Vec<SampleTrade>,
 }
@@ -56,13 +55,18 @@ impl Plan<'_> {
         let taken: BTreeSet<Date> = days.keys().copied().collect();
         for (instrument, rows) in by_instrument {
             for figures in self.generated(instrument, &rows, &taken)? {
+                let (date, day) = (figures.date, PublishedDay::new(instrument, figures));
                 let trades = self
-                    .trades(instrument, &figures)
-                    .with_context(|| format!("generating {instrument} on {}", figures.date))?;
-                let instrument = instrument.to_owned();
-                let line = Line { instrument, figures, is_published: false, trades };
-                days.entry(line.figures.date).or_default().push(line);
+                    .trades(&day)
+                    .with_context(|| format!("generating {instrument} on {date}"))?;
+                let line = Line { day, is_published: false, follows_gap: false, trades };
+                days.entry(date).or_default().push(line);
             }
+        }
+        let mut closes = BTreeMap::new();
+        for Line { day, follows_gap, .. } in days.values_mut().flatten() {
+            let before = closes.insert(day.instrument.clone(), day.figures.close_fen);
+            *follows_gap = before.is_some_and(|fen| fen != day.figures.previous_close_fen);
         }
         Ok(days)
     }
@@ -74,7 +78,7 @@ impl Plan<'_> {
             let remedy = "correct the date, or take the row out";
             return Err(self.published.refuse(row, "date", &cause, remedy));
         }
-        let trades = self.trades(&row.instrument, &row.figures).map_err(|error| {
+        let trades = self.trades(&row.day()).map_err(|error| {
             let cause = match error {
                 GenerateError::Contradiction(found) => found.join("; "),
                 GenerateError::TooManyTrades { .. } => {
@@ -88,9 +92,9 @@ impl Plan<'_> {
             self.published.refuse(row, column, &cause, remedy)
         })?;
         Ok(Line {
-            instrument: row.instrument.clone(),
-            figures: row.figures.clone(),
+            day: row.day(),
             is_published: true,
+            follows_gap: false,
             trades: if row == self.shown { Vec::new() } else { trades },
         })
     }
@@ -122,10 +126,11 @@ impl Plan<'_> {
             let of_recent = dates.partition_point(|date| *date >= since);
             dates.truncate(easy_days(from_fen, to_fen).max(of_recent));
             dates.reverse();
-            if !reaches(from_fen, to_fen, dates.len()) {
-                return Err(self.cannot_follow(earlier, later, dates.len()));
+            if reaches(from_fen, to_fen, dates.len()) {
+                days.extend(walk(from_fen, to_fen, &dates, random));
+            } else if !is_gap(earlier, later) {
+                return Err(self.cannot_follow(earlier, later));
             }
-            days.extend(walk(from_fen, to_fen, &dates, random));
         }
         // Back to the last price that is known: no trend is invented.
         let dates = recent(last.date, end.unwrap_or(Date::MAX));
@@ -133,16 +138,9 @@ impl Plan<'_> {
         Ok(days)
     }
 
-    fn cannot_follow(&self, earlier: &Row, later: &Row, free_days: usize) -> anyhow::Error {
-        let why = match free_days {
-            0 => "no trading day between them is free of published figures".to_owned(),
-            1 => "the one free trading day between them moves it by 10 % at most".to_owned(),
-            days => {
-                format!("the {days} free trading days between them move it by 10 % each at most")
-            }
-        };
+    fn cannot_follow(&self, earlier: &Row, later: &Row) -> anyhow::Error {
         let cause = format!(
-            "{} cannot follow {}, the close of {} on {} in line {}: {why}",
+            "{} cannot follow {}, the close of {} on {} in line {}: no trading day lies between them",
             format_fen(later.figures.previous_close_fen),
             format_fen(earlier.figures.close_fen),
             earlier.instrument,
@@ -153,23 +151,21 @@ impl Plan<'_> {
         self.published.refuse(later, "previous_close_yuan", &cause, remedy)
     }
 
-    fn trades(
-        &self,
-        instrument: &str,
-        figures: &DayFigures,
-    ) -> Result<Vec<SampleTrade>, GenerateError> {
+    fn trades(&self, day: &PublishedDay) -> Result<Vec<SampleTrade>, GenerateError> {
         // Instruments of one day must not all have the same parties and times.
-        let seed = Random::new(self.seed, instrument).draw();
-        let made = |count| {
-            let options =
-                DayOptions { instrument: instrument.to_owned(), listed_trades: Some(count) };
-            generate_day(figures, self.traders, seed, &options)
-        };
-        let tonnes = figures.listed_quantity_tco2e.unsigned_abs();
+        let seed = Random::new(self.seed, &day.instrument).draw();
+        let made = |count| day.generate(self.traders, seed, Some(count));
+        let tonnes = day.figures.listed_quantity_tco2e.unsigned_abs();
         match made(LISTED_TRADES.min(tonnes)) {
             // With the fewest that can be, nearly all would be of the greatest size.
             Err(GenerateError::TooFewTrades { at_least, .. }) => made(2 * at_least),
             outcome => outcome,
         }
     }
+}
+
+/// Whether the registry lets officers set the previous close of the later day.
+fn is_gap(earlier: &Row, later: &Row) -> bool {
+    let day_before = trading_days_before(later.figures.date).next();
+    earlier.figures.session.is_none() || day_before.is_some_and(|day| day > earlier.figures.date)
 }

@@ -5,14 +5,21 @@ use std::io::Read;
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow, ensure};
-use registry_client::sample::{DayFigures, read_instrument_figures};
+use registry_client::sample::{AuctionFigures, DayFigures, PublishedDay, read_published_days};
 
 /// One day of one instrument.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Row {
     pub(crate) instrument: String,
     pub(crate) figures: DayFigures,
+    pub(super) auctions: AuctionFigures,
     pub(super) line: u64,
+}
+
+impl Row {
+    pub(crate) fn day(&self) -> PublishedDay {
+        PublishedDay::new(&self.instrument, self.figures.clone()).with_auctions(self.auctions)
+    }
 }
 
 #[derive(Debug)]
@@ -36,16 +43,17 @@ impl Published {
             Some(sheet) => format!("{name}, sheet {sheet}"),
             None => name.to_owned(),
         };
-        let table = read_instrument_figures(input)
+        let table = read_published_days(input)
             .map_err(|fault| anyhow!("{}: {}", named(&fault.place.sheet), fault.in_full()))?;
         let file = named(&table.sheet);
         ensure!(
             !table.rows.is_empty(),
             "{file}: there is no row below the header; see whether this is the right file"
         );
-        let rows = table.rows.into_iter().enumerate().map(|(place, (instrument, figures))| Row {
-            instrument,
-            figures,
+        let rows = table.rows.into_iter().enumerate().map(|(place, day)| Row {
+            instrument: day.instrument,
+            figures: day.figures,
+            auctions: day.auctions,
             line: table.lines.of(place).unwrap_or_default(),
         });
         let mut rows: Vec<Row> = rows.collect();
@@ -57,8 +65,11 @@ impl Published {
     /// The row with the most tonnes, of a day if one is named.
     pub(super) fn busiest(&self, day: Option<&str>) -> anyhow::Result<&Row> {
         let is_meant = |row: &&Row| day.is_none_or(|day| row.figures.date.to_string() == day);
-        let tonnes =
-            |row: &&Row| row.figures.listed_quantity_tco2e + row.figures.block_quantity_tco2e;
+        let tonnes = |row: &&Row| {
+            row.figures.listed_quantity_tco2e
+                + row.figures.block_quantity_tco2e
+                + row.auctions.quantity_tco2e
+        };
         self.rows.iter().filter(is_meant).max_by_key(tonnes).with_context(|| {
             let (day, file) = (day.unwrap_or_default(), &self.file);
             format!("no figures of {day} in {file}; give --day one of its dates, as YYYY-MM-DD")

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use registry_client::sample::DayFigures;
+use registry_client::sample::{AuctionFigures, DayFigures, PublishedDay};
 use time::macros::date;
 
 use super::*;
@@ -37,13 +37,15 @@ fn file(rows: &[(&str, u32, &str)]) -> String {
 /// Every day begins where the one before it ended, and its trades add up to its figures.
 fn assert_chained(days: &Days, seed: u64) {
     let mut closes = BTreeMap::new();
-    for Line { instrument, figures, trades, .. } in days.values().flatten() {
+    for Line { day, trades, .. } in days.values().flatten() {
+        let PublishedDay { instrument, figures, auctions, .. } = day;
         let DayFigures { date, previous_close_fen, close_fen, .. } = *figures;
         let before = closes.insert(instrument, close_fen).unwrap_or(previous_close_fen);
         assert_eq!(before, previous_close_fen, "{instrument} on {date}, seed {seed}");
         if !trades.is_empty() {
             let traded = DayFigures::of_trades(date, previous_close_fen, trades);
             assert_eq!(traded, *figures, "{instrument}, seed {seed}");
+            assert_eq!(AuctionFigures::of_trades(trades), *auctions, "{instrument}, seed {seed}");
         }
     }
 }
@@ -71,7 +73,7 @@ fn generated_days_are_small_varied_and_the_seeds_own() -> anyhow::Result<()> {
     assert!(year != days(SHIPPED, YEAR_DAYS.into(), 2)?);
     let lines: Vec<&Line> = year.values().flatten().filter(|line| !line.is_published).collect();
     let percent = |is: fn(&DayFigures) -> bool| {
-        100 * lines.iter().filter(|line| is(&line.figures)).count() / lines.len()
+        100 * lines.iter().filter(|line| is(&line.day.figures)).count() / lines.len()
     };
     assert!(lines.iter().all(|line| line.trades.len() < 25));
     let rising = percent(|day| day.session.is_some_and(|of| of.open_fen < day.close_fen));
@@ -103,6 +105,16 @@ fn days_are_generated_only_where_closes_do_not_meet() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_previous_close_that_no_days_lead_to_is_set_after_a_gap() -> anyhow::Result<()> {
+    for (yuan, expected) in [(121, &[false; 4][..]), (122, &[false, true][..])] {
+        let days = days(&file(&[("2024-03-04", 100, "CEA"), ("2024-03-07", yuan, "CEA")]), 0, 1)?;
+        let set: Vec<bool> = days.values().flatten().map(|line| line.follows_gap).collect();
+        assert_eq!(set, expected);
+    }
+    Ok(())
+}
+
+#[test]
 fn what_cannot_be_settled_is_refused_with_its_place() {
     let after_monday = |date, yuan| file(&[("2024-03-04", 100, "CEA"), (date, yuan, "CEA")]);
     let cases = [
@@ -116,7 +128,6 @@ fn what_cannot_be_settled_is_refused_with_its_place() {
             "line 3, column previous_close_yuan: 101.00 cannot follow 100.00, the close of \
              CEA-2020 on 2024-03-04 in line 2: no trading day",
         ),
-        (after_monday("2024-03-07", 122), "line 3, column previous_close_yuan: 122.00 cannot"),
         (after_monday("2024-03-05", 90).replace("05,90", "05,101"), "line 3, column low_yuan: "),
     ];
     for (file, expected) in cases {

@@ -25,8 +25,8 @@ pub(super) async fn open(
     days: &Days,
     first: &Line,
 ) -> anyhow::Result<AccountNumbers> {
-    let mut options = LoadOptions::new(RUN, first.figures.previous_close_fen);
-    options.instrument.clone_from(&first.instrument);
+    let mut options = LoadOptions::new(RUN, first.day.figures.previous_close_fen);
+    options.instrument.clone_from(&first.day.instrument);
     let accounts = load_population(officers, traders, &options, |_| {}).await?.accounts;
     let needs = needs(days, |trade| {
         (trade.buyer_account, trade.seller_account, trade.quantity_tco2e * trade.price_fen)
@@ -51,10 +51,10 @@ pub(super) async fn supply(
     days: &Days,
     first: &Line,
 ) -> anyhow::Result<()> {
-    let instrument = &first.instrument;
+    let instrument = &first.day.instrument;
     let request = RegisterInstrumentRequest {
         instrument: instrument.clone(),
-        reference_price_yuan: format_fen(first.figures.previous_close_fen),
+        reference_price_yuan: format_fen(first.day.figures.previous_close_fen),
         ..Default::default()
     };
     match officers.maker().register_instrument(request).await {

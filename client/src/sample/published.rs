@@ -1,0 +1,134 @@
+//! All that is published of one instrument on one day, and the file that holds such days.
+
+use std::collections::BTreeSet;
+use std::io::{Read, Write};
+
+use registry_core::random::Random;
+use registry_tables::{Fault, Row, Table};
+
+use super::auction::AuctionFigures;
+use super::cells::{SampleFileError, Values as _};
+use super::figures::{DayFigures, WITH_AUCTIONS, WITH_INSTRUMENT, cells, read_new_row};
+use super::generate::{DayOptions, GenerateError, at_times, generate_day, midnight_ms};
+use super::money::yuan;
+use super::population::Population;
+use super::trade::{SampleTrade, TradeKind};
+
+/// One day of one instrument, with its auctions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PublishedDay {
+    /// Such as `CEA-2020`.
+    pub instrument: String,
+    /// Prices, listed trades and block trades.
+    pub figures: DayFigures,
+    /// Nought on a day without one.
+    pub auctions: AuctionFigures,
+}
+
+impl PublishedDay {
+    /// A day without auctions.
+    #[must_use]
+    pub fn new(instrument: &str, figures: DayFigures) -> Self {
+        Self { instrument: instrument.to_owned(), figures, auctions: AuctionFigures::default() }
+    }
+
+    /// The same day with these auctions.
+    #[must_use]
+    pub fn with_auctions(self, auctions: AuctionFigures) -> Self {
+        Self { auctions, ..self }
+    }
+
+    /// The trades of [`generate_day`], and among them in the order of time those of one auction
+    /// in which one firm sells. `listed_trades` is that of [`DayOptions`].
+    ///
+    /// # Errors
+    /// As [`generate_day`]; an amount of auctions that is no price for their tonnes.
+    pub fn generate(
+        &self,
+        population: &Population,
+        seed: u64,
+        listed_trades: Option<u64>,
+    ) -> Result<Vec<SampleTrade>, GenerateError> {
+        let options = DayOptions { instrument: self.instrument.clone(), listed_trades };
+        let mut trades = generate_day(&self.figures, population, seed, &options)?;
+        // Numbers of its own: the other trades are the same with an auction and without.
+        let random = &mut Random::new(seed, &format!("{}:auction", self.figures.date));
+        let fills = self.auctions.fills(random)?;
+        let firms = population.firms();
+        let applicant = random.below(firms.len());
+        for (time_of_day_ms, kind, fill) in at_times(TradeKind::Auction, fills, random) {
+            let bidder = (applicant + 1 + random.below(firms.len() - 1)) % firms.len();
+            let (buyer, seller) = (&firms[bidder], &firms[applicant]);
+            trades.push(SampleTrade {
+                trade_number: 0,
+                kind,
+                instrument: self.instrument.clone(),
+                buyer_account: buyer.account_id,
+                seller_account: seller.account_id,
+                buyer_bank: buyer.bank_id,
+                seller_bank: seller.bank_id,
+                quantity_tco2e: fill.quantity_tco2e,
+                price_fen: fill.price_fen,
+                traded_at_ms: midnight_ms(self.figures.date) + time_of_day_ms,
+            });
+        }
+        // Stable: the first listed trade stays the open.
+        trades.sort_by_key(|trade| trade.traded_at_ms);
+        for (trade, number) in trades.iter_mut().zip(1..) {
+            trade.trade_number = number;
+        }
+        Ok(trades)
+    }
+}
+
+/// Reads what [`super::read_instrument_figures`] reads, and each row's auctions. Their two
+/// columns may be empty or absent.
+///
+/// # Errors
+/// The first bad row, with the column, its value and what to do.
+pub fn read_published_days<R: Read>(input: R) -> Result<Table<PublishedDay>, Fault> {
+    let mut seen = BTreeSet::new();
+    registry_tables::read(input, WITH_AUCTIONS, |row| {
+        let (instrument, figures) = read_new_row(row, &mut seen)?;
+        Ok(PublishedDay { instrument, figures, auctions: read_auctions(row)? })
+    })
+}
+
+fn read_auctions(row: &Row<'_>) -> Result<AuctionFigures, Fault> {
+    let quantity_tco2e = match row.text("auction_tco2e") {
+        "" => 0,
+        _ => row.quantity_tco2e("auction_tco2e")?,
+    };
+    let amount_fen = match row.text("auction_yuan") {
+        "" => 0,
+        _ => row.amount_fen("auction_yuan")?,
+    };
+    if (amount_fen == 0) != (quantity_tco2e == 0) {
+        let remedy = format!("write the amount of the {quantity_tco2e} auctioned tonnes");
+        return Err(row.refuse("auction_yuan", remedy));
+    }
+    Ok(AuctionFigures { quantity_tco2e, amount_fen })
+}
+
+/// Writes days in the form that [`read_published_days`] reads; the columns of auctions only if
+/// a day has one.
+///
+/// # Errors
+/// Only a fault of `output`.
+pub fn write_published_days<W: Write>(
+    output: W,
+    days: &[PublishedDay],
+) -> Result<(), SampleFileError> {
+    let has_auctions = days.iter().any(|day| day.auctions != AuctionFigures::default());
+    let columns = if has_auctions { WITH_AUCTIONS } else { WITH_INSTRUMENT };
+    let mut writer = csv::Writer::from_writer(output);
+    writer.write_record(columns.iter().map(|column| column.name))?;
+    for PublishedDay { instrument, figures, auctions } in days {
+        let (tonnes, amount) = (auctions.quantity_tco2e, auctions.amount_fen);
+        let more = [instrument.clone(), tonnes.to_string(), yuan(amount.into())];
+        writer.write_record(cells(figures).iter().chain(&more).take(columns.len()))?;
+    }
+    writer.flush().map_err(csv::Error::from)?;
+    Ok(())
+}
