@@ -88,7 +88,7 @@ pub(crate) enum CashCommand {
     ///
     /// It also lists what accounts owe the risk reserve.
     Reconciliation(Reconciliation),
-    /// Write a bank's payments of a delivered day to a file (registry, auditor, bank).
+    /// Save a bank's payments of a delivered day to a file (registry, auditor, bank).
     ///
     /// While `held trades` is not 0 more may be delivered, and the file is not final: write it
     /// again later.

@@ -70,7 +70,7 @@ pub(crate) fn does(command: &Command) -> String {
         Command::PreviousClose(of) => {
             let (instrument, date, price) = (&of.instrument, &of.date, &of.price_yuan);
             let document = &of.document;
-            format!("give {instrument} a previous close of {price} yuan on {date} ({document})")
+            format!("give {instrument} the previous close of {price} yuan on {date} ({document})")
         }
         Command::EarlierTotals(totals) => counting(totals),
         Command::Payout(payout) => paying_out(payout),
