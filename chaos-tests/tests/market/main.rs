@@ -16,6 +16,7 @@ mod numbered;
 mod payments;
 mod pledges;
 mod queries;
+mod real_market;
 mod refusal;
 mod renamed;
 mod repo;
