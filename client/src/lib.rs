@@ -52,6 +52,7 @@
 pub mod attestation;
 pub mod backup;
 mod bank;
+pub mod bridge;
 mod calls;
 mod compared;
 mod compliance;

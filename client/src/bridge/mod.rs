@@ -1,0 +1,374 @@
+//! The bridge to the registry of CCER: frozen items come over it, instructions go back.
+//!
+//! Whatever is still to do, one of the two registries lists, and every call is safe to repeat.
+//! So the bridge stores nothing, may be killed at any moment, and two may run at once. An error
+//! or a timeout decides nothing: the next round finds the same work.
+
+mod line;
+mod notice;
+mod other;
+
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use registry_proto::registry::{
+    AnswerInstructionRequest, Consistency, ListOffsetInstructionsRequest, OffsetInstruction,
+    OffsetItem, OffsetRefusal, ReceiveOffsetRequest,
+};
+
+use self::line::line;
+pub use self::notice::Notice;
+use self::other::NoAnswer;
+pub use self::other::{OtherRegistry, OtherTls};
+use crate::error::ClientError;
+use crate::market::BridgeClient;
+
+/// Items or instructions under way at once: one that gets no answer keeps no other waiting.
+const IN_FLIGHT: usize = 16;
+const PAGE_SIZE: u32 = 1_000;
+/// What was refused rests for so many rounds: each refusal is an entry of the log.
+const RESTING_ROUNDS: u64 = 12;
+/// So many notices are remembered; beyond that one may be told twice.
+const REMEMBERED: usize = 100_000;
+
+/// What a bridge did. What it did again, or another bridge too, counts each time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BridgeReport {
+    /// Items that are recorded here and acknowledged there.
+    pub recorded: u64,
+    /// Instructions whose answer is recorded.
+    pub answered: u64,
+    /// Items and instructions that a registry did not take; they wait for a person.
+    pub refused: u64,
+    /// Calls that failed or took too long.
+    pub unanswered: u64,
+}
+
+/// Carries the messages between this registry and the other.
+#[derive(Debug)]
+pub struct Bridge {
+    ends: Ends,
+    memory: Memory,
+}
+
+#[derive(Debug)]
+struct Ends {
+    registry: BridgeClient,
+    other: OtherRegistry,
+}
+
+/// Only spares people and nodes repetitions: nothing is lost with it.
+#[derive(Debug, Default)]
+struct Memory {
+    report: BridgeReport,
+    round: u64,
+    /// With the round in which each is tried again.
+    resting: HashMap<Subject, u64>,
+    told: HashSet<Notice>,
+    /// With the last round in which a call failed there.
+    failing: HashMap<Side, u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum Subject {
+    Item(String),
+    Instruction(u64),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Side {
+    Here,
+    There,
+}
+
+/// Why an item or an instruction is not done.
+#[derive(Debug)]
+enum Setback {
+    Refused(Notice),
+    Unanswered(Side, String),
+    /// No round can go better.
+    Denied(ClientError),
+}
+
+/// Done, perhaps with something to tell.
+type Step = Result<Option<Notice>, Setback>;
+type Tell<'t> = &'t mut (dyn FnMut(&Notice) + Send);
+
+impl Bridge {
+    /// The client has the certificate `bridge/<name>`.
+    #[must_use]
+    pub fn new(registry: BridgeClient, other: OtherRegistry) -> Self {
+        Self { ends: Ends { registry, other }, memory: Memory::default() }
+    }
+
+    /// What it has done so far.
+    #[must_use]
+    pub fn report(&self) -> BridgeReport {
+        self.memory.report
+    }
+
+    /// Round after round, with a pause between two. Dropping it ends it, at any moment.
+    ///
+    /// Answers only when this registry does not take the certificate for a bridge's.
+    pub async fn run(
+        &mut self,
+        pause: Duration,
+        mut tell: impl FnMut(&Notice) + Send,
+    ) -> ClientError {
+        loop {
+            if let Err(denied) = self.round(&mut tell).await {
+                return denied;
+            }
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// Records what the other registry lists, then carries the open instructions over.
+    ///
+    /// # Errors
+    /// `Denied` when the certificate is not a bridge's. All else is told, and counted.
+    pub async fn round(&mut self, mut tell: impl FnMut(&Notice) + Send) -> Result<(), ClientError> {
+        self.memory.begin_round();
+        // In this order an item that cannot be used is given back in the round in which it came.
+        Box::pin(self.bring_items(&mut tell)).await?;
+        Box::pin(self.carry_instructions(&mut tell)).await?;
+        self.memory.end_round(&mut tell);
+        Ok(())
+    }
+
+    async fn bring_items(&mut self, tell: Tell<'_>) -> Result<(), ClientError> {
+        let Self { ends, memory } = self;
+        let (ends, mut after) = (&*ends, 0);
+        loop {
+            let mut page = match ends.other.list_frozen(after).await {
+                Ok(page) => page,
+                Err(failed) => return memory.failed(there(&failed), tell),
+            };
+            page.items.retain(|item| !memory.is_resting(&Subject::Item(item.reference.clone())));
+            let steps = stream::iter(page.items).map(|item| async move {
+                (Subject::Item(item.reference.clone()), ends.bring(item).await)
+            });
+            let mut steps = steps.buffer_unordered(IN_FLIGHT);
+            while let Some((subject, step)) = steps.next().await {
+                memory.note(subject, step, tell)?;
+            }
+            if page.next_after_sequence <= after {
+                return Ok(());
+            }
+            after = page.next_after_sequence;
+        }
+    }
+
+    async fn carry_instructions(&mut self, tell: Tell<'_>) -> Result<(), ClientError> {
+        let Self { ends, memory } = self;
+        let (ends, mut after_id) = (&*ends, 0);
+        loop {
+            let request = ListOffsetInstructionsRequest {
+                only_open: true,
+                after_id,
+                page_size: PAGE_SIZE,
+                // What is cancelled there is gone for good: no node's own word is enough for it.
+                consistency: Consistency::Linearizable.into(),
+            };
+            let mut page = match ends.registry.reads().list_offset_instructions(request).await {
+                Ok(page) => page,
+                Err(error) => return memory.failed(here(error), tell),
+            };
+            let subject = |open: &OffsetInstruction| Subject::Instruction(open.instruction_id);
+            page.instructions.retain(|open| !memory.is_resting(&subject(open)));
+            let steps = stream::iter(page.instructions)
+                .map(|open| async move { (subject(&open), ends.carry(&open).await) });
+            let mut steps = steps.buffer_unordered(IN_FLIGHT);
+            while let Some((subject, step)) = steps.next().await {
+                memory.note(subject, step, tell)?;
+            }
+            if page.next_after_id <= after_id {
+                return Ok(());
+            }
+            after_id = page.next_after_id;
+        }
+    }
+}
+
+/// Every write has a fresh request id: under an earlier one a refusal would be repeated after
+/// its cause is gone. The ledger knows items and answers by their content.
+impl Ends {
+    async fn bring(&self, item: OffsetItem) -> Step {
+        let (reference, shown) = (item.reference.clone(), line(&item.reference));
+        let refused = |why| Setback::Refused(Notice::ItemWaits { reference: shown.clone(), why });
+        let request = ReceiveOffsetRequest { request_id: String::new(), item: Some(item) };
+        let offset = match self.registry.receive_offset(request).await {
+            Ok(reply) => reply.offset.unwrap_or_default(),
+            Err(ClientError::Rejected(rejected)) => return Err(refused(rejected.to_string())),
+            Err(error) => return Err(here(error)),
+        };
+        match self.other.acknowledge(reference).await {
+            Ok(()) => {}
+            Err(failed) if failed.is_refusal => return Err(refused(failed.cause)),
+            Err(failed) => return Err(there(&failed)),
+        }
+        Ok(match offset.refusal() {
+            OffsetRefusal::Unspecified => None,
+            OffsetRefusal::NotBound => Some(Notice::NotBound { reference: shown }),
+            OffsetRefusal::EmittersProject => Some(Notice::EmittersProject { reference: shown }),
+        })
+    }
+
+    async fn carry(&self, open: &OffsetInstruction) -> Step {
+        let (instruction_id, reference) = (open.instruction_id, &open.reference);
+        let refused = |why| {
+            let reference = reference.clone();
+            Setback::Refused(Notice::InstructionWaits { instruction_id, reference, why })
+        };
+        let reply = match self.other.instruct(open).await {
+            Ok(reply) => reply,
+            Err(failed) if failed.is_refusal => return Err(refused(failed.cause)),
+            Err(failed) => return Err(there(&failed)),
+        };
+        // What is done there must be recorded here, however it is worded.
+        let answer = line(&reply.answer);
+        let request = AnswerInstructionRequest {
+            request_id: String::new(),
+            instruction_id,
+            refused: reply.refused,
+            answer: answer.clone(),
+        };
+        match self.registry.answer_instruction(request).await {
+            Ok(_) => Ok(reply.refused.then(|| Notice::Declined {
+                instruction_id,
+                reference: reference.clone(),
+                why: answer,
+            })),
+            Err(ClientError::Rejected(rejected)) => Err(refused(rejected.to_string())),
+            Err(error) => Err(here(error)),
+        }
+    }
+}
+
+fn here(error: ClientError) -> Setback {
+    match error {
+        ClientError::Denied { .. } => Setback::Denied(error),
+        // Its own words would ask somebody to retry under the request id.
+        ClientError::Unknown { cause, .. } => Setback::Unanswered(Side::Here, cause),
+        _ => Setback::Unanswered(Side::Here, error.to_string()),
+    }
+}
+
+fn there(failed: &NoAnswer) -> Setback {
+    Setback::Unanswered(Side::There, failed.cause.clone())
+}
+
+impl Memory {
+    fn begin_round(&mut self) {
+        self.round += 1;
+        self.resting.retain(|_, until| *until > self.round);
+    }
+
+    fn is_resting(&self, subject: &Subject) -> bool {
+        self.resting.contains_key(subject)
+    }
+
+    fn note(&mut self, subject: Subject, step: Step, tell: Tell<'_>) -> Result<(), ClientError> {
+        match (&step, subject) {
+            (Ok(_), Subject::Item(_)) => self.report.recorded += 1,
+            (Ok(_), Subject::Instruction(_)) => self.report.answered += 1,
+            (Err(Setback::Refused(_)), subject) => {
+                self.resting.insert(subject, self.round + RESTING_ROUNDS);
+            }
+            (Err(_), _) => {}
+        }
+        match step {
+            Ok(Some(notice)) => self.tell_once(notice, tell),
+            Ok(None) => {}
+            Err(setback) => return self.failed(setback, tell),
+        }
+        Ok(())
+    }
+
+    fn failed(&mut self, setback: Setback, tell: Tell<'_>) -> Result<(), ClientError> {
+        match setback {
+            Setback::Denied(error) => return Err(error),
+            Setback::Refused(notice) => {
+                self.report.refused += 1;
+                self.tell_once(notice, tell);
+            }
+            Setback::Unanswered(side, cause) => {
+                self.report.unanswered += 1;
+                if self.failing.insert(side, self.round).is_none() {
+                    tell(&match side {
+                        Side::Here => Notice::RegistryFails { cause },
+                        Side::There => Notice::OtherFails { cause },
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn tell_once(&mut self, notice: Notice, tell: Tell<'_>) {
+        if self.told.contains(&notice) {
+            return;
+        }
+        if self.told.len() >= REMEMBERED {
+            self.told.clear();
+        }
+        tell(&notice);
+        self.told.insert(notice);
+    }
+
+    /// Each round asks both registries, so one without a failure has heard from both.
+    fn end_round(&mut self, tell: Tell<'_>) {
+        if !self.failing.is_empty() && self.failing.values().all(|round| *round < self.round) {
+            self.failing.clear();
+            tell(&Notice::Mended);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What is told in a round with these steps; those that rest are left out.
+    fn round(memory: &mut Memory, steps: Vec<(Subject, Step)>) -> Vec<Notice> {
+        let mut told = Vec::new();
+        let mut tell = |notice: &Notice| told.push(notice.clone());
+        memory.begin_round();
+        for (subject, step) in steps {
+            if !memory.is_resting(&subject) {
+                memory.note(subject, step, &mut tell).expect("not denied");
+            }
+        }
+        memory.end_round(&mut tell);
+        told
+    }
+
+    #[test]
+    fn what_is_refused_is_told_once_and_rests_between_two_attempts() {
+        let waits = Notice::ItemWaits { reference: "F-1".to_owned(), why: "off".to_owned() };
+        let (mut memory, mut told) = (Memory::default(), Vec::new());
+        for _ in 0..=2 * RESTING_ROUNDS {
+            let refused = (Subject::Item("F-1".to_owned()), Err(Setback::Refused(waits.clone())));
+            told.extend(round(&mut memory, vec![refused, (Subject::Instruction(1), Ok(None))]));
+        }
+        assert_eq!(told, [waits]);
+        assert_eq!((memory.report.refused, memory.report.answered), (3, 2 * RESTING_ROUNDS + 1));
+    }
+
+    #[test]
+    fn an_outage_is_told_when_it_begins_and_when_it_ends() {
+        let lost = |cause: &str| {
+            vec![(Subject::Instruction(1), Err(Setback::Unanswered(Side::There, cause.to_owned())))]
+        };
+        let fails = [Notice::OtherFails { cause: "reset".to_owned() }];
+        let mut memory = Memory::default();
+        assert_eq!(round(&mut memory, lost("reset")), fails);
+        assert_eq!(round(&mut memory, lost("late")), []);
+        assert_eq!(round(&mut memory, Vec::new()), [Notice::Mended]);
+        assert_eq!(round(&mut memory, Vec::new()), []);
+        assert_eq!(round(&mut memory, lost("reset")), fails);
+        assert_eq!(memory.report.unanswered, 3);
+    }
+}

@@ -1,0 +1,162 @@
+//! The way to the registry of CCER: one attempt per call, and a deadline for each.
+
+use std::error::Error as StdError;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use registry_proto::ccer::reduction_registry_client::ReductionRegistryClient;
+use registry_proto::ccer::{
+    AcknowledgeRequest, InstructReply, InstructRequest, ListFrozenReply, ListFrozenRequest,
+};
+use registry_proto::registry::OffsetInstruction;
+use tonic::transport::{self, Certificate, Channel, ClientTlsConfig, Endpoint};
+use tonic::{Code, Response, Status};
+
+use super::line::line;
+use crate::error::ClientError;
+use crate::identity::Identity;
+
+/// A connection that died without a word is found out while a call waits on it. Servers close
+/// one that is asked much more often.
+const KEEP_ALIVE: Duration = Duration::from_secs(60);
+
+/// How the bridge and the other registry know each other.
+#[derive(Clone, Debug)]
+pub struct OtherTls {
+    /// The authority of the other registry's certificate, and what the bridge shows there.
+    pub identity: Identity,
+    /// DNS name that its certificate must carry.
+    pub server_name: String,
+}
+
+/// The registry of CCER, as `ccer.v1.ReductionRegistry` describes it.
+#[derive(Clone, Debug)]
+pub struct OtherRegistry {
+    client: ReductionRegistryClient<Channel>,
+    timeout: Duration,
+}
+
+/// Decides nothing: the call may have been carried out, or may still be.
+#[derive(Debug)]
+pub(super) struct NoAnswer {
+    /// It is about this item or instruction, and no waiting heals it.
+    pub(super) is_refusal: bool,
+    pub(super) cause: String,
+}
+
+impl OtherRegistry {
+    /// At `host:port`, with so much time for each call. Connects at the first one, so it needs
+    /// a tokio runtime but nobody who listens.
+    ///
+    /// # Errors
+    /// `Setup` for an address or certificate that cannot be used, and without TLS for all but a
+    /// loopback address: whoever answers there makes obligations fall.
+    pub fn new(
+        address: &str,
+        tls: Option<&OtherTls>,
+        timeout: Duration,
+    ) -> Result<Self, ClientError> {
+        let setup = |why: &str| ClientError::Setup(format!("registry of CCER at {address}: {why}"));
+        let scheme = if tls.is_some() { "https" } else { "http" };
+        let endpoint = Endpoint::from_shared(format!("{scheme}://{address}")).ok();
+        let endpoint = endpoint.filter(|endpoint| endpoint.uri().port().is_some());
+        let endpoint = endpoint
+            .ok_or_else(|| setup("must be host:port"))?
+            .connect_timeout(timeout)
+            .http2_keep_alive_interval(KEEP_ALIVE);
+        let endpoint = match tls {
+            Some(OtherTls { identity, server_name }) => {
+                let own = transport::Identity::from_pem(&identity.cert_pem, &identity.key_pem);
+                let config = ClientTlsConfig::new()
+                    .ca_certificate(Certificate::from_pem(&identity.ca_pem))
+                    .identity(own)
+                    .domain_name(server_name)
+                    .timeout(timeout);
+                let endpoint = endpoint.tls_config(config);
+                endpoint.map_err(|error| setup(&with_causes(error.to_string(), &error)))?
+            }
+            None if is_loopback(address) => endpoint,
+            None => return Err(setup("without TLS only a loopback address is called")),
+        };
+        Ok(Self { client: ReductionRegistryClient::new(endpoint.connect_lazy()), timeout })
+    }
+
+    pub(super) async fn list_frozen(&self, after: u64) -> Result<ListFrozenReply, NoAnswer> {
+        let request = ListFrozenRequest { after_sequence: after };
+        self.in_time(self.client.clone().list_frozen(request)).await
+    }
+
+    pub(super) async fn acknowledge(&self, reference: String) -> Result<(), NoAnswer> {
+        let request = AcknowledgeRequest { reference };
+        self.in_time(self.client.clone().acknowledge(request)).await.map(|_| ())
+    }
+
+    pub(super) async fn instruct(
+        &self,
+        open: &OffsetInstruction,
+    ) -> Result<InstructReply, NoAnswer> {
+        let request = InstructRequest {
+            reference: open.reference.clone(),
+            part: open.part,
+            kind: open.kind,
+            quantity_tco2e: open.quantity_tco2e,
+        };
+        self.in_time(self.client.clone().instruct(request)).await
+    }
+
+    async fn in_time<R>(
+        &self,
+        call: impl Future<Output = Result<Response<R>, Status>>,
+    ) -> Result<R, NoAnswer> {
+        match tokio::time::timeout(self.timeout, call).await {
+            Ok(answered) => answered.map(Response::into_inner).map_err(|status| no_answer(&status)),
+            Err(_) => {
+                let cause = format!("it has said nothing for {} ms", self.timeout.as_millis());
+                Err(NoAnswer { is_refusal: false, cause })
+            }
+        }
+    }
+}
+
+/// A name is none: it may lead anywhere tomorrow.
+fn is_loopback(address: &str) -> bool {
+    address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
+}
+
+fn no_answer(status: &Status) -> NoAnswer {
+    // What broke on the way has a cause of its own, and a code that nobody chose.
+    let is_refusal = status.source().is_none()
+        && matches!(
+            status.code(),
+            Code::InvalidArgument
+                | Code::NotFound
+                | Code::AlreadyExists
+                | Code::FailedPrecondition
+                | Code::OutOfRange
+        );
+    let said = format!("{:?}: {}", status.code(), line(status.message()));
+    NoAnswer { is_refusal, cause: with_causes(said, status) }
+}
+
+fn with_causes(mut text: String, error: &dyn StdError) -> String {
+    for cause in std::iter::successors(error.source(), |error| (*error).source()) {
+        let cause = line(&cause.to_string());
+        if !text.contains(&cause) {
+            text = format!("{text}: {cause}");
+        }
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_address_is_loopback_and_no_name() {
+        assert!(is_loopback("127.0.0.1:7300") && is_loopback("[::1]:7300"));
+        for other in ["localhost:7300", "0.0.0.0:7300", "[::]:7300", "127.0.0.1:1@localhost:2"] {
+            assert!(!is_loopback(other), "{other}");
+        }
+    }
+}
