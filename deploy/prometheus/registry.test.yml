@@ -172,6 +172,27 @@ tests:
               summary: "More than one request in twenty takes longer than half a second"
               runbook: docs/runbooks/requests-fail.md
 
+  # The node has waited an hour before it says so; whoever leads tells of it.
+  - name: a bridge that waits is a matter for office hours, one that catches up is none
+    interval: 1m
+    input_series:
+      - series: registry_alarm{job="registry", instance="sh-1", code="BRIDGE_WAITS"}
+        values: 0x4 1x5 0x30
+      - series: registry_alarm{job="registry", instance="wh-1", code="BRIDGE_WAITS"}
+        values: 0x10 1x14 0x15
+      - series: registry_alarm{job="caught-up", instance="sh-1", code="BRIDGE_WAITS"}
+        values: 0x4 1x7 0x30
+    alert_rule_test:
+      - { eval_time: 14m, alertname: RegistryBridgeWaits }
+      - eval_time: 16m
+        alertname: RegistryBridgeWaits
+        exp_alerts:
+          - exp_labels: { job: registry, severity: ticket }
+            exp_annotations:
+              summary: "The registry of CCER has not answered for an hour"
+              runbook: docs/runbooks/bridge-waits.md
+      - { eval_time: 30m, alertname: RegistryBridgeWaits }
+
   - name: a backup that is too old, or never was, is missed
     interval: 4m
     input_series:
