@@ -7,6 +7,7 @@ use crate::commands::account::AccountCommand;
 use crate::commands::audit::Audit;
 use crate::commands::backup::BackupCommand;
 use crate::commands::bank::{BankCommand, CashCommand};
+use crate::commands::bridge::BridgeCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::completion::Completion;
 use crate::commands::compliance::ComplianceCommand;
@@ -133,6 +134,9 @@ pub(crate) enum Command {
     /// Copy the whole registry, archive its log, check and restore both (operator).
     #[command(subcommand)]
     Backup(BackupCommand),
+    /// Carry messages between this registry and that of CCER (bridge).
+    #[command(subcommand)]
+    Bridge(BridgeCommand),
     /// Rehearse the loss of nodes and cities, and keep signed reports (operator).
     ///
     /// Without --target a cluster is started on this machine for it, and ended afterwards.

@@ -51,6 +51,8 @@ const LINES: &[&str] = &[
     "backup create --out b --node sh-2 --limit-mb-per-s 50 --peer-ca peer-ca.pem",
     "backup verify b --peer-ca peer-ca.pem --archive a",
     "backup verify --archive a",
+    "bridge run --other 127.0.0.1:7300 --once --pause-ms 100 --other-timeout-ms 500",
+    "bridge run --other h:1 --other-ca a --other-name n --other-cert c --other-key k",
     "backup follow --out a --from-backup b --once",
     "account open --uscc 91330100799655058B --name Firm --kind institution",
     "account load books.csv --document D --run a --checker-identity a/b",

@@ -65,6 +65,7 @@ impl Task {
                 | FailoverCommand::Wipe(_),
             )
             | Command::Backup(_)
+            | Command::Bridge(_)
             | Command::Drill(_)
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
@@ -173,6 +174,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Backup(
                 BackupCommand::Create(_) | BackupCommand::Follow(_) | BackupCommand::Restore(_)
             )
+            | Command::Bridge(_)
             | Command::Drill(_)
             | Command::Console(_)
             | Command::Cash(CashCommand::Instructions(_))

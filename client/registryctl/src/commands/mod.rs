@@ -6,6 +6,7 @@ mod awaited;
 pub(crate) mod backup;
 pub(crate) mod bank;
 pub(crate) mod books;
+pub(crate) mod bridge;
 pub(crate) mod can_stop;
 pub(crate) mod cash_flow;
 pub(crate) mod cluster;
@@ -70,6 +71,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Cluster(command) => Box::pin(command.run(global)).await?,
         Command::Failover(command) => Box::pin(command.run(global)).await?,
         Command::Backup(command) => Box::pin(command.run(global)).await?,
+        Command::Bridge(command) => Box::pin(command.run(global)).await?,
         Command::Drill(command) => Box::pin(command.run()).await?,
         Command::Account(command) => Box::pin(command.run(global)).await?,
         Command::Bank(command) => Box::pin(command.run(global)).await?,
