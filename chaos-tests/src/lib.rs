@@ -9,11 +9,12 @@
 //! waiting times, [`scratch`] says where a test's files go; [`persons`] makes those of an
 //! inclusive platform, [`probe`] is a client that notes how long the service was gone,
 //! [`machine`] how long the machine stood still meanwhile, [`year`] ends a compliance year,
-//! [`beijing`] says what day it is; [`model`] is the naive ledger that the real one is
-//! compared with.
+//! [`ccer`] is the other registry, [`beijing`] says what day it is; [`model`] is the naive
+//! ledger that the real one is compared with.
 
 pub mod beijing;
 pub mod books;
+pub mod ccer;
 pub mod cluster;
 pub mod day;
 pub mod latency;

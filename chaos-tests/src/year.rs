@@ -8,14 +8,16 @@ use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     AccountKind, AllocationKind, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest,
-    AssignProvinceRequest, Issuance, OpenAccountRequest, RecordEmissionsRequest,
-    RegisterInstrumentRequest, Surrender, SurrenderState,
+    AssignProvinceRequest, GetObligationRequest, Issuance, Obligation, OpenAccountRequest,
+    ParameterChange, ParameterName, RecordEmissionsRequest, RegisterInstrumentRequest, Surrender,
+    SurrenderState,
 };
 use registry_client::{ProvinceClient, RegistryClient, TwoOfficers};
 
 use crate::cluster::Cluster;
 
 /// The year, its officers and its provinces.
+#[derive(Clone)]
 pub struct YearEnd {
     year: u32,
     officers: TwoOfficers,
@@ -35,6 +37,18 @@ impl YearEnd {
             clients.insert(*code, ProvinceClient::new(connector));
         }
         Ok(Self { year, officers: cluster.officers()?, provinces: clients })
+    }
+
+    /// The same officers and provinces in another year.
+    #[must_use]
+    pub fn of_year(&self, year: u32) -> Self {
+        Self { year, ..self.clone() }
+    }
+
+    /// Of the emissions.
+    #[must_use]
+    pub fn year(&self) -> u32 {
+        self.year
     }
 
     /// Every province and its client.
@@ -132,13 +146,40 @@ impl YearEnd {
         instrument: &str,
         quantity_tco2e: i64,
     ) -> anyhow::Result<()> {
+        let kind = (AllocationKind::PreAllocation, "pre-allocation");
+        self.give(kind, province, account_id, instrument, quantity_tco2e).await
+    }
+
+    /// What a province adds once emissions are known; no share limits it.
+    ///
+    /// # Errors
+    /// When the cluster refuses or does not answer.
+    pub async fn true_up(
+        &self,
+        province: u32,
+        account_id: u64,
+        instrument: &str,
+        quantity_tco2e: i64,
+    ) -> anyhow::Result<()> {
+        let kind = (AllocationKind::TrueUp, "true-up");
+        self.give(kind, province, account_id, instrument, quantity_tco2e).await
+    }
+
+    async fn give(
+        &self,
+        (kind, document): (AllocationKind, &str),
+        province: u32,
+        account_id: u64,
+        instrument: &str,
+        quantity_tco2e: i64,
+    ) -> anyhow::Result<()> {
         let order = AllocationOrder {
             province,
             account_id,
             instrument: instrument.to_owned(),
-            kind: AllocationKind::PreAllocation.into(),
+            kind: kind.into(),
             quantity_tco2e,
-            document: "pre-allocation".to_owned(),
+            document: document.to_owned(),
         };
         self.officers.carry_out("", Command::Allocation(order)).await?;
         Ok(())
@@ -176,11 +217,35 @@ impl YearEnd {
         instrument: &str,
         quantity_tco2e: i64,
     ) -> anyhow::Result<Surrender> {
+        self.apply_with(account_id, instrument, 0, quantity_tco2e).await
+    }
+
+    /// A firm asks to surrender tonnes of an offset.
+    ///
+    /// # Errors
+    /// When the cluster refuses or does not answer.
+    pub async fn apply_offset(
+        &self,
+        account_id: u64,
+        offset_id: u64,
+        quantity_tco2e: i64,
+    ) -> anyhow::Result<Surrender> {
+        self.apply_with(account_id, "CCER", offset_id, quantity_tco2e).await
+    }
+
+    async fn apply_with(
+        &self,
+        account_id: u64,
+        instrument: &str,
+        offset_id: u64,
+        quantity_tco2e: i64,
+    ) -> anyhow::Result<Surrender> {
         let request = ApplySurrenderRequest {
             account_id,
             year: self.year,
             instrument: instrument.to_owned(),
             quantity_tco2e,
+            offset_id,
             ..Default::default()
         };
         let applied = self.registry().apply_surrender(request).await?;
@@ -200,10 +265,43 @@ impl YearEnd {
     ) -> anyhow::Result<()> {
         let asked = self.apply(account_id, instrument, quantity_tco2e).await?;
         let surrender_id = asked.surrender_id;
+        let state = self.approve(province, surrender_id).await?.state();
+        ensure!(state == SurrenderState::Approved, "surrender {surrender_id} is {state:?}");
+        Ok(())
+    }
+
+    /// A province approves what a firm asks.
+    ///
+    /// # Errors
+    /// When the cluster refuses or does not answer.
+    pub async fn approve(&self, province: u32, surrender_id: u64) -> anyhow::Result<Surrender> {
         let request = ApproveSurrenderRequest { province, surrender_id, ..Default::default() };
         let done = self.province(province)?.approve_surrender(request).await?.surrender;
-        let state = done.unwrap_or_default().state();
-        ensure!(state == SurrenderState::Approved, "surrender {surrender_id} is {state:?}");
+        done.context("an answer without its surrender")
+    }
+
+    /// What a firm owes, and has surrendered.
+    ///
+    /// # Errors
+    /// When the cluster refuses or does not answer.
+    pub async fn obligation(&self, account_id: u64) -> anyhow::Result<Obligation> {
+        let request = GetObligationRequest { account_id, year: self.year, ..Default::default() };
+        let line = self.registry().reads().get_obligation(request).await?.obligation;
+        line.context("an answer without its obligation")
+    }
+
+    /// From now on CCER come over the bridge.
+    ///
+    /// # Errors
+    /// When the cluster refuses or does not answer.
+    pub async fn switch_bridge_on(&self) -> anyhow::Result<()> {
+        let change = ParameterChange {
+            name: ParameterName::CcerBridge.into(),
+            value: "on".to_owned(),
+            document: "notice on offsets".to_owned(),
+            ..Default::default()
+        };
+        self.officers.carry_out("", Command::ParameterChange(change)).await?;
         Ok(())
     }
 }

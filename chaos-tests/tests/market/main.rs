@@ -12,6 +12,7 @@ mod finding;
 mod first_hour;
 mod inclusive;
 mod look_first;
+mod offsets;
 mod payments;
 mod pledges;
 mod queries;
