@@ -12,6 +12,7 @@ mod report;
 mod run;
 mod show;
 mod year_end;
+mod years;
 
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -11,7 +11,7 @@ use registry_chaos_tests::sample_day::SampleDay;
 
 use crate::console::{Console, grouped};
 use crate::history::History;
-use crate::{context, first_hour, kept, pledge, report, show, year_end};
+use crate::{context, first_hour, kept, pledge, report, show, year_end, years};
 
 /// Time for the links to end.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -147,6 +147,7 @@ async fn settle(
     if let Some([first, second, third]) = history.acts() {
         let close_fen = pledge::act(console, cluster, history, [first, second]).await?;
         year_end::act(console, cluster, history, third, close_fen).await?;
+        Box::pin(years::act(console, settings)).await?;
     }
     let elapsed_s = console.elapsed().as_secs_f64();
     console.say(&format!("\n{} written after {elapsed_s:.1} s.", path.display()));

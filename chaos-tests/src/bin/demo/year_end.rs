@@ -1,4 +1,4 @@
-//! The third act: the last evening of a compliance year. Every firm surrenders to
+//! The third act begins: the last evening of a compliance year. Every firm surrenders to
 //! its province while a settlement day delivers; who is short shows, and the
 //! journal of everything adds up.
 
@@ -11,12 +11,12 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{credit_code, mix, opening_ms};
 use registry_chaos_tests::year::YearEnd;
 use registry_client::amount::{format_fen, parse_fen};
-use registry_client::hex;
 use registry_client::journal::audit_node;
 use registry_client::proto::{
     Account, AccountKind, Consistency, ListInstrumentsRequest, Trade, TradeKind,
 };
 use registry_client::sample::DEFAULT_INSTRUMENT;
+use registry_client::{ReadClient, hex};
 
 use crate::console::{Console, grouped};
 use crate::history::History;
@@ -112,9 +112,11 @@ pub(crate) async fn act(
         grouped(delivered)
     ));
     shortfall(console, &year, &firms).await?;
+    audit(console, registry.reads()).await
+}
 
-    let report =
-        Box::pin(audit_node(registry.reads(), Consistency::Linearizable, None, |_, _| {})).await?;
+pub(crate) async fn audit(console: &Console, reads: &ReadClient) -> anyhow::Result<()> {
+    let report = Box::pin(audit_node(reads, Consistency::Linearizable, None, |_, _| {})).await?;
     console.say(&format!(
         "  audit: {} events and {} trades add up to every holding, balance and obligation; root {}",
         grouped(report.counts.events),

@@ -1,0 +1,136 @@
+//! Three nodes whose clocks show the day that the story needs, a province and its firms.
+
+use std::fmt::Debug;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{bail, ensure};
+use registry_chaos_tests::beijing;
+use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_root};
+use registry_chaos_tests::market::{credit_code, opening_ms};
+use registry_chaos_tests::year::YearEnd;
+use registry_client::pki::{self, Role};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::freeze_target::Target;
+use registry_client::proto::{
+    AccountKind, FreezeLifting, FreezeOrder, FreezeTarget, OpenAccountRequest,
+};
+use registry_client::{ClientError, FirmClient};
+
+pub(super) const HUBEI: u32 = 42;
+pub(super) const OFFSETTING: u64 = 1;
+pub(super) const FROZEN: u64 = 2;
+pub(super) const HELPED: u64 = 3;
+pub(super) const LATE: u64 = 4;
+pub(super) const SAVING: u64 = 5;
+pub(super) const TRADER: u64 = 6;
+/// In the order in which their accounts are opened.
+pub(super) const FIRMS: [(u64, &str, AccountKind); 6] = [
+    (OFFSETTING, "River Power", AccountKind::Emitter),
+    (FROZEN, "Lake Power", AccountKind::Emitter),
+    (HELPED, "Hill Power", AccountKind::Emitter),
+    (LATE, "Valley Power", AccountKind::Emitter),
+    (SAVING, "Plain Power", AccountKind::Emitter),
+    (TRADER, "Harbour Trading", AccountKind::Institution),
+];
+const AUTHORITY: u64 = 7;
+/// What the province can allocate of each vintage.
+const PLAN_TCO2E: i64 = 5_000_000;
+/// From the market's opening to 16:00: a day's trades are made, and its midnight is far.
+const AFTERNOON_MS: i64 = 390 * 60_000;
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+
+pub(super) struct Stage {
+    pub(super) cluster: Cluster,
+    pub(super) year: YearEnd,
+}
+
+impl Stage {
+    /// Forms the cluster on a day, in a folder that is emptied.
+    pub(super) async fn set(folder: &Path, date: &str) -> anyhow::Result<Self> {
+        let plan = ClusterPlan::variant(&repository_root(), folder, Layout::SingleCity, |_| {})?;
+        let mut cluster = Cluster::start(plan, Duration::ZERO).await?;
+        // Nothing is stamped before the bootstrap.
+        restart_on(&mut cluster, date).await?;
+        cluster.bootstrap().await?;
+        let stage = Self { year: YearEnd::new(&cluster, 2023, &[HUBEI])?, cluster };
+        stage.cluster.with_logs(stage.open_accounts().await)?;
+        Ok(stage)
+    }
+
+    async fn open_accounts(&self) -> anyhow::Result<()> {
+        for (number, name, kind) in FIRMS {
+            let request = OpenAccountRequest {
+                uscc: credit_code(number),
+                name: name.to_owned(),
+                kind: kind.into(),
+                ..Default::default()
+            };
+            let account_id = self.year.registry().open_account(request).await?.account_id;
+            ensure!(account_id == number, "{name} has account {account_id}");
+            pki::issue_user(&self.cluster.plan().pki_dir(), Role::Firm, &number.to_string())?;
+            if kind == AccountKind::Emitter {
+                self.year.assign(account_id, HUBEI).await?;
+            }
+        }
+        let own = self.year.open_authority(HUBEI, credit_code(AUTHORITY)).await?;
+        for vintage in ["CEA-2023", "CEA-2024", "CEA-2025"] {
+            self.year.register(vintage).await?;
+            self.year.issue(own, vintage, PLAN_TCO2E).await?;
+        }
+        Ok(())
+    }
+
+    /// Ledger time follows with the next write.
+    pub(super) async fn move_to(&mut self, date: &str) -> anyhow::Result<()> {
+        restart_on(&mut self.cluster, date).await?;
+        self.cluster.leader().await.map(drop)
+    }
+
+    /// With its own certificate.
+    pub(super) fn firm(&self, account_id: u64) -> anyhow::Result<FirmClient> {
+        Ok(FirmClient::new(self.cluster.connect_as(&format!("firm-{account_id}"))?))
+    }
+
+    /// Answers the freeze's number.
+    pub(super) async fn freeze(&self, target: Target) -> anyhow::Result<u64> {
+        let order = FreezeOrder {
+            target: Some(FreezeTarget { target: Some(target) }),
+            court: "A court in Wuhan".to_owned(),
+            document: "order to freeze".to_owned(),
+        };
+        Ok(self.year.officers().freeze_step("", Command::FreezeOrder(order)).await?.freeze_id)
+    }
+
+    pub(super) async fn lift(&self, freeze_id: u64) -> anyhow::Result<()> {
+        let lifting = FreezeLifting { freeze_id, document: "order to lift".to_owned() };
+        self.year.officers().freeze_step("", Command::FreezeLifting(lifting)).await?;
+        Ok(())
+    }
+}
+
+/// All nodes get one offset, so none finds its clock wrong. Certificates go by the machine's
+/// own clock, and stay good.
+async fn restart_on(cluster: &mut Cluster, date: &str) -> anyhow::Result<()> {
+    cluster.stop_all().await?;
+    let offset_ms = opening_ms(date)? + AFTERNOON_MS - beijing::now().0;
+    for id in cluster.node_ids() {
+        cluster.launch_with(id, &[&format!("--clock-offset-ms={offset_ms}")])?;
+    }
+    for id in cluster.node_ids() {
+        cluster.answering(id, START_TIMEOUT).await?;
+    }
+    Ok(())
+}
+
+/// The reason with which the nodes refused, which must be this one.
+pub(super) fn refused<T: Debug>(
+    outcome: anyhow::Result<T>,
+    reason: &'static str,
+) -> anyhow::Result<&'static str> {
+    let error = outcome.as_ref().err().and_then(anyhow::Error::downcast_ref::<ClientError>);
+    if error.is_some_and(|error| error.is_rejected_with(reason)) {
+        return Ok(reason);
+    }
+    bail!("{reason} was expected, not {outcome:?}")
+}
