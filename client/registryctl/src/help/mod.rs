@@ -25,18 +25,23 @@ pub(crate) use refusal::Refusal;
 const WIDTH: usize = 100;
 
 /// The groups as help lists them: what people own and trade, then what the registry rests on.
-const ORDER: [&str; 24] = [
+const ORDER: [&str; 29] = [
     "console",
     "account",
     "query",
     "price",
     "day",
+    "auction",
     "cash",
     "bank",
     "pledge",
     "freeze",
+    "lock",
     "instrument",
     "compliance",
+    "offset",
+    "carry-over",
+    "consent",
     "parameter",
     "repo",
     "inclusive",
@@ -51,6 +56,9 @@ const ORDER: [&str; 24] = [
     "bridge",
     "drill",
 ];
+
+/// Whoever names these groups without a command asks how they stand.
+const SHOW_ALONE: [&str; 2] = ["day", "price"];
 
 /// All commands. Whoever parses, prints or describes them begins here.
 pub(crate) fn command() -> Command {
@@ -83,7 +91,21 @@ pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Res
         }
         _ => Err(error),
     });
+    let parsed = parsed.or_else(|error| match error.kind() {
+        ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Err(error),
+        _ => as_shown(&line).ok_or(error),
+    });
     parsed.map_err(|error| Refusal::of(error, &line))
+}
+
+/// The line with `show` behind a group that stands for it.
+fn as_shown(typed: &[OsString]) -> Option<Cli> {
+    let tree = command();
+    let group = line::Line::new(&tree, typed).path;
+    let at = typed.iter().rposition(|word| *word == *group && SHOW_ALONE.contains(&&*group))?;
+    let mut line = typed.to_vec();
+    line.insert(at + 1, "show".into());
+    read(tree, &line).ok()
 }
 
 fn read(command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {
