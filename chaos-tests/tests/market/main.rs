@@ -13,6 +13,7 @@ mod first_hour;
 mod inclusive;
 mod look_first;
 mod numbered;
+mod offsets;
 mod payments;
 mod pledges;
 mod queries;

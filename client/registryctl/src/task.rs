@@ -71,6 +71,7 @@ impl Task {
                 | FailoverCommand::Wipe(_),
             )
             | Command::Backup(_)
+            | Command::Bridge(_)
             | Command::Drill(_)
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
@@ -190,6 +191,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Backup(
                 BackupCommand::Create(_) | BackupCommand::Follow(_) | BackupCommand::Restore(_)
             )
+            | Command::Bridge(_)
             | Command::Drill(_)
             | Command::Console(_)
             | Command::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
