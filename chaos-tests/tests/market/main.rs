@@ -14,6 +14,7 @@ mod inclusive;
 mod look_first;
 mod payments;
 mod pledges;
+mod publication;
 mod queries;
 mod refusal;
 mod renamed;

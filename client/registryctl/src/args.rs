@@ -27,6 +27,7 @@ use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::{FreezeCommand, PledgeCommand};
 use crate::commands::price::PriceCommand;
+use crate::commands::publish::PublishCommand;
 use crate::commands::query::QueryCommand;
 use crate::commands::repo::RepoCommand;
 use crate::commands::runbook::Runbook;
@@ -173,6 +174,9 @@ pub(crate) enum Command {
     /// Prices and volumes, day by day.
     #[command(subcommand)]
     Price(PriceCommand),
+    /// What is public: the daily report, the composite index, who has surrendered.
+    #[command(subcommand)]
+    Publish(PublishCommand),
     /// Answers: what an account has and had, who holds what, what became of a trade.
     #[command(subcommand)]
     Query(QueryCommand),

@@ -72,6 +72,7 @@ impl Task {
             | Command::Events(_)
             | Command::Audit(_)
             | Command::Query(_)
+            | Command::Publish(_)
             | Command::Account(
                 AccountCommand::Get(_)
                 | AccountCommand::List(_)

@@ -67,25 +67,30 @@ export function otherLook(name, [one, other]) {
   localStorage.setItem(name, value);
 }
 
-/** @param {{ page?: string, onChoice: () => void }} props */
-export function Header({ page, onChoice }) {
-  const pages = useLine(({ now }) => now?.pages.join() ?? '').split(',').filter(Boolean);
-  const who = useLine(({ now }) => now && `${now.role}/${now.name}`);
+/** Theme and language. @param {{ onChoice: () => void }} props */
+export function Choices({ onChoice }) {
   const isDark = document.documentElement.dataset.theme === 'dark';
   /** @param {() => void} choose */
   const then = (choose) => () => {
     choose();
     onChoice();
   };
+  return html`<p class="choices">
+    <button onClick=${then(() => otherLook('theme', ['dark', 'light']))}>${isDark ? t('Light') : t('Dark')}</button>
+    <button lang=${isChinese() ? 'en' : 'zh-CN'} onClick=${then(otherLanguage)}>${isChinese() ? 'English' : '中文'}</button>
+  </p>`;
+}
+
+/** @param {{ page?: string, onChoice: () => void }} props */
+export function Header({ page, onChoice }) {
+  const pages = useLine(({ now }) => now?.pages.join() ?? '').split(',').filter(Boolean);
+  const who = useLine(({ now }) => now && `${now.role}/${now.name}`);
   return html`<header>
     <p class="name">${t('National carbon registry')}${!settings.isWall && html`<small>${who}</small>`}</p>
     <nav>${pages.map((name) => html`
       <a href=${link(name)} aria-current=${name === page ? 'page' : undefined}>${titles()[name]}</a>`)}
     </nav>
     <${Cities} />
-    <p class="choices">
-      <button onClick=${then(() => otherLook('theme', ['dark', 'light']))}>${isDark ? t('Light') : t('Dark')}</button>
-      <button lang=${isChinese() ? 'en' : 'zh-CN'} onClick=${then(otherLanguage)}>${isChinese() ? 'English' : '中文'}</button>
-    </p>
+    <${Choices} onChoice=${onChoice} />
   </header>`;
 }

@@ -43,6 +43,7 @@ pub(crate) mod pki;
 pub(crate) mod pledge;
 pub(crate) mod price;
 pub(crate) mod progress;
+pub(crate) mod publish;
 pub(crate) mod query;
 pub(crate) mod repo;
 pub(crate) mod row;
@@ -82,6 +83,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Compliance(command) => Box::pin(command.run(global)).await?,
         Command::Parameter(command) => Box::pin(command.run(global)).await?,
         Command::Price(command) => Box::pin(command.run(global)).await?,
+        Command::Publish(command) => Box::pin(command.run(global)).await?,
         Command::Query(command) => Box::pin(command.run(global)).await?,
         Command::Journal(command) => Box::pin(command.run(global)).await?,
         Command::Events(command) => Box::pin(command.run(global)).await?,

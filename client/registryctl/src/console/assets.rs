@@ -45,6 +45,10 @@ const FILES: &[(&str, &[u8])] = files! {
     "pages/prices/days.js"
     "pages/settlement.js"
     "pages/settlement/trades.js"
+    "public/index.html"
+    "public/app.js"
+    "public/pages.js"
+    "public/parts.js"
     "vendor/charts.js"
     "vendor/figures-500.woff2"
     "vendor/figures-600.woff2"
@@ -55,7 +59,7 @@ const FILES: &[(&str, &[u8])] = files! {
 /// Route, type and content of what this console serves without its key.
 pub(super) fn of(site: &Site) -> impl Iterator<Item = (String, &'static str, Bytes)> {
     let files = FILES.iter().filter(|(path, _)| site.menu.has_file(path)).map(|(path, bytes)| {
-        let route = format!("/{}", path.trim_end_matches("index.html"));
+        let route = if path.ends_with("index.html") { "/".to_owned() } else { format!("/{path}") };
         (route, kind(path), Bytes::from_static(bytes))
     });
     files.chain([("/settings.js".to_owned(), SCRIPT, settings(site).into())])

@@ -67,6 +67,13 @@ pub(super) const PAGES: &[Entry] = &[
 const SETTLEMENT_WALL: Entry =
     Entry { name: "settlement", roles: &[], views: &["days", "day", "held", "clearing"] };
 
+/// Its code is the folder `public`, which no other console has.
+pub(super) const PUBLIC_WALL: Entry = Entry {
+    name: "public",
+    roles: &[],
+    views: &["report", "index", "status", "summary", "cancellations", "reorganisations"],
+};
+
 /// The pages of one console.
 pub(super) struct Menu {
     pages: Vec<&'static Entry>,
@@ -87,6 +94,7 @@ impl Menu {
         let (page, needed) = match wall {
             Shown::Prices => (&PRICES, "display"),
             Shown::Settlement => (&SETTLEMENT_WALL, "auditor"),
+            Shown::Public => (&PUBLIC_WALL, "display"),
         };
         if role != needed {
             bail!(Usage(format!(
@@ -95,6 +103,10 @@ impl Menu {
             )));
         }
         Ok(Self { pages: vec![page], is_wall: true })
+    }
+
+    pub(super) fn is_public(&self) -> bool {
+        self.names() == [PUBLIC_WALL.name]
     }
 
     pub(super) fn names(&self) -> Vec<&'static str> {
@@ -107,6 +119,9 @@ impl Menu {
 
     /// Whether a file is one of these pages', or of all.
     pub(super) fn has_file(&self, path: &str) -> bool {
+        if path == "index.html" || path.starts_with("public/") {
+            return self.is_public() == path.starts_with("public/");
+        }
         let Some(rest) = path.strip_prefix("pages/") else { return true };
         self.pages.iter().any(|page| rest.split(['/', '.']).next() == Some(page.name))
     }

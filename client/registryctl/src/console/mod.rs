@@ -3,8 +3,10 @@
 
 mod assets;
 mod guard;
+mod kept;
 mod listen;
 mod menu;
+mod public;
 mod pulse;
 mod routes;
 mod told;

@@ -15,24 +15,28 @@ use tokio::sync::Semaphore;
 
 use super::guard::{self, Guard};
 use super::views::{Asked, VIEWS, View};
-use super::{Site, assets, told};
+use super::{Site, assets, public, told};
 use crate::account_arg::own_account;
 use crate::language::{self, Language};
 
 /// Views that are read at once; others wait.
-static TURNS: Semaphore = Semaphore::const_new(32);
+pub(super) static TURNS: Semaphore = Semaphore::const_new(32);
 
 pub(super) fn router(site: Arc<Site>, guard: Guard) -> Router {
-    let mut router = Router::new().route("/api/now", get(now));
-    for view in VIEWS.iter().filter(|view| site.menu.has_view(view.name)) {
-        let read = move |State(site), Query(asked)| read(view, site, asked);
-        router = router.route(&format!("/api/{}", view.name), get(read));
-    }
+    let views = VIEWS.iter().filter(|view| site.menu.has_view(view.name));
+    let mut router = if site.menu.is_public() { public::routes(views) } else { api(views) };
     for (path, kind, bytes) in assets::of(&site) {
         let file = move || std::future::ready(([(header::CONTENT_TYPE, kind)], bytes.clone()));
         router = router.route(&path, get(file));
     }
     router.with_state(site).layer(from_fn_with_state(Arc::new(guard), guard::check))
+}
+
+fn api(views: impl Iterator<Item = &'static View>) -> Router<Arc<Site>> {
+    views.fold(Router::new().route("/api/now", get(now)), |router, view| {
+        let read = move |State(site), Query(asked)| read(view, site, asked);
+        router.route(&format!("/api/{}", view.name), get(read))
+    })
 }
 
 /// What pages ask several times a second. No stream: a browser opens six connections to a

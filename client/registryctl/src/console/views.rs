@@ -1,4 +1,4 @@
-//! What pages read: one row for each route below `/api/`. Most are a command of this program,
+//! What pages read: one row for each route below `/api/` or `/v1/`. Most are a command of this program,
 //! so a page and `--output json` cannot disagree.
 
 use std::collections::BTreeMap;
@@ -86,6 +86,12 @@ pub(super) const VIEWS: &[View] = &[
     command("province", &["compliance", "province"]).own(&["province"]),
     command("parameters", &["parameter", "list"]).asks(&["year"]),
     command("proposals", &["control", "list", "--page-size=100"]).asks(&["after"]),
+    command("report", &["publish", "report"]).asks(&["date"]),
+    command("index", &["publish", "index", MOST]).asks(&["from", "to"]),
+    command("status", &["publish", "status", MOST]).asks(&["year", "province", "after"]),
+    command("summary", &["publish", "summary"]).asks(&["year"]),
+    command("cancellations", &["compliance", "cancellations", MOST]).asks(&["after"]),
+    command("reorganisations", &["account", "reorganisations", MOST]).asks(&["after"]),
     of("events", Source::Events).asks(&["after"]),
     of("cluster", Source::Here(|site, _| Ok(site.pulse.cluster()))),
     command("runbook", &["runbook"]).asks(&["text"]),
@@ -146,7 +152,7 @@ impl View {
         }
     }
 
-    fn checked<'a>(&self, asked: &'a Asked) -> Result<&'a Asked> {
+    pub(super) fn checked<'a>(&self, asked: &'a Asked) -> Result<&'a Asked> {
         match asked.keys().find(|key| !self.asks.contains(&key.as_str())) {
             Some(key) => bail!(Usage(format!("this view has no parameter {key}"))),
             None => Ok(asked),
@@ -227,9 +233,9 @@ fn published(site: &Site, _: &Asked) -> Result<Value> {
 }
 
 pub(super) fn published_days(path: &Path) -> Result<Value> {
-    let days = files::table(path, sample::read_instrument_figures)?.rows.into_iter();
+    let days = files::table(path, sample::read_published_days)?.rows.into_iter();
     Ok(days
-        .map(|(code, day)| json!({ "instrument": code, "date": day.date.to_string() }))
+        .map(|day| json!({ "instrument": day.instrument, "date": day.figures.date.to_string() }))
         .collect())
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::super::menu::PAGES;
+use super::super::menu::{PAGES, PUBLIC_WALL};
 use super::*;
 use crate::task::Task;
 
@@ -23,7 +23,7 @@ fn asked(pairs: &[(&str, &str)]) -> Asked {
 #[test]
 fn every_view_that_is_a_command_only_reads() {
     let value = |key: &'static str| match key {
-        "date" | "from" | "from-date" | "to-date" => (key, "2021-12-16"),
+        "date" | "from" | "to" | "from-date" | "to-date" => (key, "2021-12-16"),
         _ => (key, "7"),
     };
     for view in VIEWS {
@@ -60,6 +60,7 @@ fn a_firm_names_itself_whatever_its_page_says() {
 
 #[test]
 fn pages_read_the_views_that_there_are() {
-    let read: BTreeSet<&str> = PAGES.iter().flat_map(|page| page.views.iter().copied()).collect();
+    let pages = PAGES.iter().chain([&PUBLIC_WALL]);
+    let read: BTreeSet<&str> = pages.flat_map(|page| page.views.iter().copied()).collect();
     assert_eq!(read, VIEWS.iter().map(|view| view.name).collect());
 }

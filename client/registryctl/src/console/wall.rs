@@ -1,4 +1,4 @@
-//! A screen in a hall: one page, over TLS, for browsers on other machines.
+//! A screen in a hall, or the public: one page, over TLS, for browsers on other machines.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -43,6 +43,8 @@ pub(super) enum Shown {
     Prices,
     /// The latest settlement day; needs an auditor's certificate.
     Settlement,
+    /// What is public, for anybody: pages, CSV and JSON; needs a certificate of the role display.
+    Public,
 }
 
 impl Wall {
@@ -57,6 +59,9 @@ impl Wall {
         else {
             return Ok(None);
         };
+        if self.wall == Some(Shown::Public) && self.wall_key.is_some() {
+            bail!(Usage("the public wall serves anybody: leave --wall-key out".to_owned()));
+        }
         let tls = acceptor(cert, tls_key)?;
         let key = self.wall_key.as_deref().map(key_in).transpose()?;
         let listener = TcpListener::bind(address).await;

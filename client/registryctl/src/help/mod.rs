@@ -25,11 +25,12 @@ pub(crate) use refusal::Refusal;
 const WIDTH: usize = 100;
 
 /// The groups as help lists them: what people own and trade, then what the registry rests on.
-const ORDER: [&str; 23] = [
+const ORDER: [&str; 24] = [
     "console",
     "account",
     "query",
     "price",
+    "publish",
     "day",
     "cash",
     "bank",

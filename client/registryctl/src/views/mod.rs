@@ -18,6 +18,7 @@ pub(crate) mod pledge;
 pub(crate) mod pledge_story;
 pub(crate) mod proposal;
 pub(crate) mod proposal_words;
+pub(crate) mod publication;
 pub(crate) mod query;
 pub(crate) mod repo;
 #[cfg(test)]

@@ -1,0 +1,158 @@
+//! What anybody reads at the public wall, without a certificate.
+
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command, repository_root};
+use registry_chaos_tests::sample_day::{SampleDay, published_days};
+use registry_chaos_tests::scratch;
+use registry_client::SERVER_NAME;
+use registry_client::pki::{self, Role};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::TcpStream;
+use tokio::process::Child;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::CertificateDer;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+
+use super::words;
+
+const DATE: &str = "2026-10-14";
+
+struct Wall {
+    address: String,
+    tls: TlsConnector,
+    _process: Child,
+}
+
+struct Reply {
+    status: u16,
+    head: String,
+    body: String,
+}
+
+impl Wall {
+    /// It shows a node's certificate, for the test has no other that a client would take.
+    async fn start(cluster: &Cluster) -> anyhow::Result<Self> {
+        let pki = cluster.plan().pki_dir();
+        pki::issue_user(&pki, Role::Display, "web")?;
+        let mut command = registryctl_command()?;
+        command.current_dir(&pki).kill_on_drop(true).stdout(Stdio::piped());
+        command.args(words("console --wall public --listen 127.0.0.1:0"));
+        command.args(words("--tls-cert nodes/sh-1/client.pem --tls-key nodes/sh-1/client.key"));
+        command.arg("--identity").arg(pki.join("display-web"));
+        let mut process =
+            command.arg("--endpoints").arg(cluster.plan().endpoints().join(",")).spawn()?;
+        let mut printed = BufReader::new(process.stdout.take().context("its output")?).lines();
+        let link = printed.next_line().await?.context("the wall ended")?;
+        let mut roots = RootCertStore::empty();
+        roots.add(CertificateDer::from_pem_file(pki.join("client-ca.pem"))?)?;
+        let config =
+            ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
+                .with_safe_default_protocol_versions()?
+                .with_root_certificates(roots)
+                .with_no_client_auth();
+        let address = link.trim_start_matches("https://").trim_end_matches('/').to_owned();
+        Ok(Self { address, tls: Arc::new(config).into(), _process: process })
+    }
+
+    async fn ask(&self, method: &str, path: &str) -> anyhow::Result<Reply> {
+        let stream = TcpStream::connect(&self.address).await?;
+        let mut stream = self.tls.connect(SERVER_NAME.try_into()?, stream).await?;
+        let request = format!("{method} {path} HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n");
+        stream.write_all(request.as_bytes()).await?;
+        let mut text = String::new();
+        stream.read_to_string(&mut text).await?;
+        let (head, body) = text.split_once("\r\n\r\n").context("an answer of HTTP")?;
+        let status = head.split(' ').nth(1).context("a status")?.parse()?;
+        Ok(Reply { status, head: head.to_owned(), body: body.to_owned() })
+    }
+
+    async fn get(&self, path: &str) -> anyhow::Result<String> {
+        let Reply { status, body, .. } = self.ask("GET", path).await?;
+        anyhow::ensure!(status == 200, "{path}: {status} {body}");
+        Ok(body)
+    }
+
+    async fn json(&self, path: &str) -> anyhow::Result<Value> {
+        Ok(serde_json::from_str(&self.get(path).await?)?)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_public_reads_the_report_and_the_index_as_they_were_published() -> anyhow::Result<()> {
+    let plan = scratch::plan("publication", Layout::DualCity, |_| {})?;
+    let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
+    let mut days = published_days(&repository_root())?.into_iter();
+    let day = days.find(|day| day.figures.date.to_string() == DATE).context("a shipped day")?;
+    let day = SampleDay::make(day, 40, 1)?;
+    let loaded = day.load(&cluster.officers()?, DATE, |_| {}).await?;
+    day.settle(&cluster.registry()?, &cluster.exchange()?, &loaded.accounts, DATE, |_| {}).await?;
+    let wall = Wall::start(&cluster).await?;
+
+    let report = wall.json("/v1/report.json").await?;
+    let total = report["lines"].as_array().and_then(|lines| lines.last()).context("a total")?;
+    let told = json!([report["date"], total["day_tco2e"], total["day_yuan"]]);
+    assert_eq!(told, json!([DATE, "2861440", "258301176.60"]));
+    assert_eq!(report["average_price_yuan"], "90.27");
+    let index = wall.json("/v1/index.json").await?;
+    let expected = json!([{ "date": DATE, "index_yuan": "98.14", "weights": "2025=100" }]);
+    assert_eq!(index["days"], expected);
+
+    let sheet = wall.get(&format!("/v1/report.csv?date={DATE}")).await?;
+    let last = format!("TOTAL,ALL,2861440,258301176.60,2861440,258301176.60,{DATE},{DATE},90.27\n");
+    assert!(sheet.contains("\nCEA25,BLOCK,1773490,151527181.55,") && sheet.ends_with(&last));
+    assert!(!sheet.contains("98.14") && !wall.get("/v1/index.csv").await?.contains("90.27"));
+    let printed = cluster.registryctl("display-web", words("publish report --output csv")).await?;
+    assert_eq!(sheet, printed);
+    let table = cluster.registryctl("bank-102", words("publish report --lang en")).await?;
+    assert!(
+        table.contains("258,301,176.60") && table.contains("not the composite index"),
+        "{table}"
+    );
+
+    nothing_else_is_served(&wall).await?;
+    ever_new_questions_are_turned_away(&wall).await
+}
+
+async fn nothing_else_is_served(wall: &Wall) -> anyhow::Result<()> {
+    let cases = [
+        ("GET", "/", 200),
+        ("GET", "/v1/status.csv?year=2025&province=42", 200),
+        ("GET", "/v1/summary.json?year=2025", 200),
+        ("GET", "/v1/cancellations.csv", 200),
+        ("GET", "/v1/reorganisations.json", 200),
+        ("GET", "/v1/report.json?date=2026-10-13", 404),
+        ("GET", "/v1/report.json?date=2026-02-30", 400),
+        ("GET", "/v1/status.json", 400),
+        ("GET", "/v1/status.json?year=2025&page-size=1", 400),
+        ("GET", "/v1/cancellations.csv?after=x", 400),
+        ("GET", "/v1/days.json", 404),
+        ("GET", "/api/now", 404),
+        ("GET", "/api/report", 404),
+        ("GET", "/pages/account.js", 404),
+        ("POST", "/v1/report.json", 405),
+    ];
+    for (method, path, expected) in cases {
+        let Reply { status, head, body } = wall.ask(method, path).await?;
+        assert_eq!(status, expected, "{path}: {body}");
+        assert!(head.contains("content-security-policy: default-src 'none'"), "{path}: {head}");
+        assert!(!head.contains("access-control") && !body.contains("127.0.0.1"), "{path}: {body}");
+    }
+    Ok(())
+}
+
+async fn ever_new_questions_are_turned_away(wall: &Wall) -> anyhow::Result<()> {
+    let paths: Vec<String> =
+        (1..=300).map(|n| format!("/v1/cancellations.json?after={n}")).collect();
+    let asked = paths.iter().map(|path| wall.ask("GET", path));
+    let replies = futures::future::try_join_all(asked).await?;
+    let turned_away = replies.iter().find(|reply| reply.status == 429).context("no limit")?;
+    assert!(turned_away.head.contains("retry-after: 5"), "{}", turned_away.head);
+    assert_eq!(wall.json("/v1/report.json").await?["date"], DATE);
+    Ok(())
+}

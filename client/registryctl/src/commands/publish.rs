@@ -1,0 +1,138 @@
+//! `publish`: what the registry makes public.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use registry_client::proto::{
+    GetComplianceSummaryRequest, GetDailyReportRequest, ListCompositeIndexRequest,
+    ListSurrenderStatusRequest,
+};
+
+use crate::args::Global;
+use crate::date::{self, AskedDay, Day};
+use crate::later;
+use crate::output::Page;
+use crate::views::{publication, stamp};
+
+/// What everybody may read.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PublishCommand {
+    /// Show the daily report: tonnes and yuan by instrument and method.
+    ///
+    /// Its average price is all yuan by all tonnes of the day, and not the composite index.
+    Report(Report),
+    /// List the composite index, day by day.
+    ///
+    /// It weighs the instruments' closes, and is no average of trades.
+    Index(Index),
+    /// List which firms have met a year's obligation, without their tonnes.
+    Status(Status),
+    /// Show a year's emissions and shortfall by province, for large groups only.
+    Summary(Summary),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Report {
+    /// A day whose trades registry and exchange have agreed on, YYYY-MM-DD.
+    #[arg(long, default_value = "latest")]
+    date: AskedDay,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Index {
+    /// First day, YYYY-MM-DD; left out, the first of all.
+    #[arg(long, default_value = "")]
+    from: Day,
+    /// Last day, YYYY-MM-DD; left out, the latest.
+    #[arg(long, default_value = "")]
+    to: Day,
+    /// Days per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Status {
+    /// Year of the emissions, such as 2024.
+    #[arg(long)]
+    year: u32,
+    /// Province by the first two digits of its division code, such as 42 for Hubei.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    province: u32,
+    /// For the next page: the number that the page before ends with.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Firms per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Summary {
+    /// Year of the emissions, such as 2024.
+    #[arg(long)]
+    year: u32,
+}
+
+impl PublishCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Report(report) => report.run(global).await,
+            Self::Index(index) => index.run(global).await,
+            Self::Status(status) => status.run(global).await,
+            Self::Summary(summary) => summary.run(global).await,
+        }
+    }
+}
+
+impl Report {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let date = match &self.date {
+            AskedDay::Latest => String::new(),
+            AskedDay::Named(day) => day.to_string(),
+        };
+        let request = GetDailyReportRequest { date, consistency: global.consistency() };
+        let reply = global.reads()?.get_daily_report(request).await;
+        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        Ok(publication::report(&reply).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Index {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        date::check_range(&self.from, &self.to)?;
+        let request = ListCompositeIndexRequest {
+            from_date: self.from.to_string(),
+            to_date: self.to.to_string(),
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_composite_index(request).await;
+        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        Ok(publication::index(&reply).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Status {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListSurrenderStatusRequest {
+            year: self.year,
+            province: self.province,
+            after_account_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_surrender_status(request).await;
+        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        Ok(publication::status(self.year, &reply).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Summary {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request =
+            GetComplianceSummaryRequest { year: self.year, consistency: global.consistency() };
+        let reply = global.reads()?.get_compliance_summary(request).await;
+        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        Ok(publication::summary(self.year, &reply).stamp(stamp(reply.stamp)))
+    }
+}

@@ -1,0 +1,60 @@
+//! Answers that are kept for a moment, and a limit on new ones: however many ask, the nodes
+//! are asked only so often.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+pub(super) const KEPT_FOR: Duration = Duration::from_secs(5);
+/// Answers that are kept at once, and so the reads within `KEPT_FOR`.
+const MOST: usize = 100;
+
+pub(super) struct Kept<T> {
+    answers: Mutex<BTreeMap<String, (Instant, T)>>,
+}
+
+impl<T: Clone> Kept<T> {
+    pub(super) fn new() -> Self {
+        Self { answers: Mutex::default() }
+    }
+
+    /// The answer that is kept for an address, or a new one; none while there is no room.
+    /// Addresses without parameters are few and always have room, so that whoever asks for
+    /// many others cannot keep the latest report from anybody.
+    pub(super) fn answer(
+        &self,
+        address: &str,
+        now: Instant,
+        read: impl FnOnce() -> T,
+    ) -> Option<T> {
+        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        answers.retain(|_, (asked_at, _)| now.duration_since(*asked_at) < KEPT_FOR);
+        if answers.len() >= MOST && address.contains('?') && !answers.contains_key(address) {
+            return None;
+        }
+        Some(answers.entry(address.to_owned()).or_insert_with(|| (now, read())).1.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_is_read_once_while_it_is_kept() {
+        let (kept, now) = (Kept::new(), Instant::now());
+        assert_eq!(kept.answer("/a", now, || 1), Some(1));
+        assert_eq!(kept.answer("/a", now + KEPT_FOR / 2, || 2), Some(1));
+        assert_eq!(kept.answer("/a", now + KEPT_FOR, || 3), Some(3));
+    }
+
+    #[test]
+    fn ever_new_questions_are_turned_away_and_hinder_no_plain_one() {
+        let (kept, now) = (Kept::new(), Instant::now());
+        let ask = |after: usize, at| kept.answer(&format!("/a?after={after}"), at, || after);
+        assert_eq!((0..3 * MOST).filter_map(|after| ask(after, now)).count(), MOST);
+        assert_eq!(ask(7, now), Some(7));
+        assert_eq!(kept.answer("/a", now, || 1), Some(1));
+        assert_eq!(ask(MOST, now + KEPT_FOR), Some(MOST));
+    }
+}

@@ -1,0 +1,186 @@
+//! The addresses of the public wall. Unlike those below `/api/` they are a promise: programs of
+//! strangers read them, so each is what its command prints, in English, with a status of HTTP.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use anyhow::Result;
+use axum::Router;
+use axum::body::Bytes;
+use axum::extract::{Query, State};
+use axum::http::{HeaderName, StatusCode, header};
+use axum::response::{AppendHeaders, IntoResponse, Response};
+use axum::routing::get;
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, Shared};
+use registry_client::ClientError;
+use serde_json::{Value, json};
+use tokio::runtime::Handle;
+use tonic::Code;
+
+use super::kept::{KEPT_FOR, Kept};
+use super::routes::TURNS;
+use super::views::{Asked, View};
+use super::{Site, assets, told};
+use crate::exit::{Usage, client_error};
+use crate::language::{self, Language};
+
+/// No day, year or number is longer.
+const LONGEST_VALUE: usize = 20;
+
+/// Who comes while it is read waits for the same read.
+type Reading = Shared<BoxFuture<'static, Answer>>;
+
+#[derive(Clone, Copy)]
+enum Form {
+    Json,
+    Csv,
+}
+
+#[derive(Clone)]
+struct Question {
+    view: &'static View,
+    form: Form,
+    asked: Asked,
+}
+
+#[derive(Clone)]
+struct Answer {
+    status: StatusCode,
+    headers: Vec<(HeaderName, String)>,
+    body: Bytes,
+}
+
+pub(super) fn routes(views: impl Iterator<Item = &'static View>) -> Router<Arc<Site>> {
+    let (mut router, kept) = (Router::new(), Arc::new(Kept::new()));
+    for (view, form) in views.flat_map(|view| [(view, Form::Json), (view, Form::Csv)]) {
+        let kept = Arc::clone(&kept);
+        let serve = move |State(site), Query(asked)| {
+            Question { view, form, asked }.serve(site, Arc::clone(&kept))
+        };
+        router = router.route(&Question { view, form, asked: Asked::new() }.address(), get(serve));
+    }
+    router
+}
+
+impl Question {
+    async fn serve(self, site: Arc<Site>, kept: Arc<Kept<Reading>>) -> Answer {
+        let is_plain = |value: &String| {
+            (1..=LONGEST_VALUE).contains(&value.len())
+                && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
+        };
+        if self.view.checked(&self.asked).is_err() || !self.asked.values().all(is_plain) {
+            return Answer::refusal(StatusCode::BAD_REQUEST, "USAGE");
+        }
+        match kept.answer(&self.address(), Instant::now(), || self.begin(site)) {
+            Some(reading) => reading.await,
+            None => Answer::refusal(StatusCode::TOO_MANY_REQUESTS, "TOO_MANY_REQUESTS")
+                .with(header::RETRY_AFTER, KEPT_FOR.as_secs().to_string()),
+        }
+    }
+
+    /// The same for the same question, in whatever order it was asked.
+    fn address(&self) -> String {
+        let pairs = self.asked.iter().map(|(name, value)| format!("{name}={value}"));
+        let query = pairs.collect::<Vec<String>>().join("&");
+        let mark = if query.is_empty() { "" } else { "?" };
+        format!("/v1/{}{mark}{query}", self.file())
+    }
+
+    fn file(&self) -> String {
+        match self.form {
+            Form::Json => format!("{}.json", self.view.name),
+            Form::Csv => format!("{}.csv", self.view.name),
+        }
+    }
+
+    /// Nothing queues: reads would pile up behind nodes that are slow.
+    fn begin(self, site: Arc<Site>) -> Reading {
+        let busy = || Answer::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE");
+        let turn = match self.asked.is_empty() {
+            true => None,
+            false => match TURNS.try_acquire() {
+                Ok(turn) => Some(turn),
+                Err(_) => return std::future::ready(busy()).boxed().shared(),
+            },
+        };
+        let read = tokio::task::spawn_blocking(move || {
+            let _turn = turn;
+            language::reading(Language::En, || {
+                let answer = Handle::current().block_on(Box::pin(self.read(&site)));
+                answer.unwrap_or_else(|error| Answer::of_error(&error, &site))
+            })
+        });
+        read.map(move |read| read.unwrap_or_else(|_| busy())).boxed().shared()
+    }
+
+    async fn read(&self, site: &Site) -> Result<Answer> {
+        let (answer, next) = match self.form {
+            Form::Json => {
+                let json = told::for_people(self.view.json(site, &self.asked).await?);
+                (Answer::json(StatusCode::OK, &json), self.next(&json))
+            }
+            // A file has no stamp, so a quorum must confirm it.
+            Form::Csv => {
+                let page = self.view.confirmed(site, &self.asked).await?;
+                let next = self.next(&page.clone().into_json());
+                let saved_as = format!(r#"attachment; filename="{}""#, self.file());
+                let answer = Answer::of(StatusCode::OK, assets::CSV, page.into_sheet(None)?);
+                (answer.with(header::CONTENT_DISPOSITION, saved_as), next)
+            }
+        };
+        Ok(match next {
+            Some(next) => answer.with(header::LINK, format!(r#"<{next}>; rel="next""#)),
+            None => answer,
+        })
+    }
+
+    /// The address of the following page.
+    fn next(&self, answer: &Value) -> Option<String> {
+        let (name, from) = answer["next"].as_str()?.strip_prefix("--")?.split_once(' ')?;
+        let mut next = self.clone();
+        next.asked.insert(name.to_owned(), from.to_owned());
+        Some(next.address())
+    }
+}
+
+impl Answer {
+    fn of(status: StatusCode, kind: &str, body: String) -> Self {
+        Self { status, headers: vec![(header::CONTENT_TYPE, kind.to_owned())], body: body.into() }
+    }
+
+    fn json(status: StatusCode, json: &Value) -> Self {
+        Self::of(status, "application/json", json.to_string())
+    }
+
+    /// The reason alone: a remedy names commands, which the public does not have.
+    fn refusal(status: StatusCode, reason: &str) -> Self {
+        Self::json(status, &json!({ "error": { "reason": reason } }))
+    }
+
+    fn of_error(error: &anyhow::Error, site: &Site) -> Self {
+        let status = match client_error(error) {
+            Some(ClientError::Rejected(rejected)) => match rejected.code {
+                Code::NotFound | Code::FailedPrecondition => StatusCode::NOT_FOUND,
+                _ => StatusCode::BAD_REQUEST,
+            },
+            None if error.is::<Usage>() => StatusCode::BAD_REQUEST,
+            // What is wrong between wall and nodes is not the public's affair.
+            _ => return Self::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE"),
+        };
+        let fault = told::fault(error, site);
+        Self::refusal(status, fault["error"]["reason"].as_str().unwrap_or_default())
+    }
+
+    fn with(mut self, name: HeaderName, value: String) -> Self {
+        self.headers.push((name, value));
+        self
+    }
+}
+
+impl IntoResponse for Answer {
+    fn into_response(self) -> Response {
+        let body = axum::body::Body::from(self.body);
+        (self.status, AppendHeaders(self.headers), body).into_response()
+    }
+}
