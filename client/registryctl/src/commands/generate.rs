@@ -11,6 +11,7 @@ use registry_client::sample::{
 
 use super::{files, notes};
 use crate::date::Day;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 
 /// Make sample firms: invented names, valid credit codes.
@@ -23,7 +24,7 @@ pub(crate) struct GeneratePopulation {
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// File to write: CSV, or a workbook if its name ends in .xlsx.
-    #[arg(long)]
+    #[arg(long, value_parser = files::table_name)]
     out: PathBuf,
 }
 
@@ -44,13 +45,13 @@ pub(crate) struct GenerateDay {
     seed: u64,
     /// Instrument that is traded, such as CEA-2020; left out, the one that the file names for the
     /// day, or CEA-2020 if it names none.
-    #[arg(long)]
+    #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
     /// Number of listed trades; left out, so many that one has about 500 t.
     #[arg(long)]
     listed_trades: Option<u64>,
     /// File of the trades to write: CSV, or a workbook if its name ends in .xlsx.
-    #[arg(long)]
+    #[arg(long, value_parser = files::table_name)]
     out: PathBuf,
     /// File to write as well, CSV or .xlsx: the firms with the tonnes and the money that these
     /// trades need.
