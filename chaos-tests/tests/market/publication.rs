@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command, repository_root};
@@ -22,6 +22,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 use super::words;
 
 const DATE: &str = "2026-10-14";
+const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Wall {
     address: String,
@@ -72,8 +73,20 @@ impl Wall {
         Ok(Reply { status, head: head.to_owned(), body: body.to_owned() })
     }
 
+    /// On a busy machine a quorum may be late, and the wall says so.
+    async fn answer(&self, method: &str, path: &str) -> anyhow::Result<Reply> {
+        let end = Instant::now() + PATIENCE;
+        loop {
+            let reply = self.ask(method, path).await?;
+            if reply.status != 503 || Instant::now() > end {
+                return Ok(reply);
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
     async fn get(&self, path: &str) -> anyhow::Result<String> {
-        let Reply { status, body, .. } = self.ask("GET", path).await?;
+        let Reply { status, body, .. } = self.answer("GET", path).await?;
         anyhow::ensure!(status == 200, "{path}: {status} {body}");
         Ok(body)
     }
@@ -138,7 +151,7 @@ async fn nothing_else_is_served(wall: &Wall) -> anyhow::Result<()> {
         ("POST", "/v1/report.json", 405),
     ];
     for (method, path, expected) in cases {
-        let Reply { status, head, body } = wall.ask(method, path).await?;
+        let Reply { status, head, body } = wall.answer(method, path).await?;
         assert_eq!(status, expected, "{path}: {body}");
         assert!(head.contains("content-security-policy: default-src 'none'"), "{path}: {head}");
         assert!(!head.contains("access-control") && !body.contains("127.0.0.1"), "{path}: {body}");

@@ -7,6 +7,8 @@ import { guards } from './guards.js';
 import { live } from './live.js';
 import { furnish } from './market.js';
 import { pages } from './pages.js';
+import { publicWall } from './public.js';
+import { setAside } from './set-aside.js';
 import { truth } from './truth.js';
 import { walls } from './walls.js';
 
@@ -23,6 +25,8 @@ describe('registryctl console', () => {
   describe('pages', pages);
   describe('live', live);
   describe('walls', walls);
+  describe('public wall', publicWall);
+  describe('set aside', setAside);
   describe('drills', drills);
   describe('truth', truth);
 });

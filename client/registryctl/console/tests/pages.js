@@ -165,9 +165,12 @@ export function pages() {
     const site = await serve(t, 'auditor-1');
     const web = join(ROOT, 'client/registryctl/console/web');
     const files = readdirSync(web, { recursive: true }).filter((name) => statSync(join(web, name)).isFile() && !name.endsWith('.txt'));
-    const all = [...files.map((name) => readFileSync(join(web, name))), Buffer.from(await (await fetch(`${site.origin}/settings.js`)).arrayBuffer())];
-    const bytes = all.reduce((sum, file) => sum + gzipSync(file).length, 0);
-    t.diagnostic(`all files, gzipped, bytes: ${bytes}`);
+    const settings = gzipSync(await (await fetch(`${site.origin}/settings.js`)).arrayBuffer()).length;
+    // A page loads its own code, and at most all that belongs to no page.
+    const pageOf = (name) => /^(pages\/\w+|public)/.exec(name)?.[0];
+    const weight = (page) => files.filter((name) => pageOf(name) === page).reduce((sum, name) => sum + gzipSync(readFileSync(join(web, name))).length, 0);
+    const bytes = settings + weight(undefined) + Math.max(...files.map(pageOf).filter(Boolean).map(weight));
+    t.diagnostic(`the files of the largest page, gzipped, bytes: ${bytes}`);
     assert.ok(bytes <= 150_000, `${bytes} bytes`);
 
     const page = await look(t, site, 'prices');

@@ -9,7 +9,7 @@ import { WORK, ctl, issue, market, officer } from './cluster.js';
 
 const KEY = 'a1'.repeat(16);
 const TLS = ['--tls-cert', 'pki/nodes/sh-1/client.pem', '--tls-key', 'pki/nodes/sh-1/client.key'];
-const wall = (name, ...more) => ['--wall', name, '--listen', '127.0.0.1:0', ...TLS, ...more];
+export const wall = (name, ...more) => ['--wall', name, '--listen', '127.0.0.1:0', ...TLS, ...more];
 const HOUR_MS = 3_600_000;
 const NIGHT_MS = 16 * HOUR_MS;
 /** The fast clock goes on by so much at a time, and everything is read again each time. */

@@ -54,7 +54,8 @@ export function heldFor(code) {
 }
 
 /** Whose tonnes a surrender takes, if not the firm's own. @param {import('/line.js').Row} surrender */
-export function giver({ helper_account_id: account, entrusted }) {
+export function giver({ helper_account_id: account, entrusted, offset_id: offset }) {
+  if (offset) return t('registry of CCER: offset {offset}', { offset });
   if (entrusted) return t('entrusted by the province');
   return account ? t('helper: account {account}', { account }) : '';
 }

@@ -47,7 +47,11 @@ pub(super) const PAGES: &[Entry] = &[
         views: &["days", "payments", "withdrawals", "reconciliation"],
     },
     Entry { name: "pledges", roles: HOLDERS, views: &["pledge", "pledge-story", "pledges"] },
-    Entry { name: "account", roles: HOLDERS, views: &["accounts", "overview", "statement"] },
+    Entry {
+        name: "account",
+        roles: HOLDERS,
+        views: &["accounts", "overview", "statement", "locks", "carry-overs"],
+    },
     Entry {
         name: "compliance",
         roles: &["registry", "auditor", "province", "firm"],

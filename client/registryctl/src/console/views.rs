@@ -77,6 +77,10 @@ pub(super) const VIEWS: &[View] = &[
     command("statement", &["query", "statement"])
         .asks(&["account", "from-date", "to-date"])
         .own(PARTY),
+    command("locks", &["lock", "list", MOST]).asks(&["account", "after"]).own(&["account"]),
+    command("carry-overs", &["carry-over", "applications", MOST])
+        .asks(&["account", "after"])
+        .own(&["account"]),
     command("obligations", &["compliance", "shortfall", "--all", MOST])
         .asks(&["year", "after"])
         .own(&["province"]),

@@ -2,7 +2,7 @@
 import { html } from '/vendor/ui.js';
 import { dateOf, grouped, moment, narrow, posted } from '/format.js';
 import { Ask, Empty, Facts, PledgeNotice, Save, Section, accountLink } from '/parts.js';
-import { useConfirmed, useView } from '/read.js';
+import { useConfirmed, useList, useView } from '/read.js';
 import { go, link } from '/route.js';
 import { Table, figure, text } from '/table.js';
 import { deadline, giver, heldFor, named, t } from '/words.js';
@@ -34,7 +34,7 @@ export function Page({ chosen, now }) {
     ${!isOwn && html`<section class="asking"><${Ask} label=${t('Name, credit code or number')} action=${t('Find')}
       value=${chosen.find ?? chosen.account} onTyped=${find} /></section>`}
     ${account
-      ? html`<${Overview} account=${account} /><${Statement} account=${account} chosen=${chosen} />`
+      ? html`<${Overview} account=${account} />${now.role !== 'bank' && html`<${SetAside} account=${account} />`}<${Statement} account=${account} chosen=${chosen} />`
       : chosen.find && html`<${Section} name="found" title=${t('Found')} got=${found} show=${list} />`}`;
 }
 
@@ -69,6 +69,7 @@ const occasional = (isConfirmed) => [
   ['repos', t('Repos'), [text(t('Number'), 'repo_id'), text(t('State'), (of) => named(of.state, 'REPO_STATE_')), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
   ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Asked for'), (of) => moment(of.requested_at_ms), 11)]],
   ['claims', t('Owed to the risk reserve'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'claim_yuan', 9)]],
+  ['tonnes_owed', t('Tonnes owed to the risk reserve'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'owed_tco2e')]],
   ['objections', t('Objections'), [text(t('Date'), 'date'), text(t('Why'), 'text', 30)]],
   ['proposals', t('Approvals'), [text(t('Number'), 'proposal_id'), text(t('Proposed by'), 'maker', 11), text(t('Expires'), (of) => moment(of.expires_at_ms), 11)]],
 ];
@@ -116,6 +117,29 @@ function Overview({ account }) {
     ${of.pledges.length > 0 && html`<${PledgeNotice} />`}
     ${(of.pledges_cut || of.proposals_cut || of.held_trade_count > of.held_trades?.length) && html`<p class="note">${t('Of long lists only the beginning is shown here.')}</p>`}`;
   return html`<${Section} name="overview" title=${got.data?.name ?? t('Account')} got=${got} show=${show} />`;
+}
+
+/** Locks and applications to carry over, the newest first, of an account that has some. @param {{ account: string }} props */
+function SetAside({ account }) {
+  /** @param {string} name @param {string} title @param {import('/read.js').Got} got @param {Column[]} columns */
+  const part = (name, title, got, columns) => {
+    // A node of an earlier release has none, and refuses the call; of a wrong account the overview tells.
+    const isTold = got.fault && !['NOT_AUTHORISED', 'UNKNOWN_ACCOUNT'].includes(got.fault.reason);
+    return (got.data?.rows.length > 0 || isTold) && html`<${Section} name=${name} title=${title} got=${got}
+      show=${(/** @type {Row} */ list) => html`<${Table} title=${title} columns=${columns} rows=${[...list.rows].reverse()} />`} />`;
+  };
+  return [
+    part('locks', t('Locks for a clearing house'), useList('locks', 'locks', { account }, LONG), [
+      text(t('Number'), 'lock_id', 5), text(t('State'), (of) => named(of.state, 'LOCK_STATE_')), text(t('Account'), (of) => accountLink(of.account_id)),
+      text(t('Clearing house'), (of) => accountLink(of.house_account_id)), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
+      figure(t('Taken, t'), 'taken_tco2e'), text(t('Document'), 'reference', 14),
+    ]),
+    part('carry-overs', t('Applications to carry over'), useList('carry-overs', 'applications', { account }, LONG), [
+      text(t('Number'), 'application_id', 5), text(t('State'), (of) => named(of.state, 'CARRY_OVER_STATE_')),
+      text(t('Instrument'), (of) => `${of.from_instrument} → ${of.to_instrument}`, 13), figure(t('Tonnes'), 'quantity_tco2e'),
+      text(t('Asked for'), (of) => moment(of.applied_at_ms), 11), text(t('Why'), 'reason', 14),
+    ]),
+  ];
 }
 
 /** @param {{ account: string, chosen: import('/route.js').Route['chosen'] }} props */

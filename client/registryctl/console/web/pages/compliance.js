@@ -85,9 +85,10 @@ function Surrenders({ got, now }) {
   const all = got.data?.rows ?? [];
   const waiting = all.filter((of) => of.state === 'PENDING');
   const asked = all.filter((of) => of.state === 'ASKED');
+  const confirming = all.filter((of) => of.state === 'CONFIRMING');
   /** @param {Row} of */
   const isOpen = (of) => ['PENDING', 'ASKED'].includes(of.state);
-  const rows = [...waiting, ...asked, ...all.filter((of) => !isOpen(of)).reverse()];
+  const rows = [...waiting, ...asked, ...confirming, ...all.filter((of) => !isOpen(of) && of.state !== 'CONFIRMING').reverse()];
   const columns = [
     text(t('Number'), 'surrender_id', 5),
     text(t('State'), (of) => html`<${State} word=${named(of.state, 'SURRENDER_STATE_')} needsPerson=${isOpen(of)} />`, 8),
@@ -119,6 +120,7 @@ function Surrenders({ got, now }) {
       <${Command} line=${`registryctl compliance decline-help ${which} --reason REASON`} /></div>`;
   };
   const show = () => html`<${Table} title=${t('Surrenders')} columns=${columns} rows=${rows} empty=${t('Nothing waits')} />
+    ${confirming.length > 0 && html`<p class="note">${t('Confirming: the province has approved. The obligation falls once the registry of CCER has cancelled the tonnes.')}</p>`}
     ${now.role === 'province' && waiting.slice(0, DECIDED_AT_ONCE).map(decision)}
     ${now.role === 'firm' && asked.filter((of) => String(of.helper_account_id) === now.account).slice(0, DECIDED_AT_ONCE).map(help)}`;
   return html`<${Section} name="surrenders" title=${t('Surrenders')} got=${got} show=${show} />`;
@@ -130,6 +132,12 @@ function Province() {
     <${Table} title=${t('Holdings, t')} columns=${columns} rows=${of.holdings} />`} />`;
 }
 
+/** @param {Row} parameter */
+function withUnit({ value, unit }) {
+  if (unit === 't') return `${grouped(value)} ${t('t')}`;
+  return unit === 'minutes' ? t('{count} minutes', { count: grouped(value) }) : value + unit;
+}
+
 /** @param {{ year: string }} props */
 function Parameters({ year }) {
   const got = useView('parameters', { year }, { everyMs: 60_000 });
@@ -138,7 +146,7 @@ function Parameters({ year }) {
   const title = t('Parameters in force for {year}', { year });
   const columns = [
     text(t('What'), 'meaning'),
-    text(t('Value'), (of) => (of.unit === 't' ? `${grouped(of.value)} ${t('t')}` : of.value + of.unit)),
+    text(t('Value'), withUnit),
     text(t('Since'), (of) => (of.default ? t('default') : of.valid_from_date)),
     text(t('Document'), 'document'),
   ];

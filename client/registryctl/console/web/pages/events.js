@@ -28,10 +28,28 @@ const said = (content) => Object.entries(content)
   .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year|^province)$/.test(key)))
   .map(([key, value]) => /** @type {[string, string]} */ ([named(key), shown(key, value)]));
 
+/** @param {Row} totals */
+function earlierTotals({ listed, block, auction, ...others }) {
+  const volumes = Object.entries({ listed, block, auction }).filter(([, of]) => of)
+    .flatMap(([method, of]) => [[`${method}_tco2e`, of.quantity_tco2e], [`${method}_yuan`, of.amount_yuan]]);
+  return { ...others, ...Object.fromEntries(volumes) };
+}
+
 /** With words for what the wire enumerates or leaves out. @param {string} kind @param {Row} content */
 function worded(kind, content) {
   if (kind === 'parameter_set') return { ...content, name: named(content.name, 'PARAMETER_NAME_') };
   if (kind === 'account_restricted') return { ...content, scope: named(content.scope, 'RESTRICTION_SCOPE_') };
+  if (kind === 'auction_announced') return { auction_number: content.auction_number, ...content.notice, side: named(content.notice.side, 'AUCTION_SIDE_') };
+  if (kind === 'earlier_totals_set') return earlierTotals(content.totals);
+  if (kind === 'offset_instructed') return { ...content, kind: named(content.kind, 'OFFSET_INSTRUCTION_KIND_') };
+  if (kind === 'offset_received') {
+    const refusal = content.refusal === 'UNSPECIFIED' ? '' : named(content.refusal, 'OFFSET_REFUSAL_');
+    return { offset_id: content.offset_id, ...content.item, refusal };
+  }
+  if (kind === 'carry_over_limit_fixed') {
+    const { figures, ...limit } = content.limit;
+    return { ...figures, sector: named(figures.sector, 'SECTOR_'), ...limit };
+  }
   return kind === 'limits_set' && content.daily_yuan === null ? { ...content, limits: t('None') } : content;
 }
 

@@ -10,7 +10,7 @@ import { link } from '/route.js';
 import { Table, figure, text } from '/table.js';
 import { t } from '/words.js';
 import { Chart } from '/pages/prices/chart.js';
-import { change, mostTraded, trend, turnover, volume, withOrigin } from '/pages/prices/days.js';
+import { auctioned, change, mostTraded, trend, turnover, volume, withOrigin } from '/pages/prices/days.js';
 
 /** @import { Row } from '/line.js' */
 
@@ -82,7 +82,7 @@ function Headline({ day, isLatest }) {
       <p class="note">${day.open_yuan ? meaning : t('No listed trade: the previous close, CNY per tonne')}</p>
     </div>
     <${Facts} facts=${[
-      price(t('Open'), day.open_yuan),
+      price(t('Open'), day.opening_price_yuan || day.open_yuan),
       price(t('High'), day.high_yuan),
       price(t('Low'), day.low_yuan),
       [t('Previous close'), day.previous_close_yuan],
@@ -130,6 +130,8 @@ function Methods({ day }) {
     { ...line(html`<i class="key listed"></i>${t('Listed')}`, BigInt(day.listed_tco2e), fen(day.listed_yuan)), limits: limits('listed') },
     { ...line(html`<i class="key"></i>${t('Block')}`, BigInt(day.block_tco2e), fen(day.block_yuan)), limits: limits('block') },
   ];
+  // Its limits are those of its notice.
+  if (auctioned(day) > 0n) rows.push({ ...line(html`<i class="key"></i>${t('Auction')}`, BigInt(day.auction_tco2e), auctioned(day)), limits: '' });
   const listed = Number(perCent(rows[0].tonnes, volume(day))) / 100;
   const columns = [text(t('Method'), 'name'), figure(t('Volume, t'), 'tonnes'), figure(t('Average'), 'price')];
   // A node of an earlier release does not say them.

@@ -5,10 +5,12 @@ import { fen } from '/format.js';
 
 /** Of the close against the one before, in fen. @param {Row} day */
 export const change = (day) => fen(day.close_yuan) - fen(day.previous_close_yuan);
+/** In fen; of a node of an earlier release the amount is empty, which is 0. @param {Row} day */
+export const auctioned = (day) => fen(day.auction_yuan);
 /** @param {Row} day */
-export const volume = (day) => BigInt(day.listed_tco2e) + BigInt(day.block_tco2e);
+export const volume = (day) => BigInt(day.listed_tco2e) + BigInt(day.block_tco2e) + BigInt(day.auction_tco2e);
 /** @param {Row} day */
-export const turnover = (day) => fen(day.listed_yuan) + fen(day.block_yuan);
+export const turnover = (day) => fen(day.listed_yuan) + fen(day.block_yuan) + auctioned(day);
 
 /** The instrument that a board opens with. @param {Row[]} lines of one day */
 export const mostTraded = (lines) => lines.reduce((most, line) => (volume(line) > volume(most) ? line : most), lines[0])?.instrument;

@@ -11,7 +11,7 @@ import { heldFor, named, t } from '/words.js';
 /** @import { Row } from '/line.js' */
 
 const STATUSES = ['ACCEPTED', 'DELIVERED', 'HELD', 'FAILED', 'VOIDED', 'RESERVE_COVERED'];
-const SEARCHED = ['trade_number', 'instrument', 'buyer_account', 'seller_account', 'quantity_tco2e', 'price_yuan'];
+const SEARCHED = ['trade_number', 'kind', 'instrument', 'buyer_account', 'seller_account', 'quantity_tco2e', 'price_yuan'];
 
 /** @param {string} date */
 function tradeColumns(date) {

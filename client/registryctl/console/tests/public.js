@@ -1,0 +1,68 @@
+// What anybody reads without a certificate.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, it } from 'node:test';
+import { DESK, PHONE, axe, isRead, look, overflows, picture, sees, serve, turn } from './browser.js';
+import { WORK, byTwo, issue, market, officer } from './cluster.js';
+import { INSTRUMENT, MARKUP } from './market.js';
+import { wall } from './walls.js';
+
+const FORMULA = '=1+2';
+
+/** Where, and what it must show in English and in Chinese. */
+const SHOWN = [
+  ['report?date=2026-10-14', /Average price.*90\.27.*Composite index.*98\.14.*two figures.*CEA25.*auction.*258,301,176\.60/s, /成交均价.*90\.27.*综合价格.*98\.14.*两个不同的数.*CEA25.*258,301,176\.60/s],
+  ['index?year=2026', /2026-10-14\s*98\.14\s*2025=100/, /权重.*2026-10-14\s*98\.14/s],
+  ['status?year=2020', /at least 10 firms.*2021-12-31.*in arrears/s, /不少于 10 家.*2021-12-31.*欠缴/s],
+  ['cancellations', MARKUP, MARKUP],
+  ['reorganisations', 'Mergers and divisions', '合并与分立'],
+];
+
+export function publicWall() {
+  before(async () => {
+    await issue('display', 'web');
+    const what = `--account ${market.SELLER} --instrument ${INSTRUMENT} --quantity 7`;
+    await byTwo(`instrument issue ${what} --document test`);
+    await byTwo(`compliance cancel ${what} --reason test --beneficiary ${FORMULA}`);
+  });
+
+  it('serves the public under the role display alone, and takes no key', async (t) => {
+    writeFileSync(join(WORK, 'public.key'), 'a1'.repeat(16));
+    await assert.rejects(serve(t, 'auditor-1', wall('public')), /role display, not auditor/);
+    await assert.rejects(serve(t, 'display-web', wall('public', '--wall-key', 'public.key')), /serves anybody/);
+  });
+
+  for (const [locale, colorScheme, column] of [['en', 'light', 1], ['zh', 'dark', 2]]) {
+    it(`shows the public each page in ${locale}: it fits a desk and a phone, and axe finds nothing`, async (t) => {
+      const page = await look(t, await serve(t, 'display-web', wall('public')), null, { locale, colorScheme });
+      for (const row of SHOWN) {
+        const name = row[0].split('?')[0];
+        await turn(page, row[0]);
+        await sees(page, `main:has(section.${name})`, row[column]);
+        await isRead(page);
+        assert.equal(await page.locator('main img, main b, .fault').count(), 0, name);
+        for (const viewport of [PHONE, DESK]) {
+          await page.setViewportSize(viewport);
+          await picture(page, `public-${name}-${locale}-${viewport.width}`, false);
+          assert.ok(!(await overflows(page)), `${name} is wider than ${viewport.width}`);
+        }
+        if (locale === 'en') assert.deepEqual(await axe(page), [], name);
+      }
+    });
+  }
+
+  it('gives the public files in which text stays text, and says what is not there', async (t) => {
+    const site = await serve(t, 'display-web', wall('public'));
+    const page = await look(t, site, 'cancellations', { expected: /status of 40[04]/ });
+    const [saved] = await Promise.all([page.waitForEvent('download'), page.locator('.cancellations a', { hasText: 'CSV' }).click()]);
+    assert.equal(saved.suggestedFilename(), 'cancellations.csv');
+    assert.match(readFileSync(await saved.path(), 'utf8'), /^\uFEFFcancellation_id,.*,7,'=1\+2,test,/s);
+    const status = await (await page.request.get(`${site.origin}/v1/status.json?year=2020`)).json();
+    assert.deepEqual({ ...status, stamp: null }, { ...(await officer('publish status --year 2020 --page-size 1000')), stamp: null });
+    for (const [date, told] of [['2021-12-18', 'Nothing is published'], ['soon', 'Write a day as']]) {
+      await turn(page, `report?date=${date}`);
+      await sees(page, '.fault', told);
+    }
+  });
+}
