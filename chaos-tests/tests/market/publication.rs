@@ -2,14 +2,15 @@
 
 use std::process::Stdio;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command, repository_root};
 use registry_chaos_tests::sample_day::{SampleDay, published_days};
 use registry_chaos_tests::scratch;
+use registry_chaos_tests::wait::eventually;
 use registry_client::SERVER_NAME;
-use registry_client::pki::{self, Role};
+use registry_client::pki;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -40,7 +41,7 @@ impl Wall {
     /// It shows a node's certificate, for the test has no other that a client would take.
     async fn start(cluster: &Cluster) -> anyhow::Result<Self> {
         let pki = cluster.plan().pki_dir();
-        pki::issue_user(&pki, Role::Display, "web")?;
+        pki::issue_display(&pki, "web")?;
         let mut command = registryctl_command()?;
         command.current_dir(&pki).kill_on_drop(true).stdout(Stdio::piped());
         command.args(words("console --wall public --listen 127.0.0.1:0"));
@@ -75,14 +76,10 @@ impl Wall {
 
     /// On a busy machine a quorum may be late, and the wall says so.
     async fn answer(&self, method: &str, path: &str) -> anyhow::Result<Reply> {
-        let end = Instant::now() + PATIENCE;
-        loop {
-            let reply = self.ask(method, path).await?;
-            if reply.status != 503 || Instant::now() > end {
-                return Ok(reply);
-            }
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+        eventually(path, PATIENCE, || async {
+            Ok(Some(self.ask(method, path).await?).filter(|reply| reply.status != 503))
+        })
+        .await
     }
 
     async fn get(&self, path: &str) -> anyhow::Result<String> {
