@@ -16,6 +16,7 @@ mod payments;
 mod pledges;
 mod publication;
 mod queries;
+mod real_market;
 mod refusal;
 mod renamed;
 mod repo;
