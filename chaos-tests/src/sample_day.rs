@@ -8,12 +8,12 @@ use anyhow::{Context as _, bail, ensure};
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{DailyPrice, GetDailyPriceRequest, Trade};
 use registry_client::sample::{
-    AuctionFigures, DayFigures, HeldPlan, Population, PublishedDay, SampleTrade, TopUp, fund,
+    AuctionFigures, DayFigures, DayTrade, HeldPlan, Population, PublishedDay, TopUp, fund_day,
     read_published_days,
 };
 use registry_client::workflow::{
     AccountNumbers, DayPlan, LoadOptions, LoadProgress, LoadReport, SettleProgress, SettleReport,
-    TopUps, load_population, settle_day, wire_trades,
+    TopUps, load_population, settle_day, wire_day_trades,
 };
 use registry_client::{ExchangeClient, ReadClient, RegistryClient, TwoOfficers};
 
@@ -25,7 +25,7 @@ pub const FIGURES: &str = "deploy/sample-days/figures.csv";
 pub struct SampleDay {
     published: PublishedDay,
     population: Population,
-    trades: Vec<SampleTrade>,
+    trades: Vec<DayTrade>,
     top_ups: Vec<TopUp>,
     /// Of other instruments and other firms.
     others: Vec<Trade>,
@@ -54,7 +54,7 @@ impl SampleDay {
         let trades = published
             .generate(&population, seed, None)
             .with_context(|| format!("making the trades of {}", figures.date))?;
-        let top_ups = fund(&mut population, &trades, HeldPlan::default())
+        let top_ups = fund_day(&mut population, &trades, HeldPlan::default())
             .with_context(|| format!("funding the trades of {}", figures.date))?;
         Ok(Self { published, population, trades, top_ups, others: Vec::new() })
     }
@@ -92,7 +92,7 @@ impl SampleDay {
 
     /// In the order of the day.
     #[must_use]
-    pub fn trades(&self) -> &[SampleTrade] {
+    pub fn trades(&self) -> &[DayTrade] {
         &self.trades
     }
 
@@ -113,7 +113,7 @@ impl SampleDay {
         progress: impl Fn(LoadProgress),
     ) -> anyhow::Result<LoadReport> {
         let mut options = LoadOptions::new(run, self.figures().previous_close_fen)
-            .with_reserves_for(&self.population, &self.trades);
+            .with_reserves_for_day(&self.population, &self.trades);
         options.instrument.clone_from(&self.published.instrument);
         load_population(officers, &self.population, &options, progress)
             .await
@@ -125,7 +125,7 @@ impl SampleDay {
     /// # Errors
     /// When a firm was not loaded.
     pub fn wire_trades(&self, accounts: &AccountNumbers) -> anyhow::Result<Vec<Trade>> {
-        let mut trades = wire_trades(&self.trades, accounts)?;
+        let mut trades = wire_day_trades(&self.trades, accounts)?;
         trades.extend_from_slice(&self.others);
         Ok(trades)
     }

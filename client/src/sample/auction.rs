@@ -5,7 +5,7 @@ use registry_core::random::Random;
 use super::fill::{Fill, split};
 use super::generate::GenerateError;
 use super::money::{MAX_AMOUNT_FEN, MAX_PRICE_FEN, MAX_QUANTITY_TCO2E, yuan};
-use super::trade::{SampleTrade, TradeKind};
+use super::trade::{DayTrade, Method};
 
 /// Bids that win at each price, if there are as many tonnes.
 const BIDS: i64 = 2;
@@ -23,8 +23,8 @@ pub struct AuctionFigures {
 impl AuctionFigures {
     /// What the auctions among these trades add up to.
     #[must_use]
-    pub fn of_trades(trades: &[SampleTrade]) -> Self {
-        let auctioned = trades.iter().filter(|trade| trade.kind == TradeKind::Auction);
+    pub fn of_trades(trades: &[DayTrade]) -> Self {
+        let auctioned = trades.iter().filter(|trade| trade.kind == Method::Auction);
         auctioned.fold(Self::default(), |sum, trade| Self {
             quantity_tco2e: sum.quantity_tco2e.saturating_add(trade.quantity_tco2e),
             amount_fen: sum

@@ -66,7 +66,7 @@ pub struct SessionPrices {
 }
 
 impl DayFigures {
-    /// The figures that a day's trades, given in order, add up to; auctions are in none of them.
+    /// The figures that a day's trades, given in order, add up to.
     #[must_use]
     pub fn of_trades(date: Date, previous_close_fen: i64, trades: &[SampleTrade]) -> Self {
         let mut figures = Self {
@@ -101,7 +101,6 @@ impl DayFigures {
                         figures.block_quantity_tco2e.saturating_add(trade.quantity_tco2e);
                     figures.block_amount_fen = figures.block_amount_fen.saturating_add(amount_fen);
                 }
-                TradeKind::Auction => {}
             }
         }
         let average =

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use super::population::Population;
-use super::trade::{SampleTrade, TradeKind};
+use super::trade::{DayTrade, Method, SampleTrade};
 
 /// How many trades shall be held for want of goods or cash, at most: a day
 /// with too few suitable trades has fewer.
@@ -106,6 +106,18 @@ pub fn fund(
     trades: &[SampleTrade],
     plan: HeldPlan,
 ) -> Result<Vec<TopUp>, FundError> {
+    fund_day(population, &DayTrade::all_of(trades), plan)
+}
+
+/// As [`fund`], of trades of any method. No trade of an auction is left short.
+///
+/// # Errors
+/// As [`fund`].
+pub fn fund_day(
+    population: &mut Population,
+    trades: &[DayTrade],
+    plan: HeldPlan,
+) -> Result<Vec<TopUp>, FundError> {
     for trade in trades {
         check(population, trade)?;
     }
@@ -130,7 +142,7 @@ pub fn fund(
     Ok(top_ups)
 }
 
-fn check(population: &Population, trade: &SampleTrade) -> Result<(), FundError> {
+fn check(population: &Population, trade: &DayTrade) -> Result<(), FundError> {
     let trade_number = trade.trade_number;
     if trade.buyer_account == trade.seller_account {
         return Err(FundError::SelfTrade(trade_number));
@@ -166,7 +178,7 @@ struct Held {
 impl Held {
     /// Takes the latest listed trades, then block trades, in which the short
     /// side trades for the last time and that share no party.
-    fn choose(trades: &[SampleTrade], plan: HeldPlan) -> Self {
+    fn choose(trades: &[DayTrade], plan: HeldPlan) -> Self {
         let mut last_trade = BTreeMap::new();
         for (place, trade) in trades.iter().enumerate() {
             last_trade.insert(trade.buyer_account, place);
@@ -176,7 +188,7 @@ impl Held {
             |kind| (0..trades.len()).rev().filter(move |place| trades[*place].kind == kind);
         let mut held = Self::default();
         let mut parties = HashSet::new();
-        for place in of_kind(TradeKind::Listed).chain(of_kind(TradeKind::Block)) {
+        for place in of_kind(Method::Listed).chain(of_kind(Method::Block)) {
             let trade = &trades[place];
             if parties.contains(&trade.buyer_account) || parties.contains(&trade.seller_account) {
                 continue;
@@ -204,7 +216,7 @@ impl Held {
 
 /// Whether the buyer can pay for the trade out of what its earlier trades of
 /// the day leave it even if it started with no more than they need.
-fn pays_from_proceeds(trades: &[SampleTrade], place: usize) -> bool {
+fn pays_from_proceeds(trades: &[DayTrade], place: usize) -> bool {
     let buyer = trades[place].buyer_account;
     let mut balance = 0;
     let mut lowest = 0;
@@ -238,7 +250,7 @@ impl Needs {
     /// Goods for all sales, cash for all purchases at the time they come.
     /// Held trades are paid for, so that the money is there when they are
     /// tried again, but bring nothing to their sellers.
-    fn without_proceeds_of(trades: &[SampleTrade], held: &Held, accounts: usize) -> Self {
+    fn without_proceeds_of(trades: &[DayTrade], held: &Held, accounts: usize) -> Self {
         let mut needs = vec![Need::default(); accounts];
         for (place, trade) in trades.iter().enumerate() {
             let buyer = &mut needs[index_of(trade.buyer_account)];
@@ -257,7 +269,7 @@ impl Needs {
 
     /// Takes from the short sides about half of the held trade, or of what
     /// they can be denied without touching earlier trades.
-    fn leave_short(&mut self, trades: &[SampleTrade], held: &Held) -> Vec<TopUp> {
+    fn leave_short(&mut self, trades: &[DayTrade], held: &Held) -> Vec<TopUp> {
         let mut top_ups = Vec::new();
         for place in &held.goods_short {
             let trade = &trades[*place];
@@ -292,7 +304,7 @@ impl Needs {
     }
 }
 
-fn amount_fen(trade: &SampleTrade) -> i128 {
+fn amount_fen(trade: &DayTrade) -> i128 {
     i128::from(trade.quantity_tco2e) * i128::from(trade.price_fen)
 }
 

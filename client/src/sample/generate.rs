@@ -195,11 +195,11 @@ fn check_magnitudes(figures: &DayFigures) -> Result<(), GenerateError> {
 }
 
 /// Gives the fills times in trading hours, in their order.
-pub(super) fn at_times(
-    kind: TradeKind,
+pub(super) fn at_times<Kind: Copy>(
+    kind: Kind,
     fills: Vec<Fill>,
     random: &mut Random,
-) -> Vec<(i64, TradeKind, Fill)> {
+) -> Vec<(i64, Kind, Fill)> {
     let mut times: Vec<i64> = fills
         .iter()
         .map(|_| match random.between(0, 2 * SESSION_MS - 1) {

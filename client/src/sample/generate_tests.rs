@@ -42,7 +42,6 @@ fn check(figures: &DayFigures, trades: &[SampleTrade]) {
                 assert!((1..BLOCK_MIN_TCO2E).contains(&trade.quantity_tco2e), "{trade:?}");
                 assert!((listed_low..=listed_high).contains(&trade.price_fen), "{trade:?}");
             }
-            TradeKind::Auction => panic!("these figures have no auction"),
             TradeKind::Block => {
                 assert!(trade.quantity_tco2e >= BLOCK_MIN_TCO2E, "{trade:?}");
                 assert!((block_low..=block_high).contains(&trade.price_fen), "{trade:?}");

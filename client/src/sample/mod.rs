@@ -38,7 +38,7 @@ pub use figures::{
     DayFigures, SessionPrices, read_figure_table, read_figures, read_instrument_figures,
     write_figures, write_instrument_figures,
 };
-pub use fund::{FundError, HeldPlan, TopUp, fund};
+pub use fund::{FundError, HeldPlan, TopUp, fund, fund_day};
 pub use generate::{
     DEFAULT_INSTRUMENT, DayOptions, GenerateError, MAX_LISTED_TRADES, generate_day,
 };
@@ -46,4 +46,7 @@ pub use names::{SETTLEMENT_BANKS, SettlementBank};
 pub use population::{DEFAULT_FIRM_COUNT, Firm, Population};
 pub use published::{PublishedDay, read_published_days, write_published_days};
 pub use rules::contradictions;
-pub use trade::{BEIJING, SampleTrade, TradeKind, read_trade_table, read_trades, write_trades};
+pub use trade::{
+    BEIJING, DayTrade, Method, SampleTrade, TradeKind, TradeOf, read_trade_table, read_trades,
+    write_day_trades, write_trades,
+};

@@ -12,7 +12,7 @@ use super::figures::{DayFigures, WITH_AUCTIONS, WITH_INSTRUMENT, cells, read_new
 use super::generate::{DayOptions, GenerateError, at_times, generate_day, midnight_ms};
 use super::money::yuan;
 use super::population::Population;
-use super::trade::{SampleTrade, TradeKind};
+use super::trade::{DayTrade, Method};
 
 /// One day of one instrument, with its auctions.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,18 +49,19 @@ impl PublishedDay {
         population: &Population,
         seed: u64,
         listed_trades: Option<u64>,
-    ) -> Result<Vec<SampleTrade>, GenerateError> {
+    ) -> Result<Vec<DayTrade>, GenerateError> {
         let options = DayOptions { instrument: self.instrument.clone(), listed_trades };
-        let mut trades = generate_day(&self.figures, population, seed, &options)?;
+        let mut trades =
+            DayTrade::all_of(&generate_day(&self.figures, population, seed, &options)?);
         // Numbers of its own: the other trades are the same with an auction and without.
         let random = &mut Random::new(seed, &format!("{}:auction", self.figures.date));
         let fills = self.auctions.fills(random)?;
         let firms = population.firms();
         let applicant = random.below(firms.len());
-        for (time_of_day_ms, kind, fill) in at_times(TradeKind::Auction, fills, random) {
+        for (time_of_day_ms, kind, fill) in at_times(Method::Auction, fills, random) {
             let bidder = (applicant + 1 + random.below(firms.len() - 1)) % firms.len();
             let (buyer, seller) = (&firms[bidder], &firms[applicant]);
-            trades.push(SampleTrade {
+            trades.push(DayTrade {
                 trade_number: 0,
                 kind,
                 instrument: self.instrument.clone(),

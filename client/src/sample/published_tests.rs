@@ -56,16 +56,19 @@ fn a_day_without_auctions_is_the_one_it_always_was() {
     for (figures, seed) in shipped_days().into_iter().zip(0..) {
         let before = generate_day(&figures, &population, seed, &DayOptions::default());
         let day = PublishedDay::new(DEFAULT_INSTRUMENT, figures);
-        assert_eq!(day.generate(&population, seed, None).unwrap(), before.unwrap());
+        assert_eq!(
+            day.generate(&population, seed, None).unwrap(),
+            DayTrade::all_of(&before.unwrap())
+        );
     }
 }
 
 #[test]
 fn one_applicant_sells_exactly_the_auctions_figures_and_no_other_trade_changes() {
     let cases = [(1, 1), (2, 3), (3, 23_999), (1_000, 7_900_000), (130_000, 1_027_012_345)];
-    let unnumbered = |trades: &[SampleTrade]| -> Vec<SampleTrade> {
-        let others = trades.iter().filter(|trade| trade.kind != TradeKind::Auction);
-        others.map(|trade| SampleTrade { trade_number: 0, ..trade.clone() }).collect()
+    let unnumbered = |trades: &[DayTrade]| -> Vec<DayTrade> {
+        let others = trades.iter().filter(|trade| trade.kind != Method::Auction);
+        others.map(|trade| DayTrade { trade_number: 0, ..trade.clone() }).collect()
     };
     for (figures, seed) in shipped_days().into_iter().zip(0..) {
         let population = Population::generate(2 + seed as usize, seed);
@@ -79,10 +82,10 @@ fn one_applicant_sells_exactly_the_auctions_figures_and_no_other_trade_changes()
             assert!(trades.iter().zip(1..).all(|(trade, number)| trade.trade_number == number));
             assert!(trades.is_sorted_by_key(|trade| trade.traded_at_ms));
             assert!(trades.iter().all(|trade| trade.quantity_tco2e > 0 && trade.price_fen > 0));
-            let auctioned = trades.iter().filter(|trade| trade.kind == TradeKind::Auction);
+            let auctioned = trades.iter().filter(|trade| trade.kind == Method::Auction);
             let sellers: BTreeSet<u64> = auctioned.map(|trade| trade.seller_account).collect();
             assert_eq!(sellers.len(), 1, "seed {seed}");
-            fund(&mut population.clone(), &trades, HeldPlan::default()).unwrap();
+            fund_day(&mut population.clone(), &trades, HeldPlan::default()).unwrap();
         }
     }
 }

@@ -40,17 +40,32 @@ pub enum TradeKind {
     Listed,
     /// Block (大宗): 100,000 t or more, within 30 % of the previous close.
     Block,
+}
+
+/// How a trade was made, auctions included: programs match [`TradeKind`], so that cannot grow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Method {
+    /// As [`TradeKind::Listed`].
+    Listed,
+    /// As [`TradeKind::Block`].
+    Block,
     /// One-way auction (单向竞价): of any size, within the prices of its notice.
     Auction,
 }
 
+/// A listed trade or a block trade.
+pub type SampleTrade = TradeOf<TradeKind>;
+/// A trade of any method. What takes a [`SampleTrade`] has a twin for it, with `day` in its name.
+pub type DayTrade = TradeOf<Method>;
+
 /// One trade as the exchange would send it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SampleTrade {
+pub struct TradeOf<Kind> {
     /// The exchange's number, unique in the day.
     pub trade_number: u64,
     /// How it was made.
-    pub kind: TradeKind,
+    pub kind: Kind,
     /// Such as `CEA-2020`.
     pub instrument: String,
     /// Account that receives the allowances.
@@ -69,7 +84,51 @@ pub struct SampleTrade {
     pub traded_at_ms: i64,
 }
 
-/// Reads a day's trades in their order.
+impl<Kind> TradeOf<Kind> {
+    fn with_kind<Other>(&self, kind: Other) -> TradeOf<Other> {
+        TradeOf {
+            trade_number: self.trade_number,
+            kind,
+            instrument: self.instrument.clone(),
+            buyer_account: self.buyer_account,
+            seller_account: self.seller_account,
+            buyer_bank: self.buyer_bank,
+            seller_bank: self.seller_bank,
+            quantity_tco2e: self.quantity_tco2e,
+            price_fen: self.price_fen,
+            traded_at_ms: self.traded_at_ms,
+        }
+    }
+}
+
+impl DayTrade {
+    /// The same trades, as they stand among those of auctions.
+    #[must_use]
+    pub fn all_of(trades: &[SampleTrade]) -> Vec<Self> {
+        trades.iter().map(Self::from).collect()
+    }
+
+    /// None of an auction's.
+    #[must_use]
+    pub fn as_sample(&self) -> Option<SampleTrade> {
+        match self.kind {
+            Method::Listed => Some(self.with_kind(TradeKind::Listed)),
+            Method::Block => Some(self.with_kind(TradeKind::Block)),
+            Method::Auction => None,
+        }
+    }
+}
+
+impl From<&SampleTrade> for DayTrade {
+    fn from(trade: &SampleTrade) -> Self {
+        trade.with_kind(match trade.kind {
+            TradeKind::Listed => Method::Listed,
+            TradeKind::Block => Method::Block,
+        })
+    }
+}
+
+/// Reads a day's listed trades and block trades in their order.
 ///
 /// Checks form, not the market's rules: which trades to accept is the
 /// registry's to decide.
@@ -78,14 +137,25 @@ pub struct SampleTrade {
 /// The first bad row, with the column, its value and what to do; a trade number that comes
 /// twice.
 pub fn read_trades<R: Read>(input: R) -> Result<Vec<SampleTrade>, SampleFileError> {
-    Ok(read_trade_table(input)?.rows)
+    let table = read_as(input, |trade, row| {
+        let remedy = "write listed (挂牌协议) or block (大宗协议)";
+        trade.as_sample().ok_or_else(|| row.refuse("kind", remedy))
+    });
+    Ok(table?.rows)
 }
 
-/// As [`read_trades`], with where each trade stands and what people should know of the file.
+/// As [`read_trades`], with auctions, where each trade stands and what people should know of the file.
 ///
 /// # Errors
 /// As [`read_trades`].
-pub fn read_trade_table<R: Read>(input: R) -> Result<Table<SampleTrade>, Fault> {
+pub fn read_trade_table<R: Read>(input: R) -> Result<Table<DayTrade>, Fault> {
+    read_as(input, |trade, _| Ok(trade))
+}
+
+fn read_as<T>(
+    input: impl Read,
+    taken: impl Fn(DayTrade, &Row<'_>) -> Result<T, Fault>,
+) -> Result<Table<T>, Fault> {
     let mut numbers = HashSet::new();
     registry_tables::read(input, COLUMNS, |row| {
         let trade = read_row(row)?;
@@ -93,11 +163,11 @@ pub fn read_trade_table<R: Read>(input: R) -> Result<Table<SampleTrade>, Fault> 
             let remedy = "give every trade of the day a number of its own; this one stands above";
             return Err(row.refuse("trade_number", remedy));
         }
-        Ok(trade)
+        taken(trade, row)
     })
 }
 
-fn read_row(row: &Row<'_>) -> Result<SampleTrade, Fault> {
+fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
     let bank = |column| {
         let id = u32::try_from(row.id(column)?).ok();
         id.filter(|id| (100..=999).contains(id))
@@ -111,12 +181,12 @@ fn read_row(row: &Row<'_>) -> Result<SampleTrade, Fault> {
     if quantity_tco2e == 0 {
         return Err(row.refuse("quantity_tco2e", "write at least 1 tonne"));
     }
-    Ok(SampleTrade {
+    Ok(DayTrade {
         trade_number: row.id("trade_number")?,
         kind: match row.text("kind") {
-            "listed" => TradeKind::Listed,
-            "block" => TradeKind::Block,
-            "auction" => TradeKind::Auction,
+            "listed" => Method::Listed,
+            "block" => Method::Block,
+            "auction" => Method::Auction,
             _ => {
                 let remedy = "write listed (挂牌协议), block (大宗协议) or auction (单向竞价)";
                 return Err(row.refuse("kind", remedy));
@@ -140,6 +210,14 @@ fn read_row(row: &Row<'_>) -> Result<SampleTrade, Fault> {
 /// # Errors
 /// A fault of `output`, or a time outside the years 0 to 9999.
 pub fn write_trades<W: Write>(output: W, trades: &[SampleTrade]) -> Result<(), SampleFileError> {
+    write_day_trades(output, &DayTrade::all_of(trades))
+}
+
+/// Writes trades in the form that [`read_trade_table`] reads.
+///
+/// # Errors
+/// As [`write_trades`].
+pub fn write_day_trades<W: Write>(output: W, trades: &[DayTrade]) -> Result<(), SampleFileError> {
     let mut writer = csv::Writer::from_writer(output);
     writer.write_record(COLUMNS.iter().map(|column| column.name))?;
     for trade in trades {
@@ -150,9 +228,9 @@ pub fn write_trades<W: Write>(output: W, trades: &[SampleTrade]) -> Result<(), S
             )))
         })?;
         let kind = match trade.kind {
-            TradeKind::Listed => "listed",
-            TradeKind::Block => "block",
-            TradeKind::Auction => "auction",
+            Method::Listed => "listed",
+            Method::Block => "block",
+            Method::Auction => "auction",
         };
         writer.write_record([
             trade.trade_number.to_string().as_str(),
@@ -269,18 +347,19 @@ mod tests {
     #[test]
     fn a_kind_has_its_word_its_chinese_name_and_the_exchanges_code() {
         let kinds = [
-            (TradeKind::Listed, ["listed", "挂牌协议", "10"]),
-            (TradeKind::Block, ["block", "大宗协议", "20"]),
-            (TradeKind::Auction, ["auction", "单向竞价", "21"]),
+            (Method::Listed, ["listed", "挂牌协议", "10"]),
+            (Method::Block, ["block", "大宗协议", "20"]),
+            (Method::Auction, ["auction", "单向竞价", "21"]),
         ];
         for (kind, names) in kinds {
             for name in names {
                 let mut fields = GOOD;
                 fields[1] = name;
-                let trades = read(&fields).expect(name);
+                let file = format!("{}\n{}\n", self::names(), fields.join(","));
+                let trades = read_trade_table(file.as_bytes()).expect(name).rows;
                 assert_eq!(trades[0].kind, kind, "{name}");
                 let mut text = Vec::new();
-                write_trades(&mut text, &trades).unwrap();
+                write_day_trades(&mut text, &trades).unwrap();
                 assert!(String::from_utf8_lossy(&text).contains(&format!("\n1,{},", names[0])));
             }
         }
@@ -293,7 +372,7 @@ mod tests {
             (0, "-1", "write a whole number of at least 1"),
             (0, "1.5", "write a whole number of at least 1"),
             (0, "9223372036854775808", "write a whole number of at least 1"),
-            (1, "swap", "write listed"),
+            (1, "auction", "write listed"),
             (1, "22", "write listed"),
             (2, "CEA", "write an instrument"),
             (2, "CEA-20", "write an instrument"),

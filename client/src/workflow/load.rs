@@ -13,7 +13,7 @@ use registry_proto::registry::{
 use super::{During as _, WorkflowError, numbered};
 use crate::amount::{format_fen, parse_fen};
 use crate::sample::{
-    DEFAULT_INSTRUMENT, Firm, Population, SETTLEMENT_BANKS, SampleTrade, SettlementBank,
+    DEFAULT_INSTRUMENT, DayTrade, Firm, Population, SETTLEMENT_BANKS, SampleTrade, SettlementBank,
 };
 use crate::{ClientError, ReadClient, RegistryClient, TwoOfficers, is_valid_request_id};
 
@@ -59,7 +59,13 @@ impl LoadOptions {
     /// lacks for the day's sales, so that a held sale can be topped up by a
     /// move (划转) as on a real day.
     #[must_use]
-    pub fn with_reserves_for(mut self, population: &Population, trades: &[SampleTrade]) -> Self {
+    pub fn with_reserves_for(self, population: &Population, trades: &[SampleTrade]) -> Self {
+        self.with_reserves_for_day(population, &DayTrade::all_of(trades))
+    }
+
+    /// The same for trades of any method.
+    #[must_use]
+    pub fn with_reserves_for_day(mut self, population: &Population, trades: &[DayTrade]) -> Self {
         let mut sold: BTreeMap<u64, i64> = BTreeMap::new();
         for trade in trades {
             let sum = sold.entry(trade.seller_account).or_default();

@@ -5,7 +5,7 @@ use registry_proto::registry::{Trade, TradeKind};
 use super::WorkflowError;
 use super::load::AccountNumbers;
 use crate::amount::format_fen;
-use crate::sample::{self, SampleTrade};
+use crate::sample::{DayTrade, Method, SampleTrade, TradeOf};
 
 /// Trades of a file with the registry's account numbers in place of the file's.
 ///
@@ -15,7 +15,18 @@ pub fn renumber(
     trades: &[SampleTrade],
     accounts: &AccountNumbers,
 ) -> Result<Vec<SampleTrade>, WorkflowError> {
-    let assigned = |trade: &SampleTrade, account_id: u64| {
+    renumber_day(trades, accounts)
+}
+
+/// As [`renumber`], of trades of any method.
+///
+/// # Errors
+/// As [`renumber`].
+pub fn renumber_day<Kind: Clone>(
+    trades: &[TradeOf<Kind>],
+    accounts: &AccountNumbers,
+) -> Result<Vec<TradeOf<Kind>>, WorkflowError> {
+    let assigned = |trade: &TradeOf<Kind>, account_id: u64| {
         accounts.assigned(account_id).ok_or_else(|| {
             WorkflowError::Plan(format!(
                 "trade {}: account {account_id} is not in the population",
@@ -26,7 +37,7 @@ pub fn renumber(
     trades
         .iter()
         .map(|trade| {
-            Ok(SampleTrade {
+            Ok(TradeOf {
                 buyer_account: assigned(trade, trade.buyer_account)?,
                 seller_account: assigned(trade, trade.seller_account)?,
                 ..trade.clone()
@@ -46,15 +57,32 @@ pub fn wire_trades(
     Ok(renumber(trades, accounts)?.iter().map(wire_trade).collect())
 }
 
+/// As [`wire_trades`], of trades of any method.
+///
+/// # Errors
+/// As [`renumber`].
+pub fn wire_day_trades(
+    trades: &[DayTrade],
+    accounts: &AccountNumbers,
+) -> Result<Vec<Trade>, WorkflowError> {
+    Ok(renumber_day(trades, accounts)?.iter().map(wire_day_trade).collect())
+}
+
 /// One trade for the wire; its account numbers must be the registry's.
 #[must_use]
 pub fn wire_trade(trade: &SampleTrade) -> Trade {
+    wire_day_trade(&trade.into())
+}
+
+/// As [`wire_trade`], of a trade of any method.
+#[must_use]
+pub fn wire_day_trade(trade: &DayTrade) -> Trade {
     Trade {
         trade_number: trade.trade_number,
         kind: match trade.kind {
-            sample::TradeKind::Listed => TradeKind::Listed,
-            sample::TradeKind::Block => TradeKind::Block,
-            sample::TradeKind::Auction => TradeKind::Auction,
+            Method::Listed => TradeKind::Listed,
+            Method::Block => TradeKind::Block,
+            Method::Auction => TradeKind::Auction,
         }
         .into(),
         instrument: trade.instrument.clone(),

@@ -47,7 +47,7 @@ pub(crate) fn trades(file: &Rows<Trade>, date: &str) -> Result<Page> {
 #[cfg(test)]
 mod tests {
     use registry_client::sample::read_trade_table;
-    use registry_client::workflow::wire_trade;
+    use registry_client::workflow::wire_day_trade;
 
     use super::*;
 
@@ -57,7 +57,7 @@ mod tests {
     fn shown(file: &str) -> serde_json::Value {
         let table = read_trade_table(file.as_bytes()).expect("trades");
         let rows = Rows {
-            rows: table.rows.iter().map(wire_trade).collect(),
+            rows: table.rows.iter().map(wire_day_trade).collect(),
             lines: table.lines,
             file: "day.csv".to_owned(),
             notes: Vec::new(),

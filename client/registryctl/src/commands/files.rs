@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Error, Result, bail};
 use registry_client::proto::Trade;
 use registry_client::sample::{
-    Population, SampleFileError, SampleTrade, read_trade_table, write_trades,
+    DayTrade, Population, SampleFileError, read_trade_table, write_day_trades,
 };
-use registry_client::workflow::wire_trade;
+use registry_client::workflow::wire_day_trade;
 use registry_tables::{Cell, Fault, Lines, Note, Sheet, Table, write_workbook};
 
 use super::notes;
@@ -80,24 +80,24 @@ fn misread(mut fault: Fault, path: &Path) -> Error {
     Error::new(fault).context(advice).context(Place(place))
 }
 
-pub(crate) fn trade_table(path: &Path) -> Result<Rows<SampleTrade>> {
+pub(crate) fn trade_table(path: &Path) -> Result<Rows<DayTrade>> {
     table(path, read_trade_table)
 }
 
-pub(crate) fn trades(path: &Path) -> Result<Vec<SampleTrade>> {
+pub(crate) fn trades(path: &Path) -> Result<Vec<DayTrade>> {
     Ok(trade_table(path)?.rows)
 }
 
 /// Trades whose account numbers are the registry's.
 pub(crate) fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
     let Rows { rows, lines, file, notes } = trade_table(path)?;
-    Ok(Rows { rows: rows.iter().map(wire_trade).collect(), lines, file, notes })
+    Ok(Rows { rows: rows.iter().map(wire_day_trade).collect(), lines, file, notes })
 }
 
 /// The only trade of a file.
 pub(crate) fn single_trade(path: &Path) -> Result<Trade> {
     match trades(path)?.as_slice() {
-        [trade] => Ok(wire_trade(trade)),
+        [trade] => Ok(wire_day_trade(trade)),
         trades => bail!("{} holds {} trades, exactly one is needed", path.display(), trades.len()),
     }
 }
@@ -117,8 +117,8 @@ pub(crate) fn write_population(path: &Path, population: &Population) -> Result<(
     write_table(path, "firms", |output| population.write(output))
 }
 
-pub(crate) fn write_trade_file(path: &Path, trades: &[SampleTrade]) -> Result<()> {
-    write_table(path, "trades", |output| write_trades(output, trades))
+pub(crate) fn write_trade_file(path: &Path, trades: &[DayTrade]) -> Result<()> {
+    write_table(path, "trades", |output| write_day_trades(output, trades))
 }
 
 pub(super) fn is_called(path: &Path, extension: &str) -> bool {

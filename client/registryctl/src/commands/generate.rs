@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::Args;
 use registry_client::sample::{
-    DEFAULT_FIRM_COUNT, DEFAULT_INSTRUMENT, HeldPlan, Population, PublishedDay, fund,
+    DEFAULT_FIRM_COUNT, DEFAULT_INSTRUMENT, HeldPlan, Population, PublishedDay, fund_day,
     read_published_days,
 };
 
@@ -117,7 +117,7 @@ impl GenerateDay {
             .with("file", self.out.display().to_string());
         if let Some(path) = &self.funded_population {
             let plan = HeldPlan { goods_short: self.goods_short, cash_short: self.cash_short };
-            let held = fund(&mut population, &trades, plan)?;
+            let held = fund_day(&mut population, &trades, plan)?;
             files::write_population(path, &population)?;
             record = record
                 .with("held_trades", held.len())

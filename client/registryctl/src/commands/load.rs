@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::sample::{DEFAULT_INSTRUMENT, Population};
-use registry_client::workflow::{LoadOptions, load_population, renumber};
+use registry_client::workflow::{LoadOptions, load_population, renumber_day};
 
 use super::control::Checker;
 use super::{dry_run, files, progress};
@@ -60,7 +60,7 @@ impl LoadPopulation {
         }
         let reference_price_fen = parse_fen(&self.reference_price).context("--reference-price")?;
         let mut options = LoadOptions::new(&self.run, reference_price_fen)
-            .with_reserves_for(&population, &trades);
+            .with_reserves_for_day(&population, &trades);
         options.instrument.clone_from(&self.instrument);
         options.in_flight = self.in_flight;
         options.keep_numbers = self.keep_numbers;
@@ -74,7 +74,7 @@ impl LoadPopulation {
             .await?;
         bar.finish();
         if let Some(path) = &self.trades_out {
-            files::write_trade_file(path, &renumber(&trades, &report.accounts)?)?;
+            files::write_trade_file(path, &renumber_day(&trades, &report.accounts)?)?;
         }
         let record = Record::default()
             .with("banks", report.banks)

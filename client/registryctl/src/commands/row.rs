@@ -92,7 +92,7 @@ impl Rows<Trade> {
 #[cfg(test)]
 mod tests {
     use registry_client::sample::read_trade_table;
-    use registry_client::workflow::wire_trade;
+    use registry_client::workflow::wire_day_trade;
 
     use super::*;
 
@@ -129,7 +129,7 @@ mod tests {
             let file = file(line_end);
             let table = read_trade_table(file.as_bytes()).expect("trades");
             let rows = Rows {
-                rows: table.rows.iter().map(wire_trade).collect(),
+                rows: table.rows.iter().map(wire_day_trade).collect(),
                 lines: table.lines,
                 file: "day.csv".to_owned(),
                 notes: Vec::new(),

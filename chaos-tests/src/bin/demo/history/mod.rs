@@ -26,7 +26,7 @@ use registry_client::amount::format_fen;
 use registry_client::proto::controlled_command::Command as Controlled;
 use registry_client::proto::{Account, PreviousClose, Trade};
 use registry_client::sample::{Population, write_published_days};
-use registry_client::workflow::{AccountNumbers, wire_trades};
+use registry_client::workflow::{AccountNumbers, wire_day_trades};
 use registry_client::{ReadClient, TwoOfficers};
 use registry_core::random::Random;
 use time::Date;
@@ -246,7 +246,7 @@ impl History {
     pub(crate) fn trades_behind(&self, date: &str, others: usize) -> anyhow::Result<Vec<Trade>> {
         let mut trades = Vec::new();
         for line in self.days.get(&calendar::parse(date)?).into_iter().flatten() {
-            trades.extend(wire_trades(&line.trades, &self.accounts)?);
+            trades.extend(wire_day_trades(&line.trades, &self.accounts)?);
         }
         // Stable: an instrument's first trade stays its open.
         trades.sort_by_key(|trade| trade.traded_at_ms);

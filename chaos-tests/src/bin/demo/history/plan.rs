@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use registry_client::amount::format_fen;
-use registry_client::sample::{DayFigures, GenerateError, Population, PublishedDay, SampleTrade};
+use registry_client::sample::{DayFigures, DayTrade, GenerateError, Population, PublishedDay};
 use registry_core::random::Random;
 use time::Date;
 
@@ -24,7 +24,7 @@ pub(super) struct Line {
     /// No days lead to its previous close: two officers set it.
     pub(super) follows_gap: bool,
     /// None for the day that is shown step by step: it has firms and trades of its own.
-    pub(super) trades: Vec<SampleTrade>,
+    pub(super) trades: Vec<DayTrade>,
 }
 
 pub(super) type Days = BTreeMap<Date, Vec<Line>>;
@@ -151,7 +151,7 @@ impl Plan<'_> {
         self.published.refuse(later, "previous_close_yuan", &cause, remedy)
     }
 
-    fn trades(&self, day: &PublishedDay) -> Result<Vec<SampleTrade>, GenerateError> {
+    fn trades(&self, day: &PublishedDay) -> Result<Vec<DayTrade>, GenerateError> {
         // Instruments of one day must not all have the same parties and times.
         let seed = Random::new(self.seed, &day.instrument).draw();
         let made = |count| day.generate(self.traders, seed, Some(count));

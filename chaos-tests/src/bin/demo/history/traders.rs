@@ -10,7 +10,7 @@ use registry_client::amount::format_fen;
 use registry_client::proto::{
     DepositRequest, Issuance, MoveHoldingRequest, Position, RegisterInstrumentRequest,
 };
-use registry_client::sample::{Firm, Population, SampleTrade};
+use registry_client::sample::{DayTrade, Firm, Population};
 use registry_client::workflow::{AccountNumbers, LoadOptions, load_population};
 
 use super::plan::{Days, Line};
@@ -98,7 +98,7 @@ fn each<'a>(
 
 /// What each firm must start with, if what it gets on a day serves from the next day on. `moves`
 /// says who gives, who gets, and how much.
-fn needs(days: &Days, moves: impl Fn(&SampleTrade) -> (u64, u64, i64)) -> BTreeMap<u64, i64> {
+fn needs(days: &Days, moves: impl Fn(&DayTrade) -> (u64, u64, i64)) -> BTreeMap<u64, i64> {
     let (mut needs, mut given) = (BTreeMap::<u64, i64>::new(), BTreeMap::<u64, i64>::new());
     for lines in days.values() {
         let moved = lines.iter().flat_map(|line| &line.trades).map(&moves);

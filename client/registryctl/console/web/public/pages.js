@@ -61,14 +61,6 @@ export function Index({ chosen }) {
   return html`<${Published} title=${t('Composite index')} read=${read} tools=${tools} show=${show} />`;
 }
 
-/** @param {string} status */
-function standing(status) {
-  if (status === 'MET') return t('met');
-  if (status === 'MET_LATE') return t('met late');
-  if (status === 'IN_ARREARS') return t('in arrears');
-  return status === 'OPEN' ? t('not due yet') : status;
-}
-
 /** @param {Props} props */
 export function Status({ chosen: { year = String(thisYear() - 1), province, after } }) {
   const groups = [
@@ -83,7 +75,7 @@ export function Status({ chosen: { year = String(thisYear() - 1), province, afte
   const firms = [
     text(t('Name'), 'holder'),
     text(t('Province'), 'province'),
-    text(t('State'), (of) => html`<${State} word=${standing(of.status)} needsPerson=${of.status === 'IN_ARREARS'} />`),
+    text(t('State'), (of) => html`<${State} word=${named(of.status, 'OBLIGATION_STATUS_')} needsPerson=${of.status === 'IN_ARREARS'} />`),
   ];
   /** @param {Row} of */
   const list = (of) => html`<p class="note">${t('Deadline')} ${of.deadline_date}</p>
