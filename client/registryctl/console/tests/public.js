@@ -24,7 +24,7 @@ export function publicWall() {
     await issue('display', 'web');
     const what = `--account ${market.SELLER} --instrument ${INSTRUMENT} --quantity 7`;
     await byTwo(`instrument issue ${what} --document test`);
-    await byTwo(`compliance cancel ${what} --reason test --beneficiary ${FORMULA}`);
+    await byTwo(`compliance cancel ${what} --propose --reason test --beneficiary ${FORMULA}`);
   });
 
   it('serves the public under the role display alone, and takes no key', async (t) => {
