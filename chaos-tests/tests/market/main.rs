@@ -16,6 +16,7 @@ mod numbered;
 mod offsets;
 mod payments;
 mod pledges;
+mod publication;
 mod queries;
 mod real_market;
 mod refusal;

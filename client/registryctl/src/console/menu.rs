@@ -47,7 +47,11 @@ pub(super) const PAGES: &[Entry] = &[
         views: &["days", "payments", "withdrawals", "reconciliation"],
     },
     Entry { name: "pledges", roles: HOLDERS, views: &["pledge", "pledge-story", "pledges"] },
-    Entry { name: "account", roles: HOLDERS, views: &["accounts", "overview", "statement"] },
+    Entry {
+        name: "account",
+        roles: HOLDERS,
+        views: &["accounts", "overview", "statement", "locks", "carry-overs"],
+    },
     Entry {
         name: "compliance",
         roles: &["registry", "auditor", "province", "firm"],
@@ -66,6 +70,13 @@ pub(super) const PAGES: &[Entry] = &[
 /// Without delivered trades, what accounts hold and what banks have.
 const SETTLEMENT_WALL: Entry =
     Entry { name: "settlement", roles: &[], views: &["days", "day", "held", "clearing"] };
+
+/// Its code is the folder `public`, which no other console has.
+pub(super) const PUBLIC_WALL: Entry = Entry {
+    name: "public",
+    roles: &[],
+    views: &["report", "index", "status", "summary", "cancellations", "reorganisations"],
+};
 
 /// The pages of one console.
 pub(super) struct Menu {
@@ -87,6 +98,7 @@ impl Menu {
         let (page, needed) = match wall {
             Shown::Prices => (&PRICES, "display"),
             Shown::Settlement => (&SETTLEMENT_WALL, "auditor"),
+            Shown::Public => (&PUBLIC_WALL, "display"),
         };
         if role != needed {
             bail!(Usage(format!(
@@ -95,6 +107,10 @@ impl Menu {
             )));
         }
         Ok(Self { pages: vec![page], is_wall: true })
+    }
+
+    pub(super) fn is_public(&self) -> bool {
+        self.names() == [PUBLIC_WALL.name]
     }
 
     pub(super) fn names(&self) -> Vec<&'static str> {
@@ -107,6 +123,9 @@ impl Menu {
 
     /// Whether a file is one of these pages', or of all.
     pub(super) fn has_file(&self, path: &str) -> bool {
+        if path == "index.html" || path.starts_with("public/") {
+            return self.is_public() == path.starts_with("public/");
+        }
         let Some(rest) = path.strip_prefix("pages/") else { return true };
         self.pages.iter().any(|page| rest.split(['/', '.']).next() == Some(page.name))
     }

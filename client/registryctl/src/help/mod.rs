@@ -30,6 +30,7 @@ const ORDER: [&str; 29] = [
     "account",
     "query",
     "price",
+    "publish",
     "day",
     "auction",
     "cash",
