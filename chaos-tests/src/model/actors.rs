@@ -1,6 +1,8 @@
 //! Who somebody is, by the name in the certificate, and which two may decide together.
 
-use registry_ledger::{AccountId, Command, ComplianceCommand, HolderCommand, Reason};
+use registry_ledger::{
+    AccountId, Command, ComplianceCommand, HolderCommand, OffsetCommand, Reason,
+};
 
 use super::{Model, Planted, Refused, refuse};
 
@@ -13,6 +15,7 @@ pub(super) fn is_open_to_officers(command: &Command) -> bool {
     matches!(
         command,
         Command::RequestWithdrawal { .. }
+            | Command::Offset(OffsetCommand::Surrender { .. })
             | Command::Compliance(
                 ComplianceCommand::ApplySurrender { .. } | ComplianceCommand::Cancel { .. }
             )
@@ -44,6 +47,9 @@ impl Model {
                 let proposes = |province| maker == format!("province/{province}");
                 succession.province.is_none_or(proposes)
                     || self.plants(Planted::OfficersMergeEmitters)
+            }
+            Command::AnnounceAuction { province: Some(province), .. } => {
+                maker == format!("province/{province}")
             }
             _ => true,
         };

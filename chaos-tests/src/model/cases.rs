@@ -1,11 +1,16 @@
-//! Names for cases of an account's life that their receipts do not tell apart, for a test to
+//! Names for cases that their receipts do not tell apart, for a test to
 //! see that each occurred.
 
 use registry_ledger::{
-    AccountKind, Command, ComplianceCommand, HolderCommand, PledgeCommand, PledgeState,
+    AccountKind, Command, ComplianceCommand, DayState, HolderCommand, PledgeCommand, PledgeState,
+    TradeKind,
 };
 
 use super::Model;
+
+fn variant(command: &impl std::fmt::Debug) -> String {
+    format!("{command:?}").split([' ', '(']).next().unwrap_or_default().to_owned()
+}
 
 impl Model {
     /// The case that a command is, as things stand before it.
@@ -13,6 +18,27 @@ impl Model {
         let name = match command {
             Command::Approve(approval) => return self.case(&approval.content.as_ref()?.1),
             Command::Holder(command) => return self.holder_case(command),
+            Command::Offset(command) => return Some(format!("offset {}", variant(command))),
+            Command::CarryOver(command) => return Some(format!("carry-over {}", variant(command))),
+            Command::Lock(command) => return Some(format!("lock {}", variant(command))),
+            Command::AnnounceAuction { province: Some(_), .. } => "auction of an authority",
+            Command::AnnounceAuction { .. }
+            | Command::SetPreviousClose { .. }
+            | Command::SetEarlierTotals(_)
+            | Command::SetConsent { .. }
+            | Command::ReturnTonnes { .. }
+            | Command::ChargeTradingFees { .. }
+            | Command::PayOut { .. } => return Some(variant(command)),
+            Command::SubmitTrades(chunk)
+                if chunk.trades.iter().any(|it| it.kind == TradeKind::Auction) =>
+            {
+                "auction trade"
+            }
+            Command::RaiseObjection { date, .. }
+                if self.days.get(date)?.state == DayState::Final =>
+            {
+                "objection to a final day"
+            }
             Command::OpenAccount { kind: AccountKind::Person, .. } => "person",
             Command::Compliance(ComplianceCommand::Transfer { succession, .. }) => {
                 match (succession.province, succession.liable) {

@@ -19,7 +19,7 @@ use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 /// A control account at a bank.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ControlAccount {
+pub(super) enum ControlAccount {
     Fees,
     Reserve,
     Suspense,
@@ -39,12 +39,12 @@ enum Fate {
 pub(super) struct CashBook {
     control_accounts: Vec<(BankId, ControlAccount, i128)>,
     withdrawals: Vec<(OpenWithdrawal, Fate)>,
-    claims: Vec<(AccountId, BankId, i128)>,
+    pub(super) claims: Vec<(AccountId, BankId, i128)>,
     reports: Vec<(BankId, ReportedBalance)>,
 }
 
 impl Model {
-    fn control_account(&self, bank: BankId, which: ControlAccount) -> i128 {
+    pub(super) fn control_account(&self, bank: BankId, which: ControlAccount) -> i128 {
         let postings = self
             .cash
             .control_accounts
@@ -117,7 +117,7 @@ impl Model {
         self.cash.withdrawals.len() as u64
     }
 
-    fn post_to(&mut self, bank: BankId, which: ControlAccount, fen: i128) {
+    pub(super) fn post_to(&mut self, bank: BankId, which: ControlAccount, fen: i128) {
         self.cash.control_accounts.push((bank, which, fen));
     }
 
@@ -126,7 +126,7 @@ impl Model {
         self.post_to(bank, ControlAccount::Withdrawn, fen);
     }
 
-    fn check_bank(&self, bank: BankId) -> Result<(), Refused> {
+    pub(super) fn check_bank(&self, bank: BankId) -> Result<(), Refused> {
         if self.banks.contains_key(&bank) { Ok(()) } else { refuse(Reason::UnknownBank, "bank_id") }
     }
 

@@ -2,19 +2,21 @@
 
 use registry_ledger::{
     AccountId, CashBalance, Closure, Holding, Reason, Receipt, RepoState, SurrenderState,
-    TradeStatus,
 };
 
 use super::help::helper_of;
+use super::surrender::WAITING;
 use super::{Model, Outcome, Refused, check_text, refuse};
 
 type Has = fn(&Model, AccountId) -> bool;
 
 /// What keeps an account from being closed.
-const OBSTACLES: [(&str, Has); 11] = [
+const OBSTACLES: [(&str, Has); 13] = [
     ("tonnes", Model::has_tonnes),
     ("money", Model::has_money),
-    ("a debt", |model, id| model.debtors().iter().any(|(debtor, ..)| *debtor == id)),
+    ("a debt", Model::owes_reserve),
+    ("an offset", |model, id| model.offsets_of(id).any(|offset| offset.left.0 > 0)),
+    ("a lock", |model, id| model.locks.iter().any(|lock| lock.house == id && lock.quantity.0 > 0)),
     ("a freeze", |model, id| model.standing().iter().any(|order| order.account == id)),
     ("a restriction", |model, id| model.restrictions_of(id).next().is_some()),
     ("a surrender", Model::has_waiting_surrender),
@@ -60,7 +62,7 @@ impl Model {
 
     fn has_waiting_surrender(&self, account: AccountId) -> bool {
         self.surrenders().iter().any(|entry| {
-            [SurrenderState::Asked, SurrenderState::Pending].contains(&entry.state)
+            WAITING.contains(&entry.state)
                 && (entry.account == account || helper_of(entry) == Some(account))
         })
     }
@@ -80,10 +82,10 @@ impl Model {
     }
 
     fn has_unsettled_trade(&self, account: AccountId) -> bool {
-        self.days.values().flat_map(|day| &day.deals).any(|deal| {
-            matches!(deal.status, TradeStatus::Accepted | TradeStatus::Held(_))
-                && [deal.trade.seller, deal.trade.buyer].contains(&account)
-        })
+        self.days
+            .values()
+            .flat_map(|day| &day.deals)
+            .any(|deal| deal.waits() && [deal.trade.seller, deal.trade.buyer].contains(&account))
     }
 
     pub(super) fn close_account(

@@ -67,6 +67,13 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::encumbered::compare_encumbered(model, ledger)?;
     super::inclusive::compare_persons(model, ledger)?;
     super::holders::compare_holders(model, ledger)?;
+    super::offsets::compare_offsets(model, ledger)?;
+    super::carry_over::compare_carry_overs(model, ledger)?;
+    super::locks::compare_locks(model, ledger)?;
+    super::auctions::compare_auctions(model, ledger)?;
+    super::defaults::compare_tonnes_owed(model, ledger)?;
+    super::consents::compare_consents(model, ledger)?;
+    super::publication::compare_publication(model, ledger)?;
     super::repo::compare_repos(model, ledger)
 }
 

@@ -11,6 +11,7 @@ use registry_ledger::{
 use super::calendar::{beijing_day, date_of, day_number};
 use super::compare::{Difference, same};
 use super::help::helper_of;
+use super::offsets::offset_of;
 use super::parameters::of_year;
 use super::planted::Planted;
 use super::positions::{Position, fits};
@@ -25,7 +26,7 @@ pub(super) struct ComplianceBook {
     emissions: Vec<Emissions>,
     pub(super) surrenders: Vec<Surrender>,
     cancellations: Vec<Cancellation>,
-    carry_overs: Vec<CarryOver>,
+    pub(super) carry_overs: Vec<CarryOver>,
 }
 
 pub(super) const QUANTITY: &str = "quantity_tco2e";
@@ -358,8 +359,6 @@ impl Model {
 
     /// What an account may still carry over into a vintage.
     pub(super) fn may_carry(&self, account: AccountId, to: InstrumentCode, sold: i128) -> i128 {
-        let carried = self.compliance.carry_overs.iter();
-        let carried = carried.filter(|entry| (entry.account, entry.to) == (account, to));
         let into = of_year(vintage(to).unwrap_or_default());
         let base = i128::from(written::tonnes(&self.parameter_today(Name::CarryOverBase, into)));
         let share = match self.plants(Planted::CarryOverRoundedUp) {
@@ -369,7 +368,7 @@ impl Model {
             }
             false => self.share_today(Name::CarryOverShare, into, sold.max(0)),
         };
-        base + share - sum(carried.map(|entry| &entry.quantity))
+        base + share - self.carried(account, to)
     }
 
     /// Since the second version of the rules: the day after the last one is too late.
@@ -387,7 +386,7 @@ impl Model {
     }
 
     /// Since the fourth version of the rules: whether one of these days can still be opened.
-    fn trades_may_come(&self, from: Date, to: Date) -> bool {
+    pub(super) fn trades_may_come(&self, from: Date, to: Date) -> bool {
         let opened = self.days.keys().next_back().map_or(0, |last| day_number(*last));
         let mut left = day_number(from).max(opened + 1)..=day_number(to);
         left.any(|day| date_of(day).is_some_and(|date| self.is_trading_day(date)))
@@ -433,6 +432,12 @@ impl Model {
         let tonnes = self.check_registered(*account, *from, *quantity)?;
         let sold = self.net_sold(*account, new, *sold_from, *sold_to);
         if tonnes > self.may_carry(*account, *to, sold) {
+            return refuse(Reason::CarryOverLimit, QUANTITY);
+        }
+        if self.has_ninth_rules() {
+            self.check_not_excluded(*account, *to, "account_id")?;
+        }
+        if self.left_of_limit(*account, *to).is_some_and(|left| tonnes > left) {
             return refuse(Reason::CarryOverLimit, QUANTITY);
         }
         if self.issued(*to) + tonnes > i128::from(i64::MAX) {
@@ -490,7 +495,9 @@ impl Model {
     pub(super) fn retired(&self, instrument: InstrumentCode) -> Retired {
         let book = &self.compliance;
         let surrendered = book.surrenders.iter().filter(|entry| {
-            entry.instrument == instrument && entry.state == SurrenderState::Approved
+            entry.instrument == instrument
+                && entry.state == SurrenderState::Approved
+                && offset_of(entry).is_none()
         });
         let cancelled = book.cancellations.iter().filter(|entry| entry.instrument == instrument);
         let carried = book.carry_overs.iter().filter(|entry| entry.from == instrument);
@@ -526,7 +533,7 @@ impl Model {
             emissions: entry.number,
             verified: entry.verified,
             surrendered: self.means(entry.account, entry.year, SurrenderState::Approved),
-            pending: self.means(entry.account, entry.year, SurrenderState::Pending),
+            pending: self.applied_for(entry.account, entry.year),
         };
         let mut all: Vec<_> = counting.map(obligation).collect();
         all.sort_by_key(|line| (line.year, line.account));

@@ -1,8 +1,8 @@
 //! Maker-checker: one list of what waits.
 
 use registry_ledger::{
-    Approval, ClusterCommand, Command, ComplianceCommand, InclusiveCommand, LedgerTime,
-    PledgeCommand, ProposalId, Reason, Receipt,
+    Approval, CarryOverCommand, ClusterCommand, Command, ComplianceCommand, InclusiveCommand,
+    LedgerTime, PledgeCommand, ProposalId, Reason, Receipt,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -98,6 +98,13 @@ impl Model {
                         | ComplianceCommand::CarryOver { .. }
                         | ComplianceCommand::Transfer { .. }
                 )
+                | Command::CarryOver(
+                    CarryOverCommand::FixLimits { .. } | CarryOverCommand::Process { .. }
+                )
+                | Command::AnnounceAuction { province: Some(_), .. }
+                | Command::SetPreviousClose { .. }
+                | Command::SetEarlierTotals(_)
+                | Command::PayOut { .. }
                 | Command::Freeze(_)
                 | Command::Holder(_)
                 | Command::Pledge(

@@ -26,6 +26,14 @@ impl Deal {
     pub(super) fn counts(&self) -> bool {
         self.status != TradeStatus::Voided
     }
+
+    pub(super) fn waits(&self) -> bool {
+        matches!(self.status, TradeStatus::Accepted | TradeStatus::Held(_))
+    }
+
+    pub(super) fn was_delivered(&self) -> bool {
+        [TradeStatus::Delivered, TradeStatus::Covered].contains(&self.status)
+    }
 }
 
 /// Everything a day consists of.
@@ -48,7 +56,14 @@ pub(super) struct Day {
     pub(super) clearing: Option<Clearing>,
     pub(super) topup_deadline: Option<LedgerTime>,
     pub(super) statements_issued: bool,
+    /// Those that have no answer.
     pub(super) objections: BTreeSet<AccountId>,
+    /// Who raised each, answered or not.
+    pub(super) objected: Vec<AccountId>,
+    /// Whether the earliest trade opens it, not the first to arrive.
+    opens_by_time: bool,
+    /// Those that officers set after a gap.
+    pub(super) previous_closes: BTreeMap<InstrumentCode, Price>,
     pub(super) suspended_from: Option<DayState>,
     pub(super) dispute_reason: String,
 }
@@ -64,6 +79,11 @@ fn tonnes<'a>(trades: impl IntoIterator<Item = &'a Trade>) -> i128 {
 
 fn fen<'a>(trades: impl IntoIterator<Item = &'a Trade>) -> i128 {
     trades.into_iter().map(amount).sum()
+}
+
+pub(super) fn volume(trades: &[&Trade]) -> Volume {
+    let all = || trades.iter().copied();
+    Volume { quantity: Quantity(fits(tonnes(all()))), amount: Fen(fits(fen(all()))) }
 }
 
 impl Day {
@@ -138,11 +158,15 @@ impl Day {
         } else {
             Price(fits((2 * sum_fen + sum_tonnes) / (2 * sum_tonnes)))
         };
+        let opening = match self.opens_by_time {
+            true => listed.iter().min_by_key(|trade| trade.traded_at),
+            false => listed.first(),
+        };
         DailyPrice {
             instrument,
             date: self.date,
             previous_close,
-            open: listed.first().map(|trade| trade.price),
+            open: opening.map(|trade| trade.price),
             high: listed.iter().map(|trade| trade.price).max(),
             low: listed.iter().map(|trade| trade.price).min(),
             close,
@@ -150,10 +174,7 @@ impl Day {
             listed_amount: Fen(fits(sum_fen)),
             block_quantity: Quantity(fits(tonnes(block.clone()))),
             block_amount: Fen(fits(fen(block))),
-            auction: Volume {
-                quantity: Quantity(fits(tonnes(of(TradeKind::Auction)))),
-                amount: Fen(fits(fen(of(TradeKind::Auction)))),
-            },
+            auction: volume(&of(TradeKind::Auction)),
             settled: false,
         }
     }
@@ -227,6 +248,9 @@ impl Model {
             if day.state != DayState::Final {
                 return refuse(Reason::PreviousDayUnresolved, "date");
             }
+            if !day.objections.is_empty() {
+                return refuse(Reason::ObjectionOpen, "date");
+            }
         }
         self.positions.release_pending_in();
         let day = Day {
@@ -243,6 +267,9 @@ impl Model {
             topup_deadline: None,
             statements_issued: false,
             objections: BTreeSet::new(),
+            objected: Vec::new(),
+            opens_by_time: self.has_ninth_rules() && !self.plants(Planted::FirstToArriveOpens),
+            previous_closes: BTreeMap::new(),
             suspended_from: None,
             dispute_reason: String::new(),
         };
@@ -250,8 +277,12 @@ impl Model {
         self.day_receipt(date)
     }
 
-    /// What an instrument closed at before a day: the last settled close, else its reference.
+    /// What an instrument closed at before a day: as it was set, else the last settled close,
+    /// else its reference.
     pub(super) fn close_before(&self, instrument: InstrumentCode, date: Date) -> Price {
+        if let Some(set) = self.days.get(&date).and_then(|it| it.previous_closes.get(&instrument)) {
+            return *set;
+        }
         let boards = self.days.range(..date).filter_map(|(_, day)| day.board.as_ref());
         let last = boards.filter_map(|board| board.get(&instrument)).next_back();
         last.map_or(self.instruments[&instrument], |line| line.close)

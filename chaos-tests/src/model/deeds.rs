@@ -1,8 +1,8 @@
 //! Deeds: by one person within the account's limits, or ordered by two.
 
 use registry_ledger::{
-    AccountId, Allowance, Command, ComplianceCommand, Fen, ParameterName, PledgeCommand, PledgeId,
-    Quantity, Reason, Receipt, RepoCommand,
+    AccountId, Allowance, Command, ComplianceCommand, Fen, LockCommand, OffsetCommand,
+    ParameterName, PledgeCommand, PledgeId, Quantity, Reason, Receipt, RepoCommand,
 };
 
 use super::actors::is_officer;
@@ -24,6 +24,7 @@ pub(super) enum DeedKind {
     Withdrawal,
     ClaimPayment,
     RepoAcceptance,
+    Lock,
 }
 
 /// What a command commits of an account.
@@ -59,6 +60,12 @@ impl Model {
         match command {
             Command::RequestWithdrawal { account, amount, .. } => {
                 Some(Deed::of_money(DeedKind::Withdrawal, *account, amount.0.into()))
+            }
+            Command::Offset(OffsetCommand::Surrender { account, quantity, .. }) => {
+                Some(Deed::of_tonnes(DeedKind::Surrender, *account, *quantity))
+            }
+            Command::Lock(LockCommand::Offer { account, quantity, .. }) => {
+                Some(Deed::of_tonnes(DeedKind::Lock, *account, *quantity))
             }
             Command::Compliance(command) => self.compliance_deed(command),
             Command::Pledge(command) => self.pledge_deed(command),
@@ -180,6 +187,7 @@ impl Model {
         let Some(deed) = self.deed(command).filter(|deed| deed.account == account) else {
             return refuse(Reason::NotCounterparty, "account_id");
         };
+        self.check_commitments(command)?;
         self.check_deed_allowed(&deed, command)?;
         let receipt = self.carry_out(checker, command)?;
         if self.plants(Planted::OrderCountsAgainstLimit) {

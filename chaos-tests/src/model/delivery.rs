@@ -124,7 +124,7 @@ impl Model {
         Ok(places)
     }
 
-    fn deadline(&self, date: Date) -> LedgerTime {
+    pub(super) fn deadline(&self, date: Date) -> LedgerTime {
         self.days[&date].topup_deadline.expect("a delivered day has a deadline")
     }
 
@@ -135,7 +135,7 @@ impl Model {
 
     pub(super) fn retry_held(&mut self, date: Date, numbers: &[TradeNumber]) -> Outcome {
         let places = self.held_places(date, numbers)?;
-        if self.now > self.deadline(date) {
+        if self.now > self.deadline(date) && !self.has_ninth_rules() {
             return refuse(Reason::TopupDeadline, "date");
         }
         for place in &places {
@@ -150,6 +150,11 @@ impl Model {
             return refuse(Reason::TopupOpen, "date");
         }
         for place in &places {
+            if self.has_ninth_rules() {
+                let trade = self.days[&date].deals[*place].trade;
+                self.day_mut(date).deals[*place].status = self.end_default(date, &trade);
+                continue;
+            }
             let deal = &mut self.day_mut(date).deals[*place];
             if let TradeStatus::Held(short) = deal.status {
                 deal.status = TradeStatus::Failed(short);

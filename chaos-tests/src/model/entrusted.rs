@@ -33,7 +33,7 @@ impl Model {
             self.owed(account, year)? - self.means(account, year, SurrenderState::Approved).total();
         let applied_for = match self.plants(Planted::EntrustedBesideApplications) {
             true => 0,
-            false => self.means(account, year, SurrenderState::Pending).total(),
+            false => self.applied_for(account, year).total(),
         };
         let surrendered = withheld.min(missing - applied_for);
         if surrendered <= 0 {

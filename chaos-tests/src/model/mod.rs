@@ -11,32 +11,42 @@
 //! rejection; [`Workload`] makes commands; [`Run`] plays them to both.
 
 mod actors;
+mod auctions;
 mod calendar;
+mod carry_over;
 mod cases;
 mod cash;
 mod claims;
 mod closure;
+mod commitments;
 mod compare;
 mod compliance;
+mod consents;
 mod control;
 mod day;
 mod deeds;
+mod defaults;
 mod delivery;
 mod disposal;
 mod encumbered;
 mod entrusted;
+mod fees;
 mod freezes;
+mod gaps;
 mod help;
 mod history;
 mod holders;
 mod inclusive;
+mod locks;
 mod officers;
+mod offsets;
 mod parameters;
 mod payments;
 mod planted;
 mod pledge_steps;
 mod pledges;
 mod positions;
+mod publication;
 mod registration;
 mod repo;
 mod restrictions;
@@ -52,11 +62,12 @@ mod written;
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, AccountKind, Answer, BankId, Closure, ClusterCommand, Command, Date, DayState,
-    Entry, Fen, InstrumentCode, LedgerTime, ParameterRow, Price, Reason, Receipt, Rejection,
-    Reorganisation, Repo, Restriction,
+    AccountId, AccountKind, Answer, AuctionNotice, BankId, Closure, ClusterCommand, Command, Date,
+    DayState, EarlierTotals, Entry, Fen, InstrumentCode, LedgerTime, Lock, ParameterRow, Price,
+    Reason, Receipt, Rejection, Reorganisation, Repo, Restriction,
 };
 
+use carry_over::CarryOverBook;
 use cash::CashBook;
 use compliance::ComplianceBook;
 use control::Waiting;
@@ -64,6 +75,7 @@ use day::Day;
 use deeds::LimitBook;
 use freezes::Order;
 use inclusive::PersonsBook;
+use offsets::OffsetBook;
 use payments::Paid;
 use pledges::PledgeBook;
 use positions::Positions;
@@ -127,6 +139,18 @@ pub struct Model {
     restrictions: Vec<(AccountId, Restriction)>,
     closures: BTreeMap<AccountId, Closure>,
     reorganisations: Vec<Reorganisation>,
+    offsets: OffsetBook,
+    carrying: CarryOverBook,
+    /// A lock's number is its place, from 1.
+    locks: Vec<Lock>,
+    /// A notice's number is its place among those of its day, from 1.
+    notices: Vec<AuctionNotice>,
+    /// What the reserve delivered for a seller, and with a minus what came back.
+    lent_tonnes: Vec<(AccountId, InstrumentCode, i128)>,
+    fees_paid_through: BTreeMap<AccountId, Date>,
+    earlier_totals: BTreeMap<InstrumentCode, EarlierTotals>,
+    /// The last day of each that was not ended.
+    consents: BTreeMap<(AccountId, BankId), Date>,
 }
 
 /// An account without its positions; its number is its place, from 1.
@@ -215,6 +239,7 @@ impl Model {
         if !self.bootstrapped {
             return refuse(Reason::NotBootstrapped, "");
         }
+        self.check_commitments(command)?;
         let counts = |deed: &deeds::Deed| {
             self.has_eighth_rules() && self.check_open(deed.account, "").is_ok()
         };
@@ -225,6 +250,7 @@ impl Model {
     }
 
     /// The rule of each command, whatever the limits.
+    #[allow(clippy::too_many_lines, reason = "an arm for each command")]
     fn carry_out(&mut self, actor: &str, command: &Command) -> Outcome {
         self.check_move_allowed(command)?;
         match command {
@@ -331,17 +357,34 @@ impl Model {
             Command::Inclusive(command) => self.inclusive(command),
             Command::Repo(command) => self.repo(command),
             Command::Holder(command) => self.decide_holder(actor, command),
-            Command::Offset(_)
-            | Command::CarryOver(_)
-            | Command::Lock(_)
-            | Command::AnnounceAuction { .. }
-            | Command::SetPreviousClose { .. }
-            | Command::SetEarlierTotals(_)
-            | Command::SetConsent { .. }
-            | Command::ReturnTonnes { .. }
-            | Command::ChargeTradingFees { .. }
-            | Command::PayOut { .. } => refuse(Reason::RulesVersion, "rules_version"),
+            Command::Offset(command) => self.decide_offset(command),
+            Command::CarryOver(command) => self.decide_carry_over(command),
+            Command::Lock(command) => self.decide_lock(command),
+            Command::AnnounceAuction { notice, province } => self.announce(notice, *province),
+            Command::SetPreviousClose { date, instrument, price, document } => {
+                self.set_previous_close(*date, *instrument, *price, document)
+            }
+            Command::SetEarlierTotals(totals) => self.set_earlier_totals(totals),
+            Command::SetConsent { account, bank, until } => self.consent(*account, *bank, *until),
+            Command::ReturnTonnes { account, instrument, quantity } => {
+                self.return_tonnes(*account, *instrument, *quantity)
+            }
+            Command::ChargeTradingFees { account, bank, through } => {
+                self.charge_trading_fees(*account, *bank, *through)
+            }
+            Command::PayOut { bank, from_reserve, amount, document } => {
+                self.pay_own_money_out(*bank, *from_reserve, *amount, document)
+            }
         }
+    }
+
+    fn has_ninth_rules(&self) -> bool {
+        self.later_rules >= 8
+    }
+
+    /// For what earlier rules do not know.
+    fn check_ninth_rules(&self) -> Result<(), Refused> {
+        if self.has_ninth_rules() { Ok(()) } else { refuse(Reason::RulesVersion, "rules_version") }
     }
 
     fn activate_rules(&mut self, version: u32, document: &str) -> Outcome {

@@ -1,8 +1,8 @@
 //! Dated parameters: one list of rows, searched whole for every question.
 
 use registry_ledger::{
-    ComplianceYear, Date, InstrumentCode, Ledger, ParameterName as Name, ParameterRow, Price,
-    PriceLimits, Reason, Receipt, Scope, Setting, TradeKind,
+    AccountKind, ComplianceYear, Date, InstrumentCode, Ledger, ParameterName as Name, ParameterRow,
+    Price, PriceLimits, Reason, Receipt, Scope, Setting, TradeKind,
 };
 
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, date_of, day_number, is_weekend};
@@ -10,22 +10,26 @@ use super::compare::{Difference, same};
 use super::{Model, Outcome, Planted, Refused, check_text, refuse, written};
 
 /// The others go by the day on which a command is decided.
-const BY_TRADE_DATE: [Name; 6] = [
+const BY_TRADE_DATE: [Name; 10] = [
     Name::ListedBand,
     Name::BlockBand,
     Name::BlockThreshold,
     Name::ListedHours,
     Name::BlockHours,
     Name::ClosedDays,
+    Name::BuyerDeadline,
+    Name::SellerDeadline,
+    Name::TradingFee,
+    Name::IndexWeights,
 ];
 
 /// What stands where no row does, as the table writes it.
-fn default_of(name: Name, scope: Scope) -> String {
+fn default_of(name: Name, scope: Scope, day: i64) -> String {
     let year = if let Scope::Year(year) = scope { year.year() } else { 0 };
     match (name, year) {
-        (Name::ListedBand, _) => "10".to_owned(),
+        (Name::ListedBand | Name::MinimumGroup, _) => "10".to_owned(),
         (Name::BlockBand, _) => "30".to_owned(),
-        (Name::BlockThreshold, _) => "100000".to_owned(),
+        (Name::BlockThreshold | Name::CarryOverBaseIndustry, _) => "100000".to_owned(),
         (Name::ListedHours | Name::BlockHours, _) => "00:00-24:00".to_owned(),
         (Name::ClosedDays, _) => "none".to_owned(),
         (Name::CcerShare, _) => "5".to_owned(),
@@ -44,7 +48,28 @@ fn default_of(name: Name, scope: Scope) -> String {
         (Name::CarryOverBase, _) => "10000".to_owned(),
         (Name::CarryOverShare, _) => "150".to_owned(),
         (Name::Repos, _) => "on".to_owned(),
-        _ => "off".to_owned(),
+        (Name::SecondPerson | Name::Persons | Name::CcerBridge | Name::MustCover, _) => {
+            "off".to_owned()
+        }
+        (Name::CcerRegisteredFrom, ..=2024) => "1990-01-01".to_owned(),
+        (Name::CcerRegisteredFrom, _) => "2024-01-22".to_owned(),
+        (Name::OldCcerBefore, _) => "2017-03-14".to_owned(),
+        (Name::OldCcerUntil, _) => "2024-12-31".to_owned(),
+        (
+            Name::BuyerDeadline | Name::SellerDeadline | Name::ReserveAccount | Name::TradingFee,
+            _,
+        ) => "0".to_owned(),
+        (Name::BuyerCover, _) => "reserve,fees".to_owned(),
+        (Name::SellerCover, _) => "registered,reserve".to_owned(),
+        (Name::CarryOverSalesFrom, _) => format!("{}-01-01", year - 1),
+        (Name::CarryOverDeadline, 2025) => "2026-06-10".to_owned(),
+        (Name::CarryOverCutOff | Name::CarryOverDeadline, _) => format!("{year}-12-31"),
+        (Name::CarryOverYears, _) => format!("{}-{}", (year - 2).max(2019), (year - 1).max(2019)),
+        (Name::IndexWeights, _) => match date_of(day).map_or(0, Date::yyyymmdd) {
+            ..20_230_828 => "2020=100".to_owned(),
+            20_260_105.. => "2025=100".to_owned(),
+            _ => "none".to_owned(),
+        },
     }
 }
 
@@ -84,6 +109,17 @@ impl Model {
         if matches!(setting.name(), Name::SecondPerson | Name::Persons) {
             self.check_eighth_rules()?;
         }
+        if setting.name() >= Name::CcerBridge {
+            self.check_ninth_rules()?;
+        }
+        if setting.name() == Name::ReserveAccount
+            && let Some(account) = written::account(&setting.value().to_string())
+        {
+            self.check_open(account, "value")?;
+            if self.kind_of(account) != Some(AccountKind::Institution) {
+                return refuse(Reason::AccountKind, "value");
+            }
+        }
         if let Scope::Instrument(instrument) = setting.scope()
             && !self.instruments.contains_key(&instrument)
         {
@@ -121,12 +157,17 @@ impl Model {
         };
         match begun.max_by_key(|row| (is_own(row), row.valid_from, row.number)) {
             Some(row) => row.setting.value().to_string(),
-            None => default_of(name, scope),
+            None => default_of(name, scope, day),
         }
     }
 
     pub(super) fn parameter_today(&self, name: Name, scope: Scope) -> String {
         self.parameter(name, scope, beijing_day(self.now))
+    }
+
+    /// Of a parameter whose value is a day.
+    pub(super) fn date_today(&self, name: Name, scope: Scope) -> Date {
+        Date::parse(&self.parameter_today(name, scope)).expect("a parameter that is a date")
     }
 
     pub(super) fn is_on(&self, switch: Name) -> bool {
@@ -153,7 +194,8 @@ impl Model {
         written::tonnes(&self.parameter_of_trades(Name::BlockThreshold, of, date))
     }
 
-    /// Lowest and highest price in fen, rounded half up to the tick.
+    /// Lowest and highest price in fen, rounded half up to the tick. An auction has its notice
+    /// in the place of band and hours.
     pub(super) fn band(&self, kind: TradeKind, of: InstrumentCode, date: Date) -> (i64, i64) {
         let name = match kind {
             TradeKind::Listed => Name::ListedBand,
@@ -177,18 +219,37 @@ impl Model {
             TradeKind::Listed => Name::ListedHours,
             TradeKind::Block | TradeKind::Auction => Name::BlockHours,
         };
-        let midnight = beijing_midnight_ms(date);
-        let in_ms = |(first, last): (i64, i64)| {
-            [midnight + first * 1_000, midnight + (last * 1_000 + 999).min(DAY_MS - 1)]
-        };
-        written::hours(&self.parameter_of_trades(name, of, date)).into_iter().map(in_ms).collect()
+        stretches_ms(&self.parameter_of_trades(name, of, date), date)
     }
+}
+
+/// The first and the last millisecond of each stretch of some hours of a day.
+pub(super) fn stretches_ms(hours: &str, date: Date) -> Vec<[i64; 2]> {
+    let midnight = beijing_midnight_ms(date);
+    let in_ms = |(first, last): (i64, i64)| {
+        [midnight + first * 1_000, midnight + (last * 1_000 + 999).min(DAY_MS - 1)]
+    };
+    written::hours(hours).into_iter().map(in_ms).collect()
 }
 
 /// Scopes that a parameter is asked for.
 fn scopes(model: &Model, name: Name) -> Vec<Scope> {
     match name {
-        Name::Repos | Name::SecondPerson | Name::Persons => vec![Scope::All],
+        Name::Repos
+        | Name::SecondPerson
+        | Name::Persons
+        | Name::CcerBridge
+        | Name::OldCcerBefore
+        | Name::OldCcerUntil
+        | Name::BuyerDeadline
+        | Name::SellerDeadline
+        | Name::BuyerCover
+        | Name::SellerCover
+        | Name::ReserveAccount
+        | Name::MustCover
+        | Name::TradingFee
+        | Name::IndexWeights
+        | Name::MinimumGroup => vec![Scope::All],
         _ if name != Name::ClosedDays && BY_TRADE_DATE.contains(&name) => {
             model.instruments.keys().copied().map(Scope::Instrument).chain([Scope::All]).collect()
         }

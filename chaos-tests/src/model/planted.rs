@@ -123,6 +123,44 @@ pub enum Planted {
     ClosedAccountTakesDeposit,
     /// A pledgor pays more than is still claimed.
     ClaimOverpaid,
+    /// Under the ninth version of the rules, too, the first trade to arrive opens a day.
+    FirstToArriveOpens,
+    /// Under it, too, a final day takes no objection.
+    FinalDayTakesNoObjection,
+    /// Under it, too, who owes the reserve withdraws.
+    DebtorWithdraws,
+    /// Under it, too, tonnes that a trade needs leave `trading`.
+    OwedTonnesLeave,
+    /// Under it, too, money that a trade needs leaves its bank.
+    OwedMoneyLeaves,
+    /// What a seller's own registered tonnes cover is owed to the reserve.
+    OwnTonnesAreDebt,
+    /// The registry's own money covers no buyer.
+    FeesCoverNothing,
+    /// Tonnes that went back to the reserve are still owed.
+    ReturnedTonnesStillOwed,
+    /// A day's fee loses its half fen.
+    FeeRoundedDown,
+    /// What is paid out of the reserve comes from the fees.
+    PayoutAlwaysFromFees,
+    /// An offset meets the obligation before the other registry has cancelled it.
+    OffsetCountsWhenApproved,
+    /// An item that comes again is a second offset.
+    ItemReceivedTwice,
+    /// A notice's tonnes bound each trade, not all together.
+    AuctionTonnesForEachTrade,
+    /// A previous close is set although the day before had listed trades.
+    CloseSetWithoutGap,
+    /// The daily report leaves the earlier totals out.
+    EarlierTotalsLeftOut,
+    /// A limit of carry-over is more than the firm held.
+    LimitBeyondHolding,
+    /// A firm that missed a deadline carries over.
+    LateFirmCarriesOver,
+    /// A holder takes back what the house has accepted.
+    HolderEndsLock,
+    /// A consent that was ended goes on.
+    ConsentNeverEnds,
 }
 
 impl Planted {
@@ -188,5 +226,24 @@ impl Planted {
         Self::RestrictedAccountTrades,
         Self::ClosedAccountTakesDeposit,
         Self::ClaimOverpaid,
+        Self::FirstToArriveOpens,
+        Self::FinalDayTakesNoObjection,
+        Self::DebtorWithdraws,
+        Self::OwedTonnesLeave,
+        Self::OwedMoneyLeaves,
+        Self::OwnTonnesAreDebt,
+        Self::FeesCoverNothing,
+        Self::ReturnedTonnesStillOwed,
+        Self::FeeRoundedDown,
+        Self::PayoutAlwaysFromFees,
+        Self::OffsetCountsWhenApproved,
+        Self::ItemReceivedTwice,
+        Self::AuctionTonnesForEachTrade,
+        Self::CloseSetWithoutGap,
+        Self::EarlierTotalsLeftOut,
+        Self::LimitBeyondHolding,
+        Self::LateFirmCarriesOver,
+        Self::HolderEndsLock,
+        Self::ConsentNeverEnds,
     ];
 }

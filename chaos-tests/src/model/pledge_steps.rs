@@ -1,7 +1,7 @@
 //! A pledge that both agreed on: recognised, added to, exchanged, given back.
 
 use registry_ledger::{
-    Fen, FreePosition, LedgerTime, PledgeId, PledgeState, Quantity, Reason, Substitution,
+    DayState, Fen, FreePosition, LedgerTime, PledgeId, PledgeState, Quantity, Reason, Substitution,
     SubstitutionOffer,
 };
 
@@ -40,6 +40,7 @@ impl Model {
             other => other?,
         }
         self.refuse_overdue(contract)?;
+        self.refuse_doubtful(contract)?;
         self.refuse_frozen(contract.pledgor, "pledge_id")?;
         let log_index = self.log_index;
         let contract = self.change(id);
@@ -239,7 +240,11 @@ impl Model {
         let matured = due_day_ends + contract.terms.cure_period_ms;
         let called = contract.cure_deadline.map(|deadline| deadline.0);
         let (_, priced) = self.last_close(contract.instrument);
-        let doubtful = priced.is_some_and(|date| self.in_dispute(date));
+        let confirmed = [DayState::Confirmed, DayState::Delivered, DayState::Final];
+        let doubtful = priced.is_some_and(|date| match self.has_ninth_rules() {
+            true => !confirmed.contains(&self.days[&date].state),
+            false => self.in_dispute(date),
+        });
         let called = called.filter(|_| !doubtful);
         let curable = called.into_iter().chain([matured]).all(|ends| self.now.0 < ends);
         if curable && !self.plants(Planted::DefaultBeforeCure) {

@@ -379,6 +379,18 @@ impl Model {
         Ok(())
     }
 
+    /// Since the ninth version of the rules: none begins at a close in dispute, or too late for
+    /// its vintage.
+    pub(super) fn refuse_doubtful(&self, contract: &Contract) -> Result<(), Refused> {
+        if !self.has_ninth_rules() {
+            return Ok(());
+        }
+        if self.last_close(contract.instrument).1.is_some_and(|date| self.in_dispute(date)) {
+            return refuse(Reason::PriceStale, "pledge_id");
+        }
+        self.check_usable(contract.instrument, contract.terms.maturity, "pledge_id")
+    }
+
     fn accept(&mut self, actor: &str, id: PledgeId, version: u32) -> Outcome {
         only(actor, &pledgee_of(self.contract(id)?))?;
         let contract = self.seen_in(id, version, &[PledgeState::Proposed])?;
@@ -386,6 +398,7 @@ impl Model {
             return refuse(Reason::ProposalExpired, "pledge_id");
         }
         self.refuse_overdue(contract)?;
+        self.refuse_doubtful(contract)?;
         self.refuse_frozen(contract.pledgor, "pledge_id")?;
         self.change(id).state = PledgeState::Accepted;
         self.step(id)

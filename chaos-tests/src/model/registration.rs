@@ -130,6 +130,7 @@ impl Model {
             let earlier = &books.holdings[..index];
             self.check_account_and_instrument(account, held.instrument)
                 .map_err(|(reason, field)| (reason, at(&field)))?;
+            self.check_issued_here(held.instrument, &at("instrument"))?;
             if earlier.iter().any(|other| other.instrument == held.instrument) {
                 return refuse(Reason::Malformed, at("instrument"));
             }
@@ -254,6 +255,9 @@ impl Model {
         if self.instruments.contains_key(&instrument) {
             return refuse(Reason::InstrumentExists, "instrument");
         }
+        if self.has_ninth_rules() && instrument.to_string() == "CEA-2019" {
+            return refuse(Reason::NotIssuedHere, "instrument");
+        }
         self.instruments.insert(instrument, reference_price);
         for day in self.days.values_mut() {
             if day.state == DayState::Open || day.suspended_from == Some(DayState::Open) {
@@ -271,6 +275,7 @@ impl Model {
         document: &str,
     ) -> Outcome {
         self.check_account_and_instrument(account, instrument)?;
+        self.check_issued_here(instrument, "instrument")?;
         check_positive(quantity.0, "quantity_tco2e")?;
         check_text(document, 200, "document")?;
         let tonnes = i128::from(quantity.0);
@@ -295,6 +300,25 @@ impl Model {
         }
         self.holidays = dates.to_vec();
         Ok(Receipt::Done)
+    }
+
+    fn check_issued_here(&self, instrument: InstrumentCode, field: &str) -> Result<(), Refused> {
+        if instrument == InstrumentCode::CCER && self.is_on(ParameterName::CcerBridge) {
+            return refuse(Reason::NotIssuedHere, field);
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_instrument(
+        &self,
+        code: InstrumentCode,
+        field: &str,
+    ) -> Result<(), Refused> {
+        if self.instruments.contains_key(&code) {
+            Ok(())
+        } else {
+            refuse(Reason::WrongInstrument, field)
+        }
     }
 
     fn check_account_and_instrument(

@@ -68,6 +68,7 @@ impl Model {
         if day_number(terms.return_date) - beijing_day(self.now) > 366 {
             return refuse(Reason::OutOfRange, "return_date");
         }
+        self.check_returns_usable(terms)?;
         check_span(time_to_live_ms, "time_to_live_ms")?;
         let waits =
             |repo: &&Repo| repo.terms.seller == terms.seller && repo.state == RepoState::Proposed;
@@ -96,6 +97,14 @@ impl Model {
         let past = day_number(terms.return_date) < beijing_day(self.now);
         if past || deadline_ms(terms) <= self.now.0 {
             return refuse(Reason::ReturnDatePassed, "return_date");
+        }
+        Ok(())
+    }
+
+    fn check_returns_usable(&self, terms: &RepoTerms) -> Result<(), Refused> {
+        let last = self.pledges.usable_until.get(&terms.instrument);
+        if self.has_ninth_rules() && last.is_some_and(|last| terms.return_date > *last) {
+            return refuse(Reason::VintageExpiring, "return_date");
         }
         Ok(())
     }
@@ -152,6 +161,7 @@ impl Model {
         let terms = &repo.terms;
         let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
         let (seller, buyer) = sides(terms);
+        self.check_returns_usable(terms)?;
         self.leg(terms, seller, buyer, fen).map_err(short)?;
         let opened_at = Some(self.now);
         let opened = self.set_repo(Repo { state: RepoState::Open, opened_at, ..repo });

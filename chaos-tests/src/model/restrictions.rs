@@ -16,7 +16,7 @@ const UNNUMBERED: u64 = 0;
 enum Act {
     Trade,
     MoveToTrading,
-    /// Cancel, give help, pledge, or give by merger, division or succession.
+    /// Cancel, give help, pledge, lock, or give by merger, division or succession.
     GiveUnits,
     /// Withdraw, or pay on a pledge's claim.
     PayOut,
@@ -54,12 +54,16 @@ impl Model {
         Ok(())
     }
 
+    pub(super) fn check_may_open_as_seller(&self, seller: AccountId) -> Result<(), Refused> {
+        self.check_allowed(seller, Act::SellInRepo, "repo_id")
+    }
+
     /// A deed, by one person or by two.
     pub(super) fn check_deed_allowed(&self, deed: &Deed, command: &Command) -> Result<(), Refused> {
         if let Command::Repo(RepoCommand::Accept { repo, .. }) = command {
             let repo = self.known_repo(*repo)?;
             if repo.state == RepoState::Proposed {
-                self.check_allowed(repo.terms.seller, Act::SellInRepo, "repo_id")?;
+                self.check_may_open_as_seller(repo.terms.seller)?;
             }
         }
         if let Command::Repo(RepoCommand::Propose { terms, .. }) = command
@@ -73,6 +77,7 @@ impl Model {
             | DeedKind::Help
             | DeedKind::Pledge
             | DeedKind::Addition
+            | DeedKind::Lock
             | DeedKind::Substitution => Act::GiveUnits,
             DeedKind::Withdrawal | DeedKind::ClaimPayment => Act::PayOut,
             DeedKind::RepoOffer => Act::SellInRepo,
@@ -81,11 +86,19 @@ impl Model {
         self.check_allowed(deed.account, act, "account_id")
     }
 
+    pub(super) fn check_may_move_to_trading(
+        &self,
+        account: AccountId,
+        field: &str,
+    ) -> Result<(), Refused> {
+        self.check_allowed(account, Act::MoveToTrading, field)
+    }
+
     /// What is neither a deed nor a trade.
     pub(super) fn check_move_allowed(&self, command: &Command) -> Result<(), Refused> {
         match *command {
             Command::MoveHolding { account, from: FreePosition::Registered, .. } => {
-                self.check_allowed(account, Act::MoveToTrading, "account_id")
+                self.check_may_move_to_trading(account, "account_id")
             }
             Command::Compliance(ComplianceCommand::Transfer { cause, from, .. })
                 if cause != TransferCause::Court =>

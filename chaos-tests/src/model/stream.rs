@@ -15,6 +15,8 @@ use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Before {
     known: BTreeMap<TradeNumber, Trade>,
+    /// Those of auctions that are not voided.
+    pub(super) auctioned: Vec<Trade>,
     tonnes: i128,
     fen: i128,
 }
@@ -26,8 +28,7 @@ impl Before {
         for deal in day.deals.iter().filter(|deal| Some(deal.trade.number) != replaced) {
             before.known.insert(deal.trade.number, deal.trade);
             if deal.counts() {
-                before.tonnes += i128::from(deal.trade.quantity.0);
-                before.fen += amount(&deal.trade);
+                before.add(&deal.trade);
             }
         }
         before
@@ -37,6 +38,9 @@ impl Before {
         self.known.insert(trade.number, *trade);
         self.tonnes += i128::from(trade.quantity.0);
         self.fen += amount(trade);
+        if trade.kind == TradeKind::Auction {
+            self.auctioned.push(*trade);
+        }
     }
 }
 
@@ -144,27 +148,32 @@ impl Model {
         if trade.price.0 <= 0 {
             return bad(Reason::NotPositive, "price_yuan");
         }
-        let threshold = self.block_threshold(trade.instrument, day.date);
-        let size_fits = match trade.kind {
-            TradeKind::Listed => trade.quantity.0 < threshold,
-            TradeKind::Block => trade.quantity.0 >= threshold,
-            TradeKind::Auction => true,
+        let terms = match trade.kind {
+            TradeKind::Auction => self.check_auctioned(day.date, before, trade),
+            TradeKind::Listed | TradeKind::Block => self.check_size_price_and_time(day, trade),
         };
-        if !size_fits {
-            return bad(Reason::TradeSize, "quantity_tco2e");
-        }
-        let (low, high) = self.price_limits(day, trade);
-        if trade.price.0 < low || trade.price.0 > high {
-            return bad(Reason::PriceLimit, "price_yuan");
-        }
-        let hours = self.hours_ms(trade.kind, trade.instrument, day.date);
-        if !hours.iter().any(|[first, last]| (*first..=*last).contains(&trade.traded_at.0)) {
-            return bad(Reason::TradeTime, "traded_at_ms");
-        }
+        terms.or_else(|(reason, field)| bad(reason, &field))?;
         let most = i128::from(i64::MAX);
         if before.fen + amount(trade) > most || before.tonnes + i128::from(trade.quantity.0) > most
         {
             return bad(Reason::OutOfRange, "quantity_tco2e");
+        }
+        Ok(())
+    }
+
+    fn check_size_price_and_time(&self, day: &Day, trade: &Trade) -> Result<(), Refused> {
+        let threshold = self.block_threshold(trade.instrument, day.date);
+        let size_fits = (trade.quantity.0 < threshold) == (trade.kind == TradeKind::Listed);
+        if !size_fits {
+            return refuse(Reason::TradeSize, "quantity_tco2e");
+        }
+        let (low, high) = self.price_limits(day, trade);
+        if trade.price.0 < low || trade.price.0 > high {
+            return refuse(Reason::PriceLimit, "price_yuan");
+        }
+        let hours = self.hours_ms(trade.kind, trade.instrument, day.date);
+        if !hours.iter().any(|[first, last]| (*first..=*last).contains(&trade.traded_at.0)) {
+            return refuse(Reason::TradeTime, "traded_at_ms");
         }
         Ok(())
     }

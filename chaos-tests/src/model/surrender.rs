@@ -3,21 +3,26 @@
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, ComplianceReceipt, ComplianceYear, Date, EntryFilter, Giver, InstrumentCode, Ledger,
-    Means, Obligation, ParameterName as Name, Percent, ProvinceCode, Quantity, Reason, Scope,
-    Surrender, SurrenderState, SurrenderTerms, Vintages,
+    AccountId, ComplianceReceipt, ComplianceYear, Date, EntryFilter, Giver, Holding,
+    InstructionKind, InstrumentCode, Ledger, Means, Obligation, ParameterName as Name, Percent,
+    ProvinceCode, Quantity, Reason, Scope, Surrender, SurrenderState, SurrenderTerms, Vintages,
 };
 
 use super::calendar::{beijing_day, day_number};
 use super::compare::{Difference, same};
 use super::compliance::{QUANTITY, sum, vintage};
 use super::help::helper_of;
+use super::offsets::offset_of;
 use super::positions::{Position, fits};
 use super::{Model, Outcome, Planted, Refused, check_text, refuse, written};
 
 pub(super) const NUMBER: &str = "surrender_id";
 /// What counts against an obligation when more is applied for.
-pub(super) const COUNTED: [SurrenderState; 2] = [SurrenderState::Approved, SurrenderState::Pending];
+pub(super) const COUNTED: [SurrenderState; 3] =
+    [SurrenderState::Approved, SurrenderState::Confirming, SurrenderState::Pending];
+/// What has not come to an end.
+pub(super) const WAITING: [SurrenderState; 3] =
+    [SurrenderState::Asked, SurrenderState::Pending, SurrenderState::Confirming];
 
 /// Whose tonnes an entry is about.
 fn source(entry: &Surrender) -> AccountId {
@@ -29,11 +34,10 @@ fn source(entry: &Surrender) -> AccountId {
 
 impl Model {
     pub(super) fn surrender_deadline(&self, year: ComplianceYear) -> Date {
-        let text = self.parameter_today(Name::SurrenderDeadline, Scope::Year(year));
-        Date::parse(&text).expect("a deadline is a date")
+        self.date_today(Name::SurrenderDeadline, Scope::Year(year))
     }
 
-    fn is_late(&self, year: ComplianceYear) -> bool {
+    pub(super) fn is_late(&self, year: ComplianceYear) -> bool {
         beijing_day(self.now) > day_number(self.surrender_deadline(year))
     }
 
@@ -82,6 +86,29 @@ impl Model {
         let tonnes =
             |of: Vec<&Surrender>| Quantity(fits(sum(of.iter().map(|entry| &entry.quantity))));
         Means { allowances: tonnes(allowances), reductions: tonnes(reductions) }
+    }
+
+    /// What waits for a province, or for the other registry.
+    pub(super) fn applied_for(&self, account: AccountId, year: ComplianceYear) -> Means {
+        let [one, other] = [SurrenderState::Pending, SurrenderState::Confirming]
+            .map(|state| self.means(account, year, state));
+        Means {
+            allowances: one.allowances,
+            reductions: Quantity(one.reductions.0 + other.reductions.0),
+        }
+    }
+
+    /// Whether the deadline is over, and less than the obligation was applied for by then and
+    /// not declined.
+    pub(super) fn missed_deadline(&self, account: AccountId, year: ComplianceYear) -> bool {
+        let deadline = day_number(self.surrender_deadline(year));
+        let in_time = self.surrenders().iter().filter(|it| {
+            (it.account, it.year) == (account, year)
+                && COUNTED.contains(&it.state)
+                && beijing_day(it.applied_at) <= deadline
+        });
+        let in_time = sum(in_time.map(|entry| &entry.quantity));
+        self.is_late(year) && self.owed(account, year).is_ok_and(|owed| in_time < owed)
     }
 
     /// A firm's obligation of a year.
@@ -143,7 +170,11 @@ impl Model {
     /// An entry as it stands, with the holding of who is answered.
     pub(super) fn surrender_receipt(&self, number: u64, answered: AccountId) -> Outcome {
         let surrender = self.surrenders()[number as usize - 1].clone();
-        let holding = self.positions.holding(answered, surrender.instrument);
+        // An offset is in no holding.
+        let holding = match offset_of(&surrender) {
+            Some(_) => Holding::default(),
+            None => self.positions.holding(answered, surrender.instrument),
+        };
         Ok(ComplianceReceipt::Surrender { surrender, holding }.into())
     }
 
@@ -187,7 +218,12 @@ impl Model {
     pub(super) fn approve_surrender(&mut self, province: ProvinceCode, number: u64) -> Outcome {
         let entry = self.waits_for(province, number)?;
         let Surrender { account, year, instrument, quantity, .. } = entry;
-        self.check_given(account, year, instrument, &[SurrenderState::Approved], quantity, NUMBER)?;
+        let given = [SurrenderState::Approved, SurrenderState::Confirming];
+        self.check_given(account, year, instrument, &given, quantity, NUMBER)?;
+        if let Some(offset) = offset_of(&entry) {
+            self.approve_offset(offset, &entry);
+            return self.surrender_receipt(number, account);
+        }
         self.post(source(&entry), instrument, Position::PendingOut, -i128::from(quantity.0));
         self.close_surrender(number, SurrenderState::Approved, "");
         self.surrender_receipt(number, account)
@@ -201,6 +237,11 @@ impl Model {
     ) -> Outcome {
         let entry = self.waits_for(province, number)?;
         check_text(reason, 200, "reason")?;
+        if let Some(offset) = offset_of(&entry) {
+            self.instruct(offset, InstructionKind::Release, entry.quantity, Some(number));
+            self.close_surrender(number, SurrenderState::Declined, reason);
+            return self.surrender_receipt(number, entry.account);
+        }
         let tonnes = i128::from(entry.quantity.0);
         let back_to = match self.plants(Planted::DeclinedHelpGoesToFirm) {
             true => entry.account,
@@ -245,8 +286,7 @@ pub(super) fn compare_surrenders(model: &Model, ledger: &Ledger) -> Result<(), D
     }
     for account in (1..=model.last_account().0).map(AccountId) {
         let waits = |entry: &&Surrender| {
-            [SurrenderState::Asked, SurrenderState::Pending].contains(&entry.state)
-                && [entry.account, source(entry)].contains(&account)
+            WAITING.contains(&entry.state) && [entry.account, source(entry)].contains(&account)
         };
         let expected: Vec<_> = model.surrenders().iter().filter(waits).collect();
         let found = ledger.surrenders_waiting(account, usize::MAX);

@@ -1,6 +1,6 @@
 //! Reads a parameter's value from the text that the table of parameters writes.
 
-use registry_ledger::Date;
+use registry_ledger::{AccountId, Date};
 
 fn number(digits: &str) -> i64 {
     digits.parse().expect("digits where the table has digits")
@@ -14,6 +14,22 @@ pub(super) fn hundredths(text: &str) -> i128 {
 
 pub(super) fn tonnes(text: &str) -> i64 {
     number(text)
+}
+
+/// Minutes, or firms.
+pub(super) fn count(text: &str) -> i64 {
+    number(text)
+}
+
+/// 0 is none.
+pub(super) fn account(text: &str) -> Option<AccountId> {
+    Some(AccountId(number(text) as u32)).filter(|account| account.0 > 0)
+}
+
+/// Vintages and hundredths of a per cent of `2024=40,2025=60`; `none` has none.
+pub(super) fn weights(text: &str) -> Vec<(&str, i128)> {
+    let pairs = text.split(',').filter_map(|pair| pair.split_once('='));
+    pairs.map(|(vintage, share)| (vintage, hundredths(share))).collect()
 }
 
 /// The first and the last of `2019-2026`.

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay};
 use registry_ledger::{
-    Approval, ClusterCommand, Command, Date, Entry, InclusiveCommand, Ledger, PledgeCommand,
-    Receipt, TradeKind, TradeRecord,
+    Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, InclusiveCommand, Ledger,
+    PledgeCommand, Receipt, TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -27,6 +27,13 @@ fn needs_checker(command: &Command) -> bool {
         | Command::UseReserve { .. }
         | Command::SuspendDay(_)
         | Command::ResumeDay(_)
+        | Command::CarryOver(
+            CarryOverCommand::FixLimits { .. } | CarryOverCommand::Process { .. },
+        )
+        | Command::AnnounceAuction { province: Some(_), .. }
+        | Command::SetPreviousClose { .. }
+        | Command::SetEarlierTotals(_)
+        | Command::PayOut { .. }
         | Command::Holder(_)
         | Command::Freeze(_) => true,
         Command::Pledge(command) => matches!(
@@ -192,6 +199,27 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "AccountClosed",
         "Reorganised",
         "ClaimPaid",
+        "ReserveToppedUp",
+        "TonnesCovered",
+        "TonnesReturned",
+        "PaidOut",
+        "TradingFeesCharged",
+        "AuctionAnnounced",
+        "PreviousCloseSet",
+        "EarlierTotalsSet",
+        "LockOffered",
+        "LockAccepted",
+        "LockReleased",
+        "LockTaken",
+        "ConsentSet",
+        "OffsetReceived",
+        "OffsetApplied",
+        "OffsetInstructed",
+        "OffsetAnswered",
+        "CarryOverLimitFixed",
+        "CarryOverApplied",
+        "CarryOverProcessed",
+        "CarryOverDeclined",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

@@ -61,7 +61,7 @@ fn add(seen: &mut Seen, more: &Seen) {
     }
 }
 
-/// Cases of an account's life, and how each has to end at least once.
+/// Cases that a receipt does not tell apart, and how each has to end at least once.
 const CASES: &[&str] = &[
     "limits: done",
     "deed under limits: done",
@@ -103,6 +103,33 @@ const CASES: &[&str] = &[
     "claim paid in full: done",
     "release while enforcing: done",
     "release while enforcing: PLEDGE_NOT_ACTIVE",
+    "order Lock: done",
+    "closure with an offset: ACCOUNT_IN_USE",
+    "closure with a lock: ACCOUNT_IN_USE",
+    "offset Receive: done",
+    "offset Surrender: done",
+    "offset Release: done",
+    "offset Answer: done",
+    "carry-over FixLimits: done",
+    "carry-over Apply: done",
+    "carry-over Decline: done",
+    "carry-over Process: done",
+    "carry-over Process: CARRY_OVER_LIMIT",
+    "lock Offer: done",
+    "lock Withdraw: done",
+    "lock Accept: done",
+    "lock Release: done",
+    "lock Take: done",
+    "AnnounceAuction: done",
+    "auction of an authority: done",
+    "auction trade: done",
+    "SetPreviousClose: done",
+    "SetEarlierTotals: done",
+    "SetConsent: done",
+    "ReturnTonnes: done",
+    "ChargeTradingFees: done",
+    "PayOut: done",
+    "objection to a final day: done",
 ];
 
 /// Comparing says something only about answers that were given.
@@ -124,6 +151,7 @@ fn assert_everything_was_seen(seen: &Seen) {
         Reason::PositionBeforeRecords,
         Reason::CursorMismatch,
         Reason::ObligationOpen,
+        Reason::NoConsent,
         // Takes a hundred offers of one seller: the ledger's own tests.
         Reason::TooManyRepos,
         // Of the cluster, which is no market: the ledger's own tests.
@@ -180,6 +208,9 @@ fn assert_everything_was_seen(seen: &Seen) {
         "help Approved",
         "help Declined",
         "entrusted",
+        "offset Confirming",
+        "offset Approved",
+        "offset Declined",
         "day put away",
     ];
     let wanted = reasons.map(|reason| reason.code()).chain(receipts).chain(CASES.iter().copied());

@@ -53,7 +53,11 @@ impl Workload {
 
     /// Something other than tonnes, which most accounts have.
     fn hinder(&mut self, model: &Model, account: AccountId) -> Option<Asked> {
-        match self.rng.below(9) {
+        match self.rng.below(if model.has_ninth_rules() { 12 } else { 9 }) {
+            9.. if model.kind_of(account) == Some(AccountKind::Emitter) => {
+                self.new_item(model, account)
+            }
+            9.. => self.offer_lock(model, account),
             0 => Some(self.freeze(account)),
             1 => Some(self.restrict(model, account, Restricted::Cash)),
             2 => self.repo_call(model),

@@ -38,6 +38,10 @@ impl Workload {
             (8, _) if self.rng.chance(50) => {
                 self.seventh_rules_call(model).map_or(Command::ExpireDue, |(_, asked)| asked)
             }
+            (7, _) if self.rng.chance(50) => {
+                let asked = self.own_money_call(model);
+                asked.map_or(Command::ExpireDue, |(_, asked)| asked)
+            }
             (8, _) => self.compliance_call(model).map_or(Command::ExpireDue, |(_, asked)| asked),
             (4..6, _) => self.encumbrance(model).unwrap_or(Command::ExpireDue),
             (6..8, _) => self.quota(),
@@ -56,7 +60,7 @@ impl Workload {
     }
 
     /// The next version of the rules; the last one again when all are in force.
-    fn activation(&mut self, model: &Model) -> Command {
+    pub(super) fn activation(&mut self, model: &Model) -> Command {
         let rules_version = (model.later_rules + 2).min(RULES_KNOWN);
         // Never blank: a market that begins by later rules waits for this approval.
         let document = format!("notice {}", self.text(190));

@@ -42,10 +42,29 @@ impl Workload {
             DayState::Confirmed => ("node/11".to_owned(), self.delivery_step(&day)),
             DayState::Delivered => self.delivered_step(model, &day),
             DayState::Final | DayState::Suspended => {
+                if let Some(objection) = self.late_objection(model, &day) {
+                    return (officer, objection);
+                }
                 let early = self.rng.chance(10).then(|| self.early_carry_over(model)).flatten();
                 early.unwrap_or_else(|| (officer, self.open_day(model)))
             }
         }
+    }
+
+    /// One to a final day, often of who has objected before, or its answer.
+    fn late_objection(&mut self, model: &Model, day: &Day) -> Option<Command> {
+        let date = day.date;
+        if let Some(account) = day.objections.first().copied() {
+            let resolution = self.letter();
+            return self.rng.chance(85).then_some(Command::ResolveObjection {
+                date,
+                account,
+                resolution,
+            });
+        }
+        let account = day.objected.last().copied().or(day.counted().first().map(|it| it.seller))?;
+        let objects = model.has_ninth_rules() && self.rng.chance(35);
+        objects.then(|| Command::RaiseObjection { date, account, text: self.letter() })
     }
 
     /// The next trading day, a few days or a month later; the clock goes there.
@@ -162,6 +181,12 @@ impl Workload {
         if !over && self.rng.chance(10) {
             let later = self.rng.between(1, 5_000);
             self.advance_to(deadline.0 + later);
+        }
+        if over
+            && model.has_ninth_rules()
+            && let Some(asked) = self.before_default(model, day)
+        {
+            return asked;
         }
         if over {
             return (officer, Command::FailHeld { date, numbers: self.some_of(held) });

@@ -70,7 +70,12 @@ impl Workload {
     }
 
     fn maybe_a_deed(&mut self, model: &Model) -> Option<Asked> {
-        let command = match self.rng.below(12) {
+        let command = match self.rng.below(if model.has_ninth_rules() { 14 } else { 12 }) {
+            12 => return self.apply_with_offset(model),
+            13 => {
+                let house = self.some_house(model)?;
+                return self.offer_lock(model, house);
+            }
             0 => self.apply_surrender(model)?,
             1 => self.cancel(model)?,
             2 => return self.give_help(model).map(super::help::by_party),

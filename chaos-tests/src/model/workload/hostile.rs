@@ -29,7 +29,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         some.extend(some.clone());
         some
     };
-    match rng.below(50) {
+    match rng.below(64) {
         0 => Command::MoveHolding {
             account: account(rng, model),
             instrument: instrument(rng),
@@ -100,6 +100,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         }
         37 => super::parameters::hostile(rng, date),
         38..42 => Command::Holder(hostile_holder(rng, model, date)),
+        42..56 => super::hostile_market::hostile(rng, model, date),
         _ => Command::Compliance(hostile_compliance(rng, model, date)),
     }
 }
@@ -269,7 +270,7 @@ fn hostile_encumbrance(rng: &mut Rng, model: &Model, date: Date) -> Command {
     }
 }
 
-fn extreme(rng: &mut Rng) -> i64 {
+pub(super) fn extreme(rng: &mut Rng) -> i64 {
     let ends = [0, 1, 2, -1, 99_999, 100_000, i64::from(u32::MAX), i64::MAX / 2, i64::MAX - 1];
     *rng.pick(&ends).unwrap_or(&i64::MIN)
 }
@@ -288,15 +289,15 @@ fn books(rng: &mut Rng) -> OpeningBooks {
     OpeningBooks { uscc, name: "x".to_owned(), kind: AccountKind::Emitter, holdings, cash }
 }
 
-fn account(rng: &mut Rng, model: &Model) -> AccountId {
+pub(super) fn account(rng: &mut Rng, model: &Model) -> AccountId {
     AccountId(rng.below(u64::from(model.last_account().0) + 2) as u32)
 }
 
-fn bank(rng: &mut Rng) -> BankId {
+pub(super) fn bank(rng: &mut Rng) -> BankId {
     BankId(*rng.pick(&[0, 102, 103, 104, u16::MAX]).unwrap_or(&102))
 }
 
-fn instrument(rng: &mut Rng) -> InstrumentCode {
+pub(super) fn instrument(rng: &mut Rng) -> InstrumentCode {
     let text = *rng.pick(&["CCER", "CEA-2020", "CEA-2097"]).unwrap_or(&"CCER");
     InstrumentCode::parse(text).expect("a well-formed code")
 }
@@ -306,7 +307,7 @@ fn trade(rng: &mut Rng, model: &Model) -> Trade {
         model.dates().last().map_or(0, |date| crate::model::calendar::beijing_midnight_ms(*date));
     Trade {
         number: TradeNumber(rng.below(30)),
-        kind: if rng.chance(50) { TradeKind::Listed } else { TradeKind::Block },
+        kind: [TradeKind::Listed, TradeKind::Block, TradeKind::Auction][rng.below(3) as usize],
         instrument: instrument(rng),
         buyer: account(rng, model),
         seller: account(rng, model),

@@ -18,7 +18,7 @@ impl Workload {
         let roll = self.rng.below(100);
         let (accounts, banks) = (model.accounts.len(), model.banks.len());
         let officer = self.officer();
-        if model.instruments.len() < 2 || (roll < 2 && model.instruments.len() < INSTRUMENTS.len())
+        if model.instruments.len() < 3 || (roll < 2 && model.instruments.len() < INSTRUMENTS.len())
         {
             return (officer, self.register(model));
         }
@@ -46,8 +46,13 @@ impl Workload {
     }
 
     fn register(&mut self, model: &Model) -> Command {
-        let text = INSTRUMENTS[model.instruments.len()];
-        let instrument = InstrumentCode::parse(text).expect("a well-formed code");
+        let mut codes = INSTRUMENTS.map(|text| InstrumentCode::parse(text).expect("a code"));
+        // Since the ninth version of the rules the third is refused, and so mostly comes last.
+        if model.has_ninth_rules() && self.rng.chance(85) {
+            codes[2..].rotate_left(1);
+        }
+        let mut new = codes.into_iter().filter(|code| !model.instruments.contains_key(code));
+        let instrument = new.next().expect("one is left");
         Command::RegisterInstrument {
             instrument,
             reference_price: Price(self.rng.between(3_000, 9_999)),

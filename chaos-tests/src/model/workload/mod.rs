@@ -2,8 +2,10 @@
 //!
 //! A wrong command carries one fault only, so that only one answer is right.
 
+mod auctions;
 mod books;
 mod calls;
+mod carry_over;
 mod cash;
 mod closure;
 mod compliance;
@@ -12,19 +14,25 @@ mod control;
 mod day_faults;
 mod day_steps;
 mod deciders;
+mod defaults;
 mod entrusted;
 mod faults;
 mod freezes;
 mod help;
 mod holders;
 mod hostile;
+mod hostile_market;
 mod inclusive;
 mod limits;
+mod locks;
 mod market;
 mod market_faults;
+mod offsets;
 mod parameters;
 mod pledge_faults;
 mod pledges;
+mod publication;
+mod real_market;
 mod repo;
 mod restrictions;
 mod trade_faults;
@@ -81,8 +89,9 @@ impl Workload {
         let mut rng = Rng::new(seed);
         let clock_ms = 1_626_397_200_000 + DAY_MS * rng.between(0, 1_000);
         let first_rules = match rng.below(10) {
-            0..4 => 1,
-            4 => RULES_KNOWN - 1,
+            0..3 => 1,
+            3 => RULES_KNOWN - 2,
+            4 | 5 => RULES_KNOWN - 1,
             _ => RULES_KNOWN,
         };
         Self {
@@ -151,6 +160,9 @@ impl Workload {
             return asked;
         }
         if let Some(asked) = self.eighth_rules_call(model) {
+            return asked;
+        }
+        if let Some(asked) = self.ninth_rules_call(model) {
             return asked;
         }
         let roll = self.rng.below(114);

@@ -10,6 +10,8 @@ use crate::model::{Model, Rng};
 const HOURS: [&str; 4] =
     ["00:00-24:00", "09:30-11:30,13:00-15:00", "13:00-15:00", "00:00-00:01,23:59-24:00"];
 const VINTAGES: [&str; 5] = ["2019-2020", "2020-2021", "2021-2025", "2025-2025", "2019-2099"];
+pub(super) const DATES: [&str; 6] =
+    ["2015-06-01", "2017-03-13", "2017-03-14", "2021-01-01", "2024-01-21", "2024-01-22"];
 const CLOSED_DAYS: &str = "01-01..01-03,02-15..02-23,04-04..04-06,05-01..05-05,10-01..10-07";
 
 fn setting(name: Name, scope: Scope, text: &str) -> Setting {
@@ -21,7 +23,12 @@ fn setting(name: Name, scope: Scope, text: &str) -> Setting {
 
 /// From today on.
 pub(super) fn switch(name: Name, text: &str) -> Command {
-    let setting = setting(name, Scope::All, text);
+    row(name, Scope::All, text)
+}
+
+/// From the first day that is free.
+pub(super) fn row(name: Name, scope: Scope, text: &str) -> Command {
+    let setting = setting(name, scope, text);
     Command::SetParameter { setting, valid_from: None, document: "notice".to_owned() }
 }
 
@@ -58,7 +65,8 @@ impl Workload {
         let again = self.rng.pick(&model.parameters).filter(|_| self.rng.chance(30));
         let name = match again {
             Some(row) => row.setting.name(),
-            None => *self.rng.pick(Name::ALL)?,
+            None if model.has_ninth_rules() || self.rng.chance(10) => *self.rng.pick(Name::ALL)?,
+            None => *self.rng.pick(&Name::ALL[..16])?,
         };
         let for_all = self.rng.chance(50);
         let or_all = |scope| if for_all { Scope::All } else { scope };
@@ -71,18 +79,44 @@ impl Workload {
             Name::ListedHours | Name::BlockHours => (instrument, &HOURS),
             Name::ClosedDays => return self.closed_days(model),
             Name::CcerShare => (or_all(year), &["0", "2.5", "5", "10.01", "100"]),
-            Name::SurrenderDeadline => {
+            Name::SurrenderDeadline | Name::CarryOverDeadline | Name::CarryOverCutOff => {
                 let days = *self.rng.pick(&[-1, 0, 0, 1, 3, 400])?;
                 let deadline = date_of(beijing_day(model.now) + days)?;
                 return Some(setting(name, year, &deadline.to_string()));
             }
-            Name::Vintages | Name::ArrearsVintages => (year, &VINTAGES),
+            Name::Vintages | Name::ArrearsVintages | Name::CarryOverYears => (year, &VINTAGES),
             Name::PreAllocationShare => (or_all(year), &["0", "33.33", "70", "100"]),
-            Name::CarryOverBase => (or_all(year), &["0", "777", "10000", "25000"]),
+            Name::CarryOverBase | Name::CarryOverBaseIndustry => {
+                (or_all(year), &["0", "777", "10000", "25000"])
+            }
             Name::CarryOverShare => (or_all(year), &["0", "33.33", "150", "1000"]),
             Name::Repos => (Scope::All, &["off", "off", "on"]),
-            Name::SecondPerson | Name::Persons => (Scope::All, &["on", "on", "off"]),
-            _ => return None,
+            Name::SecondPerson | Name::Persons | Name::CcerBridge | Name::MustCover => {
+                (Scope::All, &["on", "on", "off"])
+            }
+            Name::CcerRegisteredFrom | Name::CarryOverSalesFrom => (year, &DATES),
+            Name::OldCcerBefore | Name::OldCcerUntil => (Scope::All, &DATES),
+            Name::BuyerDeadline | Name::SellerDeadline => {
+                (Scope::All, &["0", "1", "4000", "10080"])
+            }
+            Name::BuyerCover => {
+                (Scope::All, &["reserve,fees", "fees,reserve", "fees", "reserve", "none"])
+            }
+            Name::SellerCover => (
+                Scope::All,
+                &["registered,reserve", "reserve,registered", "reserve", "registered", "none"],
+            ),
+            Name::ReserveAccount => {
+                let account = self.some_account(model)?;
+                let account =
+                    if self.rng.chance(20) { 0 } else { self.or_nobody(model, account).0 };
+                return Some(setting(name, Scope::All, &account.to_string()));
+            }
+            Name::TradingFee => (Scope::All, &["0", "0.01", "0.6", "10"]),
+            Name::IndexWeights => {
+                (Scope::All, &["2020=100", "2020=33.33,2025=66.67", "2021=100", "none"])
+            }
+            Name::MinimumGroup => (Scope::All, &["3", "3", "4", "10"]),
         };
         Some(setting(name, scope, self.rng.pick(values)?))
     }
@@ -120,6 +154,10 @@ pub(super) fn hostile(rng: &mut Rng, date: Date) -> Command {
         (Name::PreAllocationShare, Scope::All, "0"),
         (Name::CarryOverBase, Scope::All, MOST),
         (Name::CarryOverShare, Scope::All, "1000"),
+        (Name::CarryOverBaseIndustry, Scope::All, MOST),
+        (Name::ReserveAccount, Scope::All, "4294967295"),
+        (Name::SellerDeadline, Scope::All, "10080"),
+        (Name::TradingFee, Scope::All, "10"),
     ];
     let (name, scope, text) = *rng.pick(&ends).expect("some ends");
     Command::SetParameter {
