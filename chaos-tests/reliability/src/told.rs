@@ -4,8 +4,8 @@ use registry_client::amount::parse_fen;
 use registry_client::proto;
 use registry_client::proto::approve_reply::Result as Approved;
 use registry_ledger::{
-    AccountView, ComplianceReceipt, Holding, InstrumentTotals, PledgeState, PledgeView, Receipt,
-    TradeStatus,
+    AccountView, ComplianceReceipt, Holding, InstrumentTotals, MarketReceipt, PledgeState,
+    PledgeView, Receipt, TradeStatus,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -62,6 +62,24 @@ replies! {
         let ids = it.pledges.iter().filter_map(|it| Some(it.pledge.as_ref()?.pledge_id));
         page(ids, it.next_after_pledge_id)
     };
+    LockReply: |it| {
+        let it = it.lock.clone().unwrap_or_default();
+        let state = it.state().as_str_name().trim_start_matches("LOCK_STATE_");
+        lock(it.lock_id, [it.quantity_tco2e, it.taken_tco2e], state)
+    };
+    OffsetInstructionReply: |it| {
+        let it = it.instruction.clone().unwrap_or_default();
+        let state = it.state().as_str_name().trim_start_matches("OFFSET_INSTRUCTION_STATE_");
+        instruction(it.instruction_id, &it.answer, state)
+    };
+    OffsetReply: |it| {
+        let it = it.offset.clone().unwrap_or_default();
+        offset(it.offset_id, [it.left_tco2e, it.used_tco2e])
+    };
+    TradeResultsReply: |it| {
+        let delivered = it.results.iter().filter(|of| of.status() == proto::TradeStatus::Delivered);
+        format!("{} of {} delivered", delivered.count(), it.results.len())
+    };
     MoveHoldingReply: |it| holding(it.holding.as_ref());
     PledgeReply: |it| pledge(&it.pledge.unwrap_or_default());
     ProposeReply: |it| format!("proposal {}", it.proposal_id);
@@ -107,6 +125,18 @@ pub(crate) fn events<'a>(page: impl Iterator<Item = &'a [u8]>, next_after: u64) 
     }
     let hash = registry_client::hex(&hasher.finalize());
     format!("{count} events {hash}, and more after {next_after}")
+}
+
+fn lock(id: u64, [holds, taken]: [i64; 2], state: &str) -> String {
+    format!("lock {id}: {holds} t, {taken} t taken, {}", state.to_lowercase())
+}
+
+fn offset(id: u64, [left, used]: [i64; 2]) -> String {
+    format!("offset {id}: {left} t left, {used} t used")
+}
+
+fn instruction(id: u64, answer: &str, state: &str) -> String {
+    format!("instruction {id}: {} by {answer:?}", state.to_lowercase())
 }
 
 fn recognised(is_recognised: bool) -> &'static str {
@@ -217,6 +247,20 @@ pub(crate) fn of_receipt(receipt: &Receipt) -> String {
             format!("freeze {}: {} t of account {}", freeze.0, frozen.0, account.0)
         }
         Receipt::Holding(_, holding) => kept(holding),
+        Receipt::Market(done) => match &**done {
+            MarketReceipt::Lock { lock: it } => {
+                lock(it.number, [it.quantity.0, it.taken.0], &format!("{:?}", it.state))
+            }
+            MarketReceipt::Offset { offset: it } => offset(it.number, [it.left.0, it.used.0]),
+            MarketReceipt::Instruction { instruction: it } => {
+                instruction(it.number, &it.answer, &format!("{:?}", it.state))
+            }
+            other => format!("{other:?}"),
+        },
+        Receipt::Trades(results) => {
+            let delivered = results.iter().filter(|of| of.status == TradeStatus::Delivered);
+            format!("{} of {} delivered", delivered.count(), results.len())
+        }
         Receipt::Pledge { pledge, state, version, quantity } => {
             format!("pledge {} v{version}: {} t {}", pledge.0, quantity.0, state.name())
         }

@@ -231,6 +231,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     for (role, name) in users() {
         pki::issue_user(&pki, role, &name)?;
     }
+    crate::workload::certify_later_roles(&pki)?;
     let manned = RefCell::new(cluster.node_ids());
     let links = Rc::new(Links { emulator, free: Mutex::new(()), manned });
     for (_, name, _) in SPARES {
@@ -251,6 +252,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         singles: 24,
         lasts: settings.lasts,
         loses: None,
+        has_ninth_rules: settings.upgrades.is_none(),
     };
     let stage = Rc::new(Stage::default());
     let working: Vec<_> = workers(&site, &load, rng.bits(), history, &stage, PATIENCE)?

@@ -95,6 +95,7 @@ impl Ground {
         certified.nodes.dedup();
         certified.users.extend(workload::users());
         pki::init(&ground.pki(), &certified).context("making the certificates")?;
+        workload::certify_later_roles(&ground.pki())?;
         Ok(ground)
     }
 

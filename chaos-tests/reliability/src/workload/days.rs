@@ -7,12 +7,13 @@ use anyhow::{bail, ensure};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, open_day};
 use registry_client::proto::{
-    ConfirmClearingRequest, DayRequest, SettleTradeRequest, SubmitManifestRequest, Trade,
+    ConfirmClearingRequest, DayRequest, HeldTradesRequest, OpenDayRequest, SettleTradeRequest,
+    SubmitManifestRequest, Trade, TradeResult, TradeStatus,
 };
 use registry_client::{ClientError, ExchangeClient, RegistryClient, SubmitOptions};
 use tokio::time::sleep;
 
-use super::{Caller, Desk, INTERVAL, Load, TRADERS};
+use super::{Caller, Desk, HOLDER, INTERVAL, Load, TRADERS};
 use crate::history::{Answered, Question};
 use crate::told;
 
@@ -66,8 +67,10 @@ impl Days {
         let (exchange, registry) = (&self.exchange, &self.registry);
         let day = |request_id| DayRequest { request_id, date: date.to_owned() };
         let opening = async |request_id| {
+            // Nobody tops up: a default is covered as soon as may be.
+            let topup_window_ms = 1;
             registry
-                .open_day(registry_client::proto::OpenDayRequest { request_id, ..open_day(date) })
+                .open_day(OpenDayRequest { request_id, topup_window_ms, ..open_day(date) })
                 .await
         };
         self.registry_calls.insist("open", &format!("open:{date}"), opening).await?;
@@ -84,7 +87,10 @@ impl Days {
         let (streamed, singles) =
             futures::join!(self.race(date, rivals), futures::future::try_join_all(singles));
 
-        let sums = ExchangeDay::with_immediate(date, streamed?, singles?.concat())?;
+        let streamed = streamed?;
+        let short =
+            streamed.iter().find(|it| it.seller_account == HOLDER).map(|it| it.trade_number);
+        let sums = ExchangeDay::with_immediate(date, streamed, singles?.concat())?;
         let closing = async |request_id| {
             let manifest = SubmitManifestRequest { request_id, ..sums.manifest().clone() };
             exchange.submit_manifest(manifest).await
@@ -100,7 +106,10 @@ impl Days {
                 .await
         };
         self.exchange_calls.insist("confirm", &format!("confirm:{date}"), confirming).await?;
-        self.deliver(date).await?;
+        self.deliver(date, short).await?;
+        if let Some(number) = short {
+            self.cover(date, number).await?;
+        }
         let issuing = async |id| registry.issue_statements(day(id)).await;
         self.registry_calls.insist("statements", &format!("statements:{date}"), issuing).await?;
         let ending = async |id| registry.finalize_day(day(id)).await;
@@ -114,11 +123,14 @@ impl Days {
         let market = Market::of_firms(TRADERS);
         let size = self.load.chunk_trades;
         let count = self.load.chunks * size;
-        let one = market.trades(date, 1, count)?;
+        let mut one = market.trades(date, 1, count)?;
         let mut other = market.trades(date, 1 + count, count)?;
         let second = usize::try_from(size)?..usize::try_from(2 * size)?;
         if let (Some(same), Some(place)) = (one.get(second.clone()), other.get_mut(second)) {
             place.clone_from_slice(same);
+        }
+        if self.load.has_ninth_rules {
+            (one[0].seller_account, other[0].seller_account) = (HOLDER, HOLDER);
         }
         Ok([one, other])
     }
@@ -230,7 +242,35 @@ impl Days {
         Ok(settled)
     }
 
-    async fn deliver(&self, date: &str) -> anyhow::Result<()> {
+    /// The seller's registered tonnes deliver the trade that it held up, once.
+    async fn cover(&self, date: &str, number: u64) -> anyhow::Result<()> {
+        let ending = async |request_id| {
+            let (date, trade_numbers) = (date.to_owned(), vec![number]);
+            self.registry.fail_held(HeldTradesRequest { request_id, date, trade_numbers }).await
+        };
+        for attempt in 1.. {
+            match self
+                .registry_calls
+                .insist("cover", &format!("cover:{date}:{attempt}"), ending)
+                .await
+            {
+                Ok(reply) => {
+                    let statuses: Vec<_> = reply.results.iter().map(TradeResult::status).collect();
+                    ensure!(statuses == [TradeStatus::Delivered], "{date}: {reply:?}");
+                    break;
+                }
+                // Ledger time stands still under a leader whose clock is behind.
+                Err(error) if error.to_string().ends_with("TOPUP_OPEN") => {
+                    sleep(10 * INTERVAL).await
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    /// Only the trade whose seller is short may be held.
+    async fn deliver(&self, date: &str, short: Option<u64>) -> anyhow::Result<()> {
         let mut after = 0;
         loop {
             let began_at = self.desk.history.now();
@@ -243,7 +283,11 @@ impl Days {
             let delivered = delivered.await;
             match delivered {
                 Ok(report) => {
-                    ensure!(report.held.is_empty() && report.failed == 0, "{date}: {report:?}");
+                    let may_be_held = usize::from(short.is_some());
+                    ensure!(
+                        report.held.len() <= may_be_held && report.failed == 0,
+                        "{date}: {report:?}"
+                    );
                     return Ok(());
                 }
                 Err(error) => self.again("delivery", date, error).await?,

@@ -9,7 +9,7 @@ use registry_client::{OperatorClient, ProvinceClient, RegistryClient, TwoOfficer
 use tokio::time::sleep;
 
 use super::officers::YEAR;
-use super::{Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, lost_city, reads};
+use super::{Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, locks, lost_city, offsets, reads};
 use crate::check::Broken;
 
 /// What each firm has to trade.
@@ -41,6 +41,10 @@ pub(super) async fn run(
     let officers = TwoOfficers::new(officer(1)?, officer(2)?);
     Market::set_up(&officers, TRADERS + PLEDGORS, TONNES, CASH_FEN).await?;
     emissions(&desk, officers.maker()).await?;
+    if load.has_ninth_rules {
+        offsets::set_up(&officers).await?;
+        locks::set_up(&officers).await?;
+    }
     desk.history.note("the market stands");
     desk.stage.working_until.set(Some(desk.history.now() + load.lasts));
     while desk.stage.finished.get() < workers {

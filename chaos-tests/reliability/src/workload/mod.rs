@@ -6,20 +6,22 @@
 
 mod days;
 mod director;
+mod locks;
 mod lost_city;
 mod officers;
+mod offsets;
 mod pledges;
 mod reads;
 
 use std::cell::Cell;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::bail;
 use registry_chaos_tests::model::Rng;
-use registry_client::pki::Role;
+use registry_client::pki::{self, LaterRole, Role};
 use registry_client::proto::Stamp;
 use registry_client::{ClientError, Cluster, Dialler, Identity};
 use tokio::time::sleep;
@@ -31,6 +33,10 @@ use crate::told::Reply;
 const TRADERS: u64 = 8;
 /// Firms that only pledge: all they have is raced for.
 const PLEDGORS: u64 = 2;
+/// An institution whose tonnes are all registered: it locks some, and defaults on a sale a day.
+const HOLDER: u64 = TRADERS + PLEDGORS + 1;
+/// The clearing house.
+const HOUSE: u64 = HOLDER + 1;
 /// What a page of a list has, unless it is the last one.
 pub(crate) const PAGE_SIZE: u32 = 500;
 /// The same where there are not many.
@@ -52,8 +58,16 @@ pub(crate) fn accounts_without_trades() -> impl Iterator<Item = u64> {
 /// Who needs a certificate beside those of [`registry_client::pki::Layout::dual_city`].
 #[must_use]
 pub fn users() -> Vec<(Role, String)> {
-    let firms = accounts_without_trades().map(|firm| (Role::Firm, firm.to_string()));
+    let firms =
+        accounts_without_trades().chain([HOLDER]).map(|firm| (Role::Firm, firm.to_string()));
     firms.chain([(Role::Province, PROVINCE.to_string())]).collect()
+}
+
+/// Gives the bridge and the clearing house their certificates.
+pub(crate) fn certify_later_roles(folder: &Path) -> anyhow::Result<()> {
+    pki::issue_later(folder, LaterRole::Bridge, "ccer")?;
+    pki::issue_later(folder, LaterRole::Clearing, &HOUSE.to_string())?;
+    Ok(())
 }
 
 /// Where the nodes are, and how they are reached.
@@ -93,6 +107,8 @@ pub struct Load {
     pub lasts: Duration,
     /// A city that is lost for good at the end, and the others go on without it.
     pub loses: Option<&'static str>,
+    /// Whether every node knows offsets, locks and the cover of a default from the beginning.
+    pub has_ninth_rules: bool,
 }
 
 /// A city that is lost for good.
@@ -191,6 +207,10 @@ pub fn workers(
     add("banks", "wuhan", Box::pin(pledges::run(desk("wuhan"))));
     for city in ["shanghai", "wuhan"] {
         add(&format!("reader-{city}"), city, Box::pin(reads::run(desk(city))));
+    }
+    if load.has_ninth_rules {
+        add("bridge", "wuhan", Box::pin(offsets::run(desk("wuhan"))));
+        add("house", "shanghai", Box::pin(locks::run(desk("shanghai"))));
     }
     let director = director::run(desk("shanghai"), load.clone(), workers.len(), patience);
     workers.push(Worker {

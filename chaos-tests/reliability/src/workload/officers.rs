@@ -192,8 +192,14 @@ async fn surrenders(mut desk: Desk) -> anyhow::Result<()> {
         let applying = async |request_id| {
             let (year, instrument) = (YEAR, instrument.clone());
             let quantity_tco2e = TONNES;
-            let request =
-                ApplySurrenderRequest { request_id, account_id, year, instrument, quantity_tco2e };
+            let request = ApplySurrenderRequest {
+                request_id,
+                account_id,
+                year,
+                instrument,
+                quantity_tco2e,
+                offset_id: 0,
+            };
             registry.apply_surrender(request).await
         };
         let applied = officer.write("surrender", &format!("surrender-{number}"), applying).await;
