@@ -309,7 +309,7 @@ async fn locked_and_taken(scene: &Scene) -> anyhow::Result<()> {
     let offer = "lock offer --account 1 --house 5 --instrument CEA --quantity 600 --reference m";
     scene.assert_refused(OFFICER, offer, "NOT_AUTHORISED").await;
     scene.run(firm, offer).await?;
-    assert_eq!(scene.run(firm, "lock withdraw --lock 1").await?["state"], "ENDED");
+    assert_eq!(scene.run(OFFICER, "lock withdraw --lock 1 --account 1").await?["state"], "ENDED");
     let ordered = scene.by_two([firm, "firm-1-b"], &format!("{offer} --propose")).await?;
     assert_eq!(ordered["state"], "OFFERED");
     let take = "lock take --lock 2 --quantity 400 --to 7 --document delivery";
@@ -317,6 +317,7 @@ async fn locked_and_taken(scene: &Scene) -> anyhow::Result<()> {
     scene.run(house, "lock accept --lock 2").await?;
 
     scene.assert_refused(firm, "lock withdraw --lock 2", "LOCK_STATE").await;
+    scene.assert_refused(OFFICER, "lock withdraw --lock 2 --account 1", "LOCK_STATE").await;
     for line in [take, "lock release --lock 2 --quantity 1"] {
         scene.assert_refused("clearing-8", line, "UNKNOWN_LOCK").await;
         for stranger in ["bank-102", OFFICER, "clearing-8"] {

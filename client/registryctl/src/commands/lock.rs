@@ -30,7 +30,7 @@ pub(crate) enum LockCommand {
     ///
     /// Once the house accepts, it alone releases or takes them: no officer of the registry can.
     Offer(Offer),
-    /// Take back an offer that the house has not accepted (firm).
+    /// Take back an offer that the house has not accepted (firm, registry).
     Withdraw(Which),
     /// Accept an offer: from now on the house alone decides (clearing house).
     Accept(Which),
@@ -111,7 +111,7 @@ impl LockCommand {
             Self::Withdraw(which) => {
                 let account_id = which.caller(global).await?;
                 let request = WithdrawLockRequest { request_id, account_id, lock_id: which.lock };
-                page(global.firm()?.withdraw_lock(request).await, global, HOLDER)
+                page(global.firm()?.withdraw_lock(request).await, global, later::HOLDERS)
             }
             Self::Accept(which) => {
                 let (house_account_id, lock_id) = (which.caller(global).await?, which.lock);
