@@ -249,7 +249,9 @@ async fn limits_fixed(scene: &Scene, folder: &Path) -> anyhow::Result<()> {
     let id = scene.year.registry().propose(request).await?.proposal_id;
     let shown = scene.run(CHECKER, &format!("control show --proposal {id}")).await?;
     assert_eq!(column(&shown["firms"], "held_at_cut_off_tco2e"), "950");
-    scene.assert_refused(CHECKER, &approval(&shown), "not 950 t").await;
+    for said in ["FIGURES_DIFFER", "not 950 t"] {
+        scene.assert_refused(CHECKER, &approval(&shown), said).await;
+    }
 
     let file = folder.join("firms.csv");
     let fix = format!("carry-over fix-limits {} --to CEA21 --document d", file.display());
@@ -279,7 +281,10 @@ async fn carried_over(scene: &Scene) -> anyhow::Result<()> {
     scene.run(firm, &apply(500)).await?;
     scene.assert_refused(firm, &apply(201), "CARRY_OVER_LIMIT").await;
     scene.run(firm, &apply(200)).await?;
-    scene.run(firm, "carry-over decline --account 3 --application 2 --reason no").await?;
+    let decline = "carry-over decline --account 3 --reason no --application";
+    scene.run(firm, &format!("{decline} 2")).await?;
+    scene.assert_refused(firm, &format!("{decline} 2"), "APPLICATION_CLOSED").await;
+    scene.assert_refused(firm, &format!("{decline} 3"), "UNKNOWN_APPLICATION").await;
     let process = "carry-over process --document d --applied-until";
     scene.assert_refused(OFFICER, &format!("{process} {DAY}"), "no application").await;
     scene.by_two([OFFICER, CHECKER], &format!("{process} 2099-12-31")).await?;
@@ -288,6 +293,8 @@ async fn carried_over(scene: &Scene) -> anyhow::Result<()> {
     assert_eq!(scene.run(firm, "carry-over limit --to CEA21").await?["limit_left_tco2e"], "200");
     assert_eq!(scene.registered(3, INSTRUMENT).await?, 300);
     assert_eq!(scene.registered(3, "CEA-2021").await?, 500);
+    scene.set("carry-over-deadline 2022-06-10 --year 2021").await?;
+    scene.assert_refused(firm, &apply(200), "DEADLINE_MISSED").await;
     Ok(())
 }
 

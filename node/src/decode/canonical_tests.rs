@@ -8,6 +8,7 @@ use crate::operations::decode_command;
 
 /// Texts that can be written in one way only, or that are what was written.
 const TEXTS: &[&str] = &[
+    "answer",
     "beneficiary",
     "city",
     "client_address",
@@ -17,11 +18,14 @@ const TEXTS: &[&str] = &[
     "dates",
     "document",
     "filing_reference",
+    "hours",
     "instrument",
     "name",
     "node_name",
     "peer_address",
     "platform",
+    "project",
+    "project_type",
     "reason",
     "reference",
     "request_id",

@@ -20,6 +20,8 @@ use tonic::Code::{FailedPrecondition, NotFound};
 use super::{Bench, DATE, Refused, trade};
 use crate::refusal::Refusals;
 
+/// The version of the rules since which the registry covers what a trade lacks.
+pub(super) const COVERING_RULES: u32 = 9;
 const NEXT: &str = "2021-12-17";
 const PATIENCE: Duration = Duration::from_secs(60);
 const TONNES_EACH: i64 = 1_000;
@@ -75,12 +77,22 @@ fn deposit(amount_yuan: &str) -> DepositRequest {
     }
 }
 
+fn withdrawal() -> RequestWithdrawalRequest {
+    RequestWithdrawalRequest {
+        account_id: POOR,
+        bank_id: bank_of(POOR),
+        amount_yuan: "0.01".to_owned(),
+        ..Default::default()
+    }
+}
+
 impl Bench {
     /// Four firms with little money, and no day.
-    async fn with_little_money() -> anyhow::Result<Self> {
+    async fn with_little_money(rules: u32) -> anyhow::Result<Self> {
         let keep_leader = RaftSection::keep_leader;
-        let plan = scratch::plan("bad-input-evening", Layout::DualCity, keep_leader)?;
-        let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(1)).await?;
+        let plan = scratch::plan(&format!("bad-evening-{rules}"), Layout::DualCity, keep_leader)?;
+        let cluster = Cluster::start(plan, Duration::from_millis(1)).await?;
+        cluster.bootstrap_with_rules(rules).await?;
         let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
         let officers = cluster.officers()?;
         Market::set_up(&officers, 4, TONNES_EACH, CASH_FEN_EACH).await?;
@@ -106,13 +118,28 @@ impl Bench {
     }
 }
 
-pub(super) async fn tables() -> anyhow::Result<()> {
-    let mut bench = Bench::with_little_money().await?;
+pub(super) async fn tables(rules: u32) -> anyhow::Result<()> {
+    let covers = rules >= COVERING_RULES;
+    let mut bench = Bench::with_little_money(rules).await?;
     bench.evening(DATE, 0).await?;
+    if covers {
+        let outcome = bench.registry.request_withdrawal(withdrawal()).await;
+        let owed = precondition("OWED_FOR_TRADES", "amount_yuan");
+        bench.refusals.row("money that a held trade needs", outcome, owed).await;
+    }
     while_topups_are_possible(&mut bench).await?;
     statements_and_objections(&mut bench).await?;
-    bench.evening(NEXT, 1).await?;
-    after_the_deadline(&mut bench).await?;
+    if covers {
+        bench.evening(NEXT, 1).await?;
+    }
+    let outcome = bench.registry.raise_objection(objection(DATE)).await;
+    let late = precondition("OBJECTION_LATE", "date");
+    bench.refusals.row("an objection too late", outcome, late).await;
+    if !covers {
+        bench.evening(NEXT, 1).await?;
+    }
+    after_the_deadline(&mut bench, covers).await?;
+    reserve(&mut bench, covers).await?;
     money(&mut bench).await?;
     bench.refusals.end(&bench.cluster).await
 }
@@ -166,14 +193,10 @@ async fn statements_and_objections(bench: &mut Bench) -> anyhow::Result<()> {
     bench.refusals.row("final with an objection", outcome, open).await;
     registry.resolve_objection(resolution(DATE)).await?;
     registry.finalize_day(day(DATE)).await?;
-    bench.refusals.accept_changes().await?;
-    let outcome = registry.raise_objection(objection(DATE)).await;
-    let late = precondition("OBJECTION_LATE", "date");
-    bench.refusals.row("an objection to a final day", outcome, late).await;
-    Ok(())
+    bench.refusals.accept_changes().await
 }
 
-async fn after_the_deadline(bench: &mut Bench) -> anyhow::Result<()> {
+async fn after_the_deadline(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
     let registry = bench.registry.clone();
     let request = GetDayRequest { date: NEXT.to_owned(), ..Default::default() };
     let found = registry.reads().get_day(request).await?.day.context("the day")?;
@@ -183,11 +206,15 @@ async fn after_the_deadline(bench: &mut Bench) -> anyhow::Result<()> {
     })
     .await?;
     let outcome = registry.retry_held(held(NEXT, 2)).await;
+    if covers {
+        outcome?;
+        return bench.refusals.accept_changes().await;
+    }
     bench.refusals.row("a top-up too late", outcome, precondition("TOPUP_DEADLINE", "date")).await;
     Ok(())
 }
 
-async fn money(bench: &mut Bench) -> anyhow::Result<()> {
+async fn reserve(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
     let (registry, bank_id) = (bench.registry.clone(), bank_of(POOR));
     let fund = FundReserveRequest {
         bank_id,
@@ -200,16 +227,26 @@ async fn money(bench: &mut Bench) -> anyhow::Result<()> {
     registry.deposit(deposit("1000.00")).await?;
     bench.refusals.accept_changes().await?;
     // It lacked 360 yuan.
-    let repay = RepayReserveRequest {
+    let repay = |yuan: &str| RepayReserveRequest {
         account_id: POOR,
         bank_id,
-        amount_yuan: "360.01".to_owned(),
+        amount_yuan: yuan.to_owned(),
         ..Default::default()
     };
-    let outcome = registry.repay_reserve(repay).await;
+    let outcome = registry.repay_reserve(repay("360.01")).await;
     let exceeded = precondition("CLAIM_EXCEEDED", "amount_yuan");
     bench.refusals.row("more than is owed", outcome, exceeded).await;
+    if covers {
+        let outcome = registry.request_withdrawal(withdrawal()).await;
+        let owed = precondition("RESERVE_OWED", "account_id");
+        bench.refusals.row("a debtor's withdrawal", outcome, owed).await;
+        registry.repay_reserve(repay("360.00")).await?;
+    }
+    bench.refusals.accept_changes().await
+}
 
+async fn money(bench: &mut Bench) -> anyhow::Result<()> {
+    let (registry, bank_id) = (bench.registry.clone(), bank_of(POOR));
     let back = ReturnSuspenseRequest {
         bank_id,
         amount_yuan: "0.01".to_owned(),
@@ -232,17 +269,11 @@ async fn money(bench: &mut Bench) -> anyhow::Result<()> {
     let older = precondition("REPORT_OLDER", "as_of_date");
     bench.refusals.row("a balance of the day before", outcome, older).await;
 
-    let withdraw = || RequestWithdrawalRequest {
-        account_id: POOR,
-        bank_id,
-        amount_yuan: "0.01".to_owned(),
-        ..Default::default()
-    };
     for _ in 0..OPEN_WITHDRAWALS {
-        registry.request_withdrawal(withdraw()).await?;
+        registry.request_withdrawal(withdrawal()).await?;
     }
     bench.refusals.accept_changes().await?;
-    let outcome = registry.request_withdrawal(withdraw()).await;
+    let outcome = registry.request_withdrawal(withdrawal()).await;
     let open = precondition("WITHDRAWALS_OPEN", "account_id");
     bench.refusals.row("one withdrawal more", outcome, open).await;
     Ok(())

@@ -17,6 +17,7 @@ mod served;
 mod settle_stream;
 mod stream;
 mod trades;
+mod trading;
 
 use std::time::Duration;
 
@@ -123,6 +124,7 @@ async fn bad_input_is_refused_by_reason_and_field_and_changes_nothing() -> anyho
     repo::tables(&mut bench).await?;
     access::tables(&mut bench).await?;
     compliance::tables(&mut bench).await?;
+    trading::tables(&mut bench).await?;
     // Last: it closes the day.
     days::closed_day(&mut bench).await?;
     bench.refusals.end(&bench.cluster).await
@@ -161,5 +163,10 @@ fn every_reason_of_the_ledger_is_shown_at_the_client_port() -> anyhow::Result<()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_an_evening_refuses_changes_nothing() -> anyhow::Result<()> {
-    evening::tables().await
+    evening::tables(evening::COVERING_RULES).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_an_evening_refused_before_the_duty_to_cover_changes_nothing() -> anyhow::Result<()> {
+    evening::tables(evening::COVERING_RULES - 1).await
 }
