@@ -250,7 +250,15 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
             "propose it anew, with the day that the message names as --from, or without --from"
         }
         "SWITCHED_OFF" => "see since when and by which notice: `parameter list`",
-        "CARRY_OVER_LIMIT" => "see what was carried over: `compliance carry-overs`",
+        "CARRY_OVER_LIMIT" => {
+"see what is left and what was carried over: `carry-over limit`, `compliance \
+             carry-overs`"
+}
+        "UNKNOWN_OFFSET" | "OFFSET_NOT_ELIGIBLE" => "see which offsets there are: `offset list`",
+        "UNKNOWN_APPLICATION" | "APPLICATION_CLOSED" => "see what waits: `carry-over applications`",
+        "FIGURES_DIFFER" => "compare them with `carry-over limit`, and propose anew",
+        "UNKNOWN_LOCK" | "LOCK_STATE" => "see how the locks stand: `lock list`",
+        "RESERVE_OWED" => "repay it first: `cash reserve repay`, `cash return-tonnes`",
         "PERIOD_REVERSED" => "exchange the two ends of the period",
         "POSITION_AHEAD" | "POSITION_BEFORE_RECORDS" => {
             "choose a position between the registry's first event and now"
