@@ -320,7 +320,13 @@ pub(crate) struct Transfer {
     #[arg(long)]
     to: AccountArg,
     /// Move only this instrument, such as CEA-2020; left out, everything that is registered moves.
-    #[arg(long, value_parser = instrument, requires = "quantity", default_value = "", hide_default_value = true)]
+    #[arg(
+        long,
+        value_parser = instrument,
+        requires = "quantity",
+        default_value = "",
+        hide_default_value = true
+    )]
     instrument: String,
     /// Whole tonnes to move; needs --instrument.
     #[arg(

@@ -112,7 +112,11 @@ pub(crate) struct Set {
     #[arg(allow_negative_numbers = true)]
     value: String,
     /// Only for this instrument, such as CEA-2025; left out, for all.
-    #[arg(long, conflicts_with = "year", value_parser = NonEmptyStringValueParser::new().try_map(|typed| instrument(&typed)))]
+    #[arg(
+        long,
+        conflicts_with = "year",
+        value_parser = NonEmptyStringValueParser::new().try_map(|typed| instrument(&typed))
+    )]
     instrument: Option<String>,
     /// Only for this year or vintage, such as 2025; left out, for all.
     #[arg(long, value_parser = value_parser!(u32).range(1..))]
