@@ -23,6 +23,8 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 use super::words;
 
 const DATE: &str = "2026-10-14";
+/// How the last request of a connection ends.
+const LAST: &str = "HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
 const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Wall {
@@ -62,13 +64,19 @@ impl Wall {
         Ok(Self { address, tls: Arc::new(config).into(), _process: process })
     }
 
-    async fn ask(&self, method: &str, path: &str) -> anyhow::Result<Reply> {
+    /// All that is answered on one connection.
+    async fn send(&self, requests: &str) -> anyhow::Result<String> {
         let stream = TcpStream::connect(&self.address).await?;
         let mut stream = self.tls.connect(SERVER_NAME.try_into()?, stream).await?;
-        let request = format!("{method} {path} HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n");
-        stream.write_all(request.as_bytes()).await?;
+        stream.write_all(requests.as_bytes()).await?;
+        stream.flush().await?;
         let mut text = String::new();
         stream.read_to_string(&mut text).await?;
+        Ok(text)
+    }
+
+    async fn ask(&self, method: &str, path: &str) -> anyhow::Result<Reply> {
+        let text = self.send(&format!("{method} {path} {LAST}")).await?;
         let (head, body) = text.split_once("\r\n\r\n").context("an answer of HTTP")?;
         let status = head.split(' ').nth(1).context("a status")?.parse()?;
         Ok(Reply { status, head: head.to_owned(), body: body.to_owned() })
@@ -157,12 +165,15 @@ async fn nothing_else_is_served(wall: &Wall) -> anyhow::Result<()> {
 }
 
 async fn ever_new_questions_are_turned_away(wall: &Wall) -> anyhow::Result<()> {
-    let paths: Vec<String> =
-        (1..=300).map(|n| format!("/v1/cancellations.json?after={n}")).collect();
-    let asked = paths.iter().map(|path| wall.ask("GET", path));
-    let replies = futures::future::try_join_all(asked).await?;
-    let turned_away = replies.iter().find(|reply| reply.status == 429).context("no limit")?;
-    assert!(turned_away.head.contains("retry-after: 5"), "{}", turned_away.head);
-    assert_eq!(wall.json("/v1/report.json").await?["date"], DATE);
+    let request = |n| format!("GET /v1/report.json?date={n} HTTP/1.1\r\nhost: a\r\n\r\n");
+    let requests: String = (1..=200).map(request).collect();
+    let requests = format!("{requests}GET /v1/report.json {LAST}");
+    let replies = eventually("a refusal for too many questions", PATIENCE, || async {
+        Ok(Some(wall.send(&requests).await?).filter(|replies| replies.contains("HTTP/1.1 429")))
+    });
+    let replies = replies.await?;
+    assert!(replies.contains("retry-after: 5"), "{replies}");
+    let plain = replies.rsplit("HTTP/1.1 ").next().unwrap_or_default();
+    assert!(plain.starts_with("200") && plain.contains("258301176.60"), "{plain}");
     Ok(())
 }
