@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{bail, ensure};
+use anyhow::{Context as _, bail, ensure};
 use registry_chaos_tests::cluster::{
     Cluster, ClusterPlan, Layout, Managed, repository_root, start_links,
 };
 use registry_chaos_tests::sample_day::SampleDay;
+use registry_client::workflow::load_population;
 
 use crate::console::{Console, grouped};
 use crate::history::History;
@@ -118,10 +119,11 @@ async fn settle(
     let firms = day.population().firms().len();
     console.say(&format!("  {} firms, {} trades", grouped(firms), grouped(day.trades().len())));
     let progress = std::cell::RefCell::new(&mut *console);
-    let loaded = day.load(&officers, RUN, |progress_now| {
+    let options = history.load_options(RUN).with_reserves_for_day(day.population(), day.trades());
+    let loaded = load_population(&officers, day.population(), &options, |progress_now| {
         progress.borrow_mut().progress("firms loaded", progress_now.done, progress_now.total);
     });
-    let loaded = loaded.await?;
+    let loaded = loaded.await.context("loading the firms")?;
 
     console.heading("The exchange streams the day, the registry clears and delivers it");
     let settled = day.settle(&registry, &exchange, &loaded.accounts, RUN, |now| {

@@ -26,7 +26,7 @@ use registry_client::amount::format_fen;
 use registry_client::proto::controlled_command::Command as Controlled;
 use registry_client::proto::{Account, PreviousClose, Trade};
 use registry_client::sample::{Population, write_published_days};
-use registry_client::workflow::{AccountNumbers, wire_day_trades};
+use registry_client::workflow::{AccountNumbers, LoadOptions, wire_day_trades};
 use registry_client::{ReadClient, TwoOfficers};
 use registry_core::random::Random;
 use time::Date;
@@ -117,6 +117,18 @@ impl History {
     /// The published day that is shown step by step.
     pub(crate) fn shown(&self) -> &Row {
         &self.shown
+    }
+
+    /// How the shown day's firms are loaded: at the close that the registry has by then, which
+    /// after a gap is not the day's previous close.
+    pub(crate) fn load_options(&self, run: &str) -> LoadOptions {
+        let Row { instrument, figures, .. } = &self.shown;
+        let earlier = self.days.range(..figures.date).flat_map(|(_, lines)| lines);
+        let last = earlier.rev().find(|line| line.day.instrument == *instrument);
+        let close_fen = last.map_or(figures.previous_close_fen, |line| line.day.figures.close_fen);
+        let mut options = LoadOptions::new(run, close_fen);
+        options.instrument.clone_from(instrument);
+        options
     }
 
     /// What people should know of the file of figures.
