@@ -1,5 +1,7 @@
 //! Carry-over by application: limits, applications, and their processing.
 
+use std::collections::BTreeMap;
+
 use registry_ledger::{
     AccountId, AccountKind, CarryOver, CarryOverApplication, CarryOverCommand, CarryOverFigures,
     CarryOverLimit, CarryOverState, ComplianceYear, Date, DayState, EntryFilter, InstrumentCode,
@@ -22,6 +24,8 @@ pub(super) struct CarryOverBook {
     pub(super) limits: Vec<CarryOverLimit>,
     /// The number of each is its place, from 1.
     pub(super) applications: Vec<CarryOverApplication>,
+    /// What counts as held at the end of each day that had a command, by the day's number.
+    held: BTreeMap<i64, Vec<(AccountId, InstrumentCode, i128)>>,
 }
 
 /// The scope of the parameters of a carry-over into an instrument.
@@ -54,6 +58,21 @@ impl Model {
                 self.process(applications, document)
             }
         }
+    }
+
+    /// Pledged, frozen and locked tonnes too, not those applied for.
+    pub(super) fn note_holdings_of_today(&mut self) {
+        let mut held = self.positions.all_but(Position::PendingOut);
+        held.extend(self.locks.iter().map(|it| (it.account, it.instrument, it.quantity.0.into())));
+        self.carrying.held.insert(beijing_day(self.now), held);
+    }
+
+    /// Of all vintages before one, at the end of a day that is over: what a node would let pass.
+    pub(super) fn held_at(&self, account: AccountId, before: u32, cut_off: Date) -> i128 {
+        let then = self.carrying.held.range(..=day_number(cut_off)).next_back();
+        let own = then.into_iter().flat_map(|(_, held)| held).filter(|(by, ..)| *by == account);
+        let earlier = own.filter(|(_, of, _)| vintage(*of).is_some_and(|year| year < before));
+        earlier.map(|(.., tonnes)| tonnes).sum()
     }
 
     pub(super) fn carried(&self, account: AccountId, to: InstrumentCode) -> i128 {

@@ -185,6 +185,9 @@ impl Model {
 
     /// What the ledger has to answer. The message of a rejection stays empty.
     pub fn apply(&mut self, entry: &Entry) -> Answer {
+        if calendar::beijing_day(entry.proposed_at) > calendar::beijing_day(self.now) {
+            self.note_holdings_of_today();
+        }
         self.now = self.now.max(entry.proposed_at);
         self.log_index = entry.log_index;
         let Some(request) = &entry.request else {

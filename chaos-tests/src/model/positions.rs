@@ -70,6 +70,14 @@ impl Positions {
         of_instrument.flat_map(|(_, held)| held.values()).sum()
     }
 
+    /// What each account has of each instrument in the other positions.
+    pub(super) fn all_but(&self, left_out: Position) -> Vec<(AccountId, InstrumentCode, i128)> {
+        let sum = |held: &BTreeMap<Position, i128>| {
+            held.iter().filter(|(at, _)| **at != left_out).map(|(_, tonnes)| tonnes).sum()
+        };
+        self.goods.iter().map(|((account, code), held)| (*account, *code, sum(held))).collect()
+    }
+
     /// All sub-ledgers of one bank.
     pub(super) fn at_bank(&self, bank: BankId) -> i128 {
         self.cash.iter().filter(|((_, at), _)| *at == bank).map(|(_, fen)| fen).sum()

@@ -225,7 +225,7 @@ fn assert_everything_was_seen(seen: &Seen) {
 
 /// The first market in which a broken rule shows.
 fn notice(planted: Planted) -> Option<Box<Failure>> {
-    (1..=30).find_map(|seed| {
+    (1..=100).find_map(|seed| {
         Run::new(seed, Model::with_planted(planted), CHECK_EVERY).play(COMMANDS_PER_SEED).err()
     })
 }

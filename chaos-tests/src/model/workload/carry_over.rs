@@ -51,6 +51,9 @@ impl Workload {
         } else {
             sold_from
         };
+        if self.rng.chance(3) {
+            cut_off = date_of(day_number(cut_off) - 1)?;
+        }
         let mut firms = Vec::new();
         for _ in 0..self.rng.between(1, 2) {
             // A lower limit for who has applied binds what is processed.
@@ -58,7 +61,6 @@ impl Workload {
             let account =
                 applied.filter(|_| self.rng.chance(30)).or_else(|| self.some_emitter(model))?;
             let account = self.or_stranger(model, account);
-            let most = *self.rng.pick(&[100, 20_000, 500_000])?;
             firms.push(CarryOverFigures {
                 account,
                 sector: *self.rng.pick(&[
@@ -68,19 +70,22 @@ impl Workload {
                     Sector::Cement,
                     Sector::Aluminium,
                 ])?,
-                held: Quantity(self.rng.between(0, most)),
+                held: Quantity(fits(model.held_at(account, vintage(to)?, cut_off))),
                 net_sold: Quantity(fits(model.net_sold(account, vintage(to)?, sold_from, cut_off))),
-                is_taken_over: false,
+                // Nobody knows yet what will be held at the end of today.
+                is_taken_over: day_number(cut_off) >= today,
                 apply_until: date_of(today + self.rng.between(0, 40))
                     .filter(|_| self.rng.chance(15)),
             });
         }
         match self.rng.below(30) {
             0 | 1 => firms[0].net_sold.0 += 1,
-            2..5 => (firms[0].is_taken_over, firms[0].net_sold) = (true, Quantity(777)),
+            2..5 | 7..10 => {
+                let (held, net_sold) = (Quantity(self.rng.between(0, 2_000)), Quantity(777));
+                firms[0] = CarryOverFigures { held, net_sold, is_taken_over: true, ..firms[0] };
+            }
             5 => firms[0].held = Quantity(-1),
             6 => firms.clear(),
-            7 => cut_off = date_of(day_number(cut_off) - 1)?,
             _ => {}
         }
         let order =
