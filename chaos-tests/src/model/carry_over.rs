@@ -134,8 +134,8 @@ impl Model {
         if vintage(to).is_none() {
             return refuse(Reason::VintageNotAllowed, TO);
         }
-        check_text(document, 200, "document")?;
         check_count(firms.len(), "firms")?;
+        check_text(document, 200, "document")?;
         let sold_from = self.date_today(Name::CarryOverSalesFrom, into(to));
         if cut_off != self.date_today(Name::CarryOverCutOff, into(to)) || cut_off < sold_from {
             return refuse(Reason::OutOfRange, CUT_OFF);
@@ -363,6 +363,10 @@ pub(super) fn compare_carry_overs(model: &Model, ledger: &Ledger) -> Result<(), 
         let (account, to) = (limit.figures.account, limit.to);
         let [from, cut_off] = [Name::CarryOverSalesFrom, Name::CarryOverCutOff]
             .map(|name| model.date_today(name, into(to)));
+        // A day counts once it is final.
+        let unfinished = model.days.values().find(|day| day.state != DayState::Final);
+        let last_final = unfinished.and_then(|day| date_of(day_number(day.date) - 1));
+        let cut_off = last_final.map_or(cut_off, |last| last.min(cut_off));
         let expected = (
             model.fixed_limit(account, to).cloned(),
             Quantity(fits(model.carried_or_applied_for(account, to))),

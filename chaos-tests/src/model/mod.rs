@@ -242,7 +242,10 @@ impl Model {
         if !self.bootstrapped {
             return refuse(Reason::NotBootstrapped, "");
         }
-        self.check_commitments(command)?;
+        // A stranger to a pledge is told that, and nothing of the pledgor's trades.
+        if !matches!(command, Command::Pledge(_)) || self.deed_by(actor, command).is_some() {
+            self.check_commitments(command)?;
+        }
         let counts = |deed: &deeds::Deed| {
             self.has_eighth_rules() && self.check_open(deed.account, "").is_ok()
         };
