@@ -21,7 +21,7 @@ use registry_core::ids::new_request_id;
 /// Calls with the exchange's identity.
 #[derive(Clone, Debug)]
 pub struct ExchangeClient {
-    connector: Connector,
+    pub(crate) connector: Connector,
     reads: ReadClient,
 }
 
