@@ -1,5 +1,7 @@
 //! Carry-over by application: limits, applications, and their processing.
 
+use std::collections::BTreeMap;
+
 use registry_ledger::{
     AccountId, AccountKind, CarryOver, CarryOverApplication, CarryOverCommand, CarryOverFigures,
     CarryOverLimit, CarryOverState, ComplianceYear, Date, DayState, EntryFilter, InstrumentCode,
@@ -22,6 +24,8 @@ pub(super) struct CarryOverBook {
     pub(super) limits: Vec<CarryOverLimit>,
     /// The number of each is its place, from 1.
     pub(super) applications: Vec<CarryOverApplication>,
+    /// What counts as held at the end of each day that had a command, by the day's number.
+    held: BTreeMap<i64, Vec<(AccountId, InstrumentCode, i128)>>,
 }
 
 /// The scope of the parameters of a carry-over into an instrument.
@@ -54,6 +58,21 @@ impl Model {
                 self.process(applications, document)
             }
         }
+    }
+
+    /// Pledged, frozen and locked tonnes too, not those applied for.
+    pub(super) fn note_holdings_of_today(&mut self) {
+        let mut held = self.positions.all_but(Position::PendingOut);
+        held.extend(self.locks.iter().map(|it| (it.account, it.instrument, it.quantity.0.into())));
+        self.carrying.held.insert(beijing_day(self.now), held);
+    }
+
+    /// Of all vintages before one, at the end of a day that is over: what a node would let pass.
+    pub(super) fn held_at(&self, account: AccountId, before: u32, cut_off: Date) -> i128 {
+        let then = self.carrying.held.range(..=day_number(cut_off)).next_back();
+        let own = then.into_iter().flat_map(|(_, held)| held).filter(|(by, ..)| *by == account);
+        let earlier = own.filter(|(_, of, _)| vintage(*of).is_some_and(|year| year < before));
+        earlier.map(|(.., tonnes)| tonnes).sum()
     }
 
     pub(super) fn carried(&self, account: AccountId, to: InstrumentCode) -> i128 {
@@ -115,8 +134,8 @@ impl Model {
         if vintage(to).is_none() {
             return refuse(Reason::VintageNotAllowed, TO);
         }
-        check_text(document, 200, "document")?;
         check_count(firms.len(), "firms")?;
+        check_text(document, 200, "document")?;
         let sold_from = self.date_today(Name::CarryOverSalesFrom, into(to));
         if cut_off != self.date_today(Name::CarryOverCutOff, into(to)) || cut_off < sold_from {
             return refuse(Reason::OutOfRange, CUT_OFF);
@@ -344,6 +363,10 @@ pub(super) fn compare_carry_overs(model: &Model, ledger: &Ledger) -> Result<(), 
         let (account, to) = (limit.figures.account, limit.to);
         let [from, cut_off] = [Name::CarryOverSalesFrom, Name::CarryOverCutOff]
             .map(|name| model.date_today(name, into(to)));
+        // A day counts once it is final.
+        let unfinished = model.days.values().find(|day| day.state != DayState::Final);
+        let last_final = unfinished.and_then(|day| date_of(day_number(day.date) - 1));
+        let cut_off = last_final.map_or(cut_off, |last| last.min(cut_off));
         let expected = (
             model.fixed_limit(account, to).cloned(),
             Quantity(fits(model.carried_or_applied_for(account, to))),

@@ -185,6 +185,9 @@ impl Model {
 
     /// What the ledger has to answer. The message of a rejection stays empty.
     pub fn apply(&mut self, entry: &Entry) -> Answer {
+        if calendar::beijing_day(entry.proposed_at) > calendar::beijing_day(self.now) {
+            self.note_holdings_of_today();
+        }
         self.now = self.now.max(entry.proposed_at);
         self.log_index = entry.log_index;
         let Some(request) = &entry.request else {
@@ -239,7 +242,10 @@ impl Model {
         if !self.bootstrapped {
             return refuse(Reason::NotBootstrapped, "");
         }
-        self.check_commitments(command)?;
+        // A stranger to a pledge is told that, and nothing of the pledgor's trades.
+        if !matches!(command, Command::Pledge(_)) || self.deed_by(actor, command).is_some() {
+            self.check_commitments(command)?;
+        }
         let counts = |deed: &deeds::Deed| {
             self.has_eighth_rules() && self.check_open(deed.account, "").is_ok()
         };
