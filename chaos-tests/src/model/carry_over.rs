@@ -363,10 +363,10 @@ pub(super) fn compare_carry_overs(model: &Model, ledger: &Ledger) -> Result<(), 
         let (account, to) = (limit.figures.account, limit.to);
         let [from, cut_off] = [Name::CarryOverSalesFrom, Name::CarryOverCutOff]
             .map(|name| model.date_today(name, into(to)));
-        // A day counts once it is final.
-        let unfinished = model.days.values().find(|day| day.state != DayState::Final);
-        let last_final = unfinished.and_then(|day| date_of(day_number(day.date) - 1));
-        let cut_off = last_final.map_or(cut_off, |last| last.min(cut_off));
+        // No document says which trades of a day that is not final count so far.
+        if model.days.range(..=cut_off).any(|(_, day)| day.state != DayState::Final) {
+            continue;
+        }
         let expected = (
             model.fixed_limit(account, to).cloned(),
             Quantity(fits(model.carried_or_applied_for(account, to))),
