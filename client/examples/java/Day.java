@@ -44,6 +44,7 @@ record Day(String date, List<Trade> trades) {
             switch (row.get("kind")) {
               case "listed" -> TradeKind.TRADE_KIND_LISTED;
               case "block" -> TradeKind.TRADE_KIND_BLOCK;
+              case "auction" -> TradeKind.TRADE_KIND_AUCTION;
               default -> throw new IllegalArgumentException("kind " + row.get("kind"));
             })
         .setInstrument(row.get("instrument"))

@@ -86,6 +86,7 @@ def read(path: Path) -> list[wire.Trade]:
                 kind={
                     "listed": wire.TRADE_KIND_LISTED,
                     "block": wire.TRADE_KIND_BLOCK,
+                    "auction": wire.TRADE_KIND_AUCTION,
                 }[row["kind"]],
                 instrument=row["instrument"],
                 buyer_account=int(row["buyer_account"]),
