@@ -25,7 +25,7 @@ pub(crate) use refusal::Refusal;
 const WIDTH: usize = 100;
 
 /// The groups as help lists them: what people own and trade, then what the registry rests on.
-const ORDER: [&str; 29] = [
+const ORDER: [&str; 30] = [
     "console",
     "account",
     "query",
