@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::actors::{by_firm, is_of_firm};
+use crate::actors::{by_firm, is_of_firm, is_officer};
 use crate::books::Books;
 use crate::code::{HolderKind, Instrument, PositionPart};
 use crate::event::{Event, EventKind};
@@ -59,7 +59,9 @@ impl Locks {
             }
             EventKind::LockReleased { parties, left } => {
                 let is_offer = !self.get(parties)?.is_accepted;
-                if !(is_offer && left == 0 && is_of_firm(&event.actor, parties.holder)) {
+                let may_take_back =
+                    is_officer(&event.actor) || is_of_firm(&event.actor, parties.holder);
+                if !(is_offer && left == 0 && may_take_back) {
                     by_house(event, parties)?;
                 }
                 self.give(event, parties, left, parties.holder)

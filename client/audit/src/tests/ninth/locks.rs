@@ -39,7 +39,9 @@ fn a_lock_is_the_holders_until_it_is_accepted_and_then_the_houses() {
     let books = sound(&all![locked, released(30, 70), taken(BUYER, 50, 20), taken(4, 20, 0)]).books;
     assert_eq!([SELLER, BUYER, 4].map(|of| books.tonnes(of, cea(), Registered)), [20_430, 50, 320]);
     sound(&[offered(), released(100, 0).by(A)]);
+    sound(&[offered(), released(100, 0).by(OFFICER)]);
     forged(&[offered(), released(40, 60).by(A)], "expected clearing/2");
+    forged(&[offered(), released(40, 60).by(OFFICER)], "expected clearing/2");
     for other in [A, OFFICER, "clearing/4"] {
         forged(&all![locked, released(100, 0).by(other)], "expected clearing/2");
         forged(&all![locked, taken(BUYER, 100, 0).by(other)], "expected clearing/2");
