@@ -53,8 +53,8 @@ impl Model {
                 if to == lock.account {
                     return refuse(Reason::SelfTransfer, "to_account_id");
                 }
-                check_text(document, 200, "document")?;
                 self.refuse_frozen(lock.account, LOCK)?;
+                check_text(document, 200, "document")?;
                 self.unlock(
                     quantity,
                     to,

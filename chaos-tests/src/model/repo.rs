@@ -68,7 +68,6 @@ impl Model {
         if day_number(terms.return_date) - beijing_day(self.now) > 366 {
             return refuse(Reason::OutOfRange, "return_date");
         }
-        self.check_returns_usable(terms)?;
         check_span(time_to_live_ms, "time_to_live_ms")?;
         let waits =
             |repo: &&Repo| repo.terms.seller == terms.seller && repo.state == RepoState::Proposed;
@@ -94,6 +93,7 @@ impl Model {
     }
 
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Refused> {
+        self.check_returns_usable(terms)?;
         let past = day_number(terms.return_date) < beijing_day(self.now);
         if past || deadline_ms(terms) <= self.now.0 {
             return refuse(Reason::ReturnDatePassed, "return_date");
@@ -161,7 +161,6 @@ impl Model {
         let terms = &repo.terms;
         let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
         let (seller, buyer) = sides(terms);
-        self.check_returns_usable(terms)?;
         self.leg(terms, seller, buyer, fen).map_err(short)?;
         let opened_at = Some(self.now);
         let opened = self.set_repo(Repo { state: RepoState::Open, opened_at, ..repo });
