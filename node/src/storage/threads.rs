@@ -1,18 +1,33 @@
 //! The threads that own databases. A process must not end before they have
 //! closed them: RocksDB's own cleanup at exit and an open database do not mix.
 
+use std::pin::pin;
 use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
+use futures::channel::oneshot;
 use futures::executor::block_on;
+use futures::future::{self, Either};
 use parking_lot::Mutex;
 
 use crate::env::simulation;
 
+/// How long a thread may wait for work once its node has ended.
+const LEFT_OVER: Duration = Duration::from_secs(5);
+
+struct Running {
+    handle: JoinHandle<()>,
+    /// Disconnected when the thread ends.
+    alive: mpsc::Receiver<()>,
+    give_up: oneshot::Sender<()>,
+}
+
 /// Every storage thread of one node. Clones share the list.
 #[derive(Clone)]
 pub(crate) struct StorageThreads {
-    running: Arc<Mutex<Vec<JoinHandle<()>>>>,
+    running: Arc<Mutex<Vec<Running>>>,
 }
 
 impl Default for StorageThreads {
@@ -36,15 +51,35 @@ impl StorageThreads {
             tokio::spawn(work);
             return Ok(());
         }
-        let handle = thread::Builder::new().name(name.to_owned()).spawn(|| block_on(work))?;
-        self.running.lock().push(handle);
+        let ((lives, alive), (give_up, given_up)) = (mpsc::channel(), oneshot::channel());
+        let handle = thread::Builder::new().name(name.to_owned()).spawn(move || {
+            let _lives = lives;
+            let given_up = async {
+                if given_up.await.is_err() {
+                    future::pending::<()>().await;
+                }
+            };
+            // The work goes first: it is given up only while it has nothing to do.
+            if let Either::Right(_) = block_on(future::select(pin!(work), pin!(given_up))) {
+                tracing::warn!(thread = thread::current().name(), "still had a sender; closed");
+            }
+        })?;
+        self.running.lock().push(Running { handle, alive, give_up });
         Ok(())
     }
 
     /// Waits until every thread has closed its database, which it does once
-    /// nobody can send it work any more.
+    /// nobody can send it work any more. A sender that outlives the node, because what has
+    /// it is never dropped, must not keep the process from ending.
     pub(crate) fn join(&self) {
-        for handle in std::mem::take(&mut *self.running.lock()) {
+        self.join_within(LEFT_OVER);
+    }
+
+    fn join_within(&self, patience: Duration) {
+        for Running { handle, alive, give_up } in std::mem::take(&mut *self.running.lock()) {
+            if alive.recv_timeout(patience) == Err(RecvTimeoutError::Timeout) {
+                let _ended_meanwhile = give_up.send(());
+            }
             if handle.join().is_err() {
                 tracing::error!("a storage thread panicked");
             }
@@ -95,5 +130,24 @@ mod of_tests {
         });
         test.join().expect("it ends");
         closes.try_recv().expect("closed before");
+    }
+
+    #[test]
+    fn a_sender_that_is_never_dropped_keeps_no_thread_and_loses_no_work() {
+        let (left_over, mut jobs) = tokio::sync::mpsc::unbounded_channel();
+        let (done, finished) = std::sync::mpsc::channel();
+        let threads = StorageThreads::default();
+        let work = async move {
+            while let Some(job) = jobs.recv().await {
+                std::thread::sleep(std::time::Duration::from_millis(20));
+                done.send(job).expect("somebody waits");
+            }
+        };
+        threads.spawn("writer", work).expect("a thread");
+        for job in 1..=3 {
+            left_over.send(job).expect("it runs");
+        }
+        threads.join_within(std::time::Duration::ZERO);
+        assert_eq!(finished.try_iter().collect::<Vec<_>>(), [1, 2, 3]);
     }
 }
