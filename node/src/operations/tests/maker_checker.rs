@@ -36,9 +36,10 @@ impl Messages {
 
     /// A message that has all its fields; of a `oneof` the last counts.
     fn full(&self, message: &str) -> Vec<u8> {
-        // A parameter's scope is an instrument or a year.
+        // A parameter's scope is an instrument or a year, and an offset is of CCER only.
+        let left_out = [(".ParameterChange", "year"), (".ApplySurrenderRequest", "offset_id")];
         let fits = |field: &&FieldDescriptorProto| {
-            !message.ends_with(".ParameterChange") || field.name() != "year"
+            !left_out.iter().any(|(of, name)| message.ends_with(of) && field.name() == *name)
         };
         self.named(message).field.iter().filter(fits).flat_map(|field| self.field(field)).collect()
     }
@@ -52,7 +53,7 @@ impl Messages {
         let (tag, name, mut encoded) = (field.number().unsigned_abs(), field.name(), Vec::new());
         let content = match (field.r#type(), name) {
             // An order has no request id.
-            (Type::Message, "claim_payment") => self.without_request_id(field.type_name()),
+            (Type::Message, "claim_payment" | "lock") => self.without_request_id(field.type_name()),
             (Type::Message, _) => self.full(field.type_name()),
             (Type::String, _) => text(name).into(),
             (Type::Bytes, "chunk") => self.full("registry.v1.TradeChunk"),
@@ -74,6 +75,7 @@ fn text(field: &str) -> &'static str {
     match field {
         "uscc" => CODE,
         "value" => "10",
+        "hours" => "10:00-11:00",
         _ if field.ends_with("instrument") => "CEA-2020",
         _ if field.ends_with("date") || field == "dates" => "2021-12-16",
         _ if field.ends_with("_yuan") => "43.16",

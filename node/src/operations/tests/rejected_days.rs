@@ -27,7 +27,7 @@ fn trades_in_chunks() {
                 "chunk.trades[1].trade_number",
             ),
             (&|m| m.trades[1].kind = 0, Reason::FieldMissing, "chunk.trades[1].kind"),
-            (&|m| m.trades[1].kind = 3, Reason::Malformed, "chunk.trades[1].kind"),
+            (&|m| m.trades[1].kind = 4, Reason::Malformed, "chunk.trades[1].kind"),
             (
                 &|m| m.trades[0].instrument = "CEA-2".into(),
                 Reason::WrongInstrument,
