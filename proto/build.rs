@@ -5,20 +5,29 @@ use std::{env, fs};
 
 use prost::Message as _;
 
+/// No node serves it, so reflection does not tell of it.
+const OF_THE_OTHER_REGISTRY: &str = "ccer/v1/reductions.proto";
+
 const PROTOS: &[&str] = &[
     "registry/v1/account.proto",
+    "registry/v1/auction.proto",
     "registry/v1/backup.proto",
+    "registry/v1/carry_over.proto",
     "registry/v1/cash.proto",
     "registry/v1/cluster.proto",
     "registry/v1/compliance.proto",
+    "registry/v1/consent.proto",
     "registry/v1/control.proto",
     "registry/v1/event.proto",
     "registry/v1/inclusive.proto",
     "registry/v1/instrument.proto",
+    "registry/v1/lock.proto",
+    "registry/v1/offset.proto",
     "registry/v1/order.proto",
     "registry/v1/parameter.proto",
     "registry/v1/pledge.proto",
     "registry/v1/price.proto",
+    "registry/v1/publication.proto",
     "registry/v1/query.proto",
     "registry/v1/recovery.proto",
     "registry/v1/repo.proto",
@@ -26,15 +35,18 @@ const PROTOS: &[&str] = &[
     "registry/v1/signed.proto",
     "peer/v1/raft.proto",
     "storage/v1/log.proto",
+    OF_THE_OTHER_REGISTRY,
 ];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    for folder in ["registry", "peer", "storage"] {
+    for folder in ["registry", "peer", "storage", "ccer"] {
         println!("cargo:rerun-if-changed={folder}");
     }
     let descriptors = protox::compile(PROTOS, ["."])?;
     let out = PathBuf::from(env::var("OUT_DIR")?);
-    fs::write(out.join("descriptors.bin"), descriptors.encode_to_vec())?;
+    let mut served = descriptors.clone();
+    served.file.retain(|file| file.name() != OF_THE_OTHER_REGISTRY);
+    fs::write(out.join("descriptors.bin"), served.encode_to_vec())?;
     let mut names = tonic_prost_build::Config::new();
     // What shows messages finds their descriptors by these.
     names.enable_type_names();

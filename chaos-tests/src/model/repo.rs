@@ -93,9 +93,18 @@ impl Model {
     }
 
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Refused> {
+        self.check_returns_usable(terms)?;
         let past = day_number(terms.return_date) < beijing_day(self.now);
         if past || deadline_ms(terms) <= self.now.0 {
             return refuse(Reason::ReturnDatePassed, "return_date");
+        }
+        Ok(())
+    }
+
+    fn check_returns_usable(&self, terms: &RepoTerms) -> Result<(), Refused> {
+        let last = self.pledges.usable_until.get(&terms.instrument);
+        if self.has_ninth_rules() && last.is_some_and(|last| terms.return_date > *last) {
+            return refuse(Reason::VintageExpiring, "return_date");
         }
         Ok(())
     }

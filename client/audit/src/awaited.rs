@@ -38,6 +38,16 @@ pub(crate) enum Awaited {
     Release { pledge: u64 },
     /// A transfer enters the public register.
     Publication { cause: TransferCause, giver: u64, receiver: u64 },
+    /// One more event of this kind in the same order of two officers, or its approval.
+    RestOfOrder { kind: &'static str },
+    /// The trade whose tonnes were covered is tried.
+    Covered { trade: u64 },
+    /// The reserve pays for a trade in default; fees may go into it first.
+    Lending { trade: u64, topped_up: bool },
+    /// An item that was refused goes back as a whole.
+    Refusal { offset: u64 },
+    /// Tonnes of 2019 become those of 2020 at once.
+    Conversion { application: u64 },
 }
 
 /// Everything that must follow, the first first, in one log entry and by one person.
@@ -81,8 +91,25 @@ impl Following {
                 Awaited::Publication { giver: from, receiver: to, .. },
                 EventKind::Reorganised { giver, receiver, .. },
             ) => (from, to) == (giver, receiver),
+            (Awaited::Covered { trade }, EventKind::HeldTradesTried { results, .. }) => {
+                results.first().is_some_and(|(first, _)| first == trade)
+            }
+            (Awaited::Lending { trade: of, .. }, EventKind::ReserveUsed { trade, .. })
+            | (
+                Awaited::Lending { trade: of, topped_up: false },
+                EventKind::ReserveToppedUp { trade, .. },
+            ) => of == trade,
+            (Awaited::Refusal { offset: of }, EventKind::OffsetInstructed { offset, .. }) => {
+                of == offset
+            }
+            (
+                Awaited::Conversion { application: of },
+                EventKind::CarryOverProcessed { application, .. },
+            ) => of == application,
+            (Awaited::RestOfOrder { kind }, what) if what.name() == *kind => true,
             (
                 Awaited::Approval { .. }
+                | Awaited::RestOfOrder { .. }
                 | Awaited::ApprovalForExchange
                 | Awaited::ApprovalForProvince { .. }
                 | Awaited::SecondPerson(_)
@@ -134,6 +161,7 @@ pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaite
         EventKind::SurrenderEntrusted { province, .. } => {
             Some(Awaited::Approval { province: Some(*province), by_operators: false })
         }
+        EventKind::PreviousCloseSet { .. } => Some(Awaited::ApprovalForExchange),
         what if needs_checker(what) => {
             let by_operators = is_of_operators(what);
             Some(Awaited::Approval { province: None, by_operators })
@@ -170,6 +198,9 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::Frozen { .. }
         | EventKind::FreezeLifted { .. }
         | EventKind::FreezeExecuted { .. }
+        | EventKind::PaidOut { .. }
+        | EventKind::PreviousCloseSet { .. }
+        | EventKind::EarlierTotalsSet { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needed_for(*change),
         // A court orders it with a document; the pledgee alone needs none.
@@ -177,6 +208,10 @@ fn needs_checker(what: &EventKind) -> bool {
         // Who proposes depends on whose restriction it is: `holders` awaits these approvals,
         // and those of deeds.
         EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,
+        // Many share one approval, or it depends on whose they are: their books await it.
+        EventKind::AuctionAnnounced { .. }
+        | EventKind::CarryOverLimitFixed { .. }
+        | EventKind::CarryOverProcessed { .. } => false,
 
         EventKind::Founded { .. }
         | EventKind::Restored { .. }
@@ -242,6 +277,21 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::HelpApproved { .. }
         | EventKind::HelpDeclined { .. }
         | EventKind::UnitsCancelled { .. } => false,
+        EventKind::ReserveToppedUp { .. }
+        | EventKind::TonnesCovered { .. }
+        | EventKind::TonnesReturned { .. }
+        | EventKind::TradingFeesCharged { .. }
+        | EventKind::LockOffered { .. }
+        | EventKind::LockAccepted { .. }
+        | EventKind::LockReleased { .. }
+        | EventKind::LockTaken { .. }
+        | EventKind::ConsentSet { .. }
+        | EventKind::OffsetReceived { .. }
+        | EventKind::OffsetApplied { .. }
+        | EventKind::OffsetInstructed { .. }
+        | EventKind::OffsetAnswered { .. }
+        | EventKind::CarryOverApplied { .. }
+        | EventKind::CarryOverDeclined { .. } => false,
         EventKind::InclusiveAccountsOpened { .. }
         | EventKind::InclusiveCredited { .. }
         | EventKind::VoucherIssued { .. }

@@ -16,6 +16,7 @@
 #![warn(missing_docs)]
 
 mod actors;
+mod auctions;
 mod auditor;
 mod awaited;
 mod books;
@@ -25,14 +26,17 @@ mod cluster;
 mod code;
 mod compare;
 mod compliance;
+mod cut_offs;
 mod day;
 mod day_trades;
+mod defaults;
 mod dues;
 mod encumbrances;
 mod event;
 mod export;
 mod export_file;
 mod feed;
+mod fees;
 mod finding;
 mod freezes;
 mod goods;
@@ -40,14 +44,17 @@ mod holders;
 mod inclusive;
 mod kept;
 mod live;
+mod locks;
 mod originals;
 mod pages;
 mod parameters;
+mod past_days;
 mod payments;
 mod pledges;
 mod posting;
 mod postings;
 mod proposals;
+mod refusals;
 mod registry;
 mod repos;
 mod state;
@@ -63,9 +70,10 @@ pub use auditor::{AuditCounts, Auditor};
 pub use bytes::{DecodeError, Reader, Wire};
 pub use checkpoint::Checkpoint;
 pub use code::{
-    AllocationKind, Authority, CashPart, CashPot, ClusterChange, Date, FreePart, GoodsPot,
-    HolderKind, Instrument, ParameterName, PositionPart, RepoState, RestrictionScope, Shortage,
-    TradeStatus, TradeWay, TransferCause, VoucherState,
+    AllocationKind, AuctionSide, Authority, CashPart, CashPot, ClusterChange, Date, FreePart,
+    GoodsPot, HolderKind, InstructionKind, Instrument, OffsetRefusal, ParameterName, PositionPart,
+    RepoState, RestrictionScope, Sector, Shortage, TradeStatus, TradeWay, TransferCause,
+    VoucherState,
 };
 pub use event::{Event, EventKind};
 // The names that programs know them by.
@@ -81,6 +89,9 @@ pub use posting::Posting;
 pub use registry::{Answer, Registry};
 pub use repos::RepoTerms;
 pub use state::{AuditState, StateError};
-pub use terms::{DailyLimits, FreezeTarget, OtherTonnes, PledgeParties, PledgeTerms};
+pub use terms::{
+    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms,
+};
 pub use trade::{TradeLine, TradeRange};
 pub use tree::{Tree, leaf_hash};

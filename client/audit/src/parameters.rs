@@ -3,12 +3,15 @@
 //! Days are counted from 1970-01-01, shares and bands in basis points. Without rows, as
 //! before version 7 of the rules, everything has its default.
 
+mod market;
 mod value;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::market::Source;
 use self::value::Value;
-use super::code::{Date, Instrument, ParameterName as Name, TradeWay, beijing_days};
+pub(crate) use self::value::read_hours;
+use super::code::{Date, Instrument, ParameterName as Name, Sector, TradeWay, beijing_days};
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::kept::kept;
@@ -75,7 +78,7 @@ impl Parameters {
     pub(crate) fn band_bp(&self, way: TradeWay, of: Instrument, day: i64) -> i64 {
         let (name, default) = match way {
             TradeWay::Listed => (Name::ListedBand, 1_000),
-            TradeWay::Block => (Name::BlockBand, 3_000),
+            TradeWay::Block | TradeWay::Auction => (Name::BlockBand, 3_000),
         };
         self.number(name, (Some(of), None), day).unwrap_or(default)
     }
@@ -89,7 +92,7 @@ impl Parameters {
     pub(crate) fn hours(&self, way: TradeWay, of: Instrument, day: i64) -> &[Stretch] {
         let name = match way {
             TradeWay::Listed => Name::ListedHours,
-            TradeWay::Block => Name::BlockHours,
+            TradeWay::Block | TradeWay::Auction => Name::BlockHours,
         };
         self.stretches(name, (Some(of), None), day).unwrap_or(&[(0, 86_400)])
     }
@@ -107,6 +110,11 @@ impl Parameters {
 
     /// Whether the year's deadline is over.
     pub(crate) fn is_in_arrears(&self, year: u64, today: i64) -> bool {
+        self.surrender_deadline(year, today).is_some_and(|deadline| deadline < today)
+    }
+
+    /// The last day to surrender for a year.
+    pub(crate) fn surrender_deadline(&self, year: u64, today: i64) -> Option<i64> {
         let default = || {
             let due_in = match year {
                 ..=2020 => 2021,
@@ -116,7 +124,7 @@ impl Parameters {
             Date::from_text(&format!("{due_in}-12-31")).map(Date::days)
         };
         let deadline = self.number(Name::SurrenderDeadline, (None, Some(year)), today);
-        deadline.or_else(default).is_some_and(|deadline| deadline < today)
+        deadline.or_else(default)
     }
 
     /// The allowances that a year takes today.
@@ -138,10 +146,21 @@ impl Parameters {
         self.number(Name::PreAllocationShare, (None, Some(vintage)), today).unwrap_or(default)
     }
 
-    /// The most that an account which sold so much net carries over into a vintage.
-    pub(crate) fn carry_over_limit_tonnes(&self, vintage: u64, sold: i128, today: i64) -> i128 {
+    /// The most that a firm which sold so much net carries over into a vintage.
+    pub(crate) fn carry_over_limit_tonnes(
+        &self,
+        vintage: u64,
+        sector: Sector,
+        sold: i128,
+        today: i64,
+    ) -> i128 {
         let scope = (None, Some(vintage));
-        let base = self.number(Name::CarryOverBase, scope, today).unwrap_or(10_000);
+        let base = match sector {
+            Sector::Power => self.number(Name::CarryOverBase, scope, today).unwrap_or(10_000),
+            Sector::Steel | Sector::Cement | Sector::Aluminium => {
+                self.number(Name::CarryOverBaseIndustry, scope, today).unwrap_or(100_000)
+            }
+        };
         let share_bp = self.number(Name::CarryOverShare, scope, today).unwrap_or(15_000);
         i128::from(base) + share_rounded_down(sold.max(0), share_bp)
     }
@@ -197,13 +216,35 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
         | Name::BlockThreshold
         | Name::ListedHours
         | Name::BlockHours => ("an instrument, or all", year.is_none()),
-        Name::ClosedDays | Name::SurrenderDeadline | Name::Vintages | Name::ArrearsVintages => {
-            ("a year", instrument.is_none() && year.is_some())
-        }
-        Name::CcerShare | Name::PreAllocationShare | Name::CarryOverBase | Name::CarryOverShare => {
-            ("a year, or all", instrument.is_none())
-        }
-        Name::Repos | Name::SecondPerson | Name::Persons => ("none", (instrument, year) == ALL),
+        Name::ClosedDays
+        | Name::SurrenderDeadline
+        | Name::Vintages
+        | Name::ArrearsVintages
+        | Name::CcerRegisteredFrom
+        | Name::CarryOverSalesFrom
+        | Name::CarryOverCutOff
+        | Name::CarryOverDeadline
+        | Name::CarryOverYears => ("a year", instrument.is_none() && year.is_some()),
+        Name::CcerShare
+        | Name::PreAllocationShare
+        | Name::CarryOverBase
+        | Name::CarryOverShare
+        | Name::CarryOverBaseIndustry => ("a year, or all", instrument.is_none()),
+        Name::Repos
+        | Name::SecondPerson
+        | Name::Persons
+        | Name::CcerBridge
+        | Name::OldCcerBefore
+        | Name::OldCcerUntil
+        | Name::BuyerDeadline
+        | Name::SellerDeadline
+        | Name::BuyerCover
+        | Name::SellerCover
+        | Name::ReserveAccount
+        | Name::MustCover
+        | Name::TradingFee
+        | Name::IndexWeights
+        | Name::MinimumGroup => ("none", (instrument, year) == ALL),
     };
     if fits {
         return Ok(());
@@ -216,7 +257,11 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
 
 /// No row begins on a day that is decided.
 fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64) -> Checked {
-    let goes_by_trade_date = name <= Name::ClosedDays;
+    let goes_by_trade_date = name <= Name::ClosedDays
+        || matches!(
+            name,
+            Name::BuyerDeadline | Name::SellerDeadline | Name::TradingFee | Name::IndexWeights
+        );
     let expected = match last_opened {
         Some(last) if goes_by_trade_date && from <= last => format!("one after {last}"),
         _ if !goes_by_trade_date && from.days() < today => "today or later".to_owned(),

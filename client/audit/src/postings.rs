@@ -22,6 +22,27 @@ pub(crate) fn check(event: &Event) -> Checked {
     }
 }
 
+/// That the postings come to these tonnes in every position, where their order is not laid down.
+pub(crate) fn must_come_to(event: &Event, expected: &[Posting]) -> Checked {
+    let sums = |postings: &[Posting]| {
+        let mut sums = BTreeMap::new();
+        for posting in postings {
+            let Posting::Goods { account, instrument, part, tonnes } = *posting else {
+                return None;
+            };
+            *sums.entry((account, instrument, part)).or_insert(0) += i128::from(tonnes);
+        }
+        sums.retain(|_, sum| *sum != 0);
+        Some(sums)
+    };
+    match sums(&event.postings).is_some_and(|found| Some(found) == sums(expected)) {
+        true => Ok(()),
+        false => {
+            Err(Wrong::new("postings", format!("{expected:?}"), format!("{:?}", event.postings)))
+        }
+    }
+}
+
 fn sums_are_zero(postings: &[Posting]) -> Checked {
     let (mut goods, mut money) = (BTreeMap::new(), BTreeMap::new());
     let mut interbank = 0;
@@ -118,7 +139,26 @@ fn fits(event: &Event) -> bool {
         | EventKind::RepoDeclined { .. }
         | EventKind::RepoReturnMissed { .. }
         | EventKind::RepoFailed { .. }
-        | EventKind::RepoExpired { .. } => postings.is_empty(),
+        | EventKind::RepoExpired { .. }
+        | EventKind::PreviousCloseSet { .. }
+        | EventKind::EarlierTotalsSet { .. }
+        | EventKind::LockAccepted { .. }
+        | EventKind::ConsentSet { .. }
+        | EventKind::OffsetReceived { .. }
+        | EventKind::OffsetApplied { .. }
+        | EventKind::OffsetInstructed { .. }
+        | EventKind::OffsetAnswered { .. }
+        | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
+        // Which exactly follows from the books that judge them.
+        EventKind::TonnesCovered { .. }
+        | EventKind::TonnesReturned { .. }
+        | EventKind::AuctionAnnounced { .. }
+        | EventKind::LockOffered { .. }
+        | EventKind::LockReleased { .. }
+        | EventKind::LockTaken { .. }
+        | EventKind::CarryOverApplied { .. }
+        | EventKind::CarryOverProcessed { .. }
+        | EventKind::CarryOverDeclined { .. } => true,
         // Which exactly, `pledges.rs` and `freezes.rs` say.
         EventKind::PledgeProposed { .. }
         | EventKind::PledgeAccepted { .. }
@@ -154,6 +194,16 @@ fn fits(event: &Event) -> bool {
         }
         EventKind::WithdrawalRejected { .. } => moves(postings, PENDING_OUT, AVAILABLE),
         EventKind::FeeCharged { .. } => moves(postings, AVAILABLE, Place::Pot(CashPot::Fees)),
+        EventKind::TradingFeesCharged { fen: 0, .. } => postings.is_empty(),
+        EventKind::TradingFeesCharged { .. } => {
+            moves(postings, AVAILABLE, Place::Pot(CashPot::Fees))
+        }
+        EventKind::ReserveToppedUp { .. } => {
+            moves(postings, Place::Pot(CashPot::Fees), Place::Pot(CashPot::Reserve))
+        }
+        EventKind::PaidOut { .. } => [CashPot::Fees, CashPot::Reserve]
+            .into_iter()
+            .any(|own| moves(postings, Place::Pot(own), Place::Pot(CashPot::Withdrawn))),
         EventKind::SuspenseDeposited { .. } => {
             moves(postings, OUTSIDE, Place::Pot(CashPot::Suspense))
         }

@@ -4,9 +4,13 @@ use clap::{Args, Parser, Subcommand};
 use registry_client::Connector;
 
 use crate::commands::account::AccountCommand;
+use crate::commands::auction::AuctionCommand;
 use crate::commands::audit::Audit;
 use crate::commands::backup::BackupCommand;
 use crate::commands::bank::{BankCommand, CashCommand};
+use crate::commands::bank_consent::ConsentCommand;
+use crate::commands::bridge::BridgeCommand;
+use crate::commands::carry_over::CarryOverCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::completion::Completion;
 use crate::commands::compliance::ComplianceCommand;
@@ -22,11 +26,14 @@ use crate::commands::inclusive::InclusiveCommand;
 use crate::commands::instrument::InstrumentCommand;
 use crate::commands::journal::JournalCommand;
 use crate::commands::load::LoadPopulation;
+use crate::commands::lock::LockCommand;
 use crate::commands::man::Man;
+use crate::commands::offset::OffsetCommand;
 use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::{FreezeCommand, PledgeCommand};
 use crate::commands::price::PriceCommand;
+use crate::commands::publish::PublishCommand;
 use crate::commands::query::QueryCommand;
 use crate::commands::repo::RepoCommand;
 use crate::commands::runbook::Runbook;
@@ -133,6 +140,9 @@ pub(crate) enum Command {
     /// Copy the whole registry, archive its log, check and restore both (operator).
     #[command(subcommand)]
     Backup(BackupCommand),
+    /// Carry messages between this registry and that of CCER (bridge).
+    #[command(subcommand)]
+    Bridge(BridgeCommand),
     /// Rehearse the loss of nodes and cities, and keep signed reports (operator).
     ///
     /// Without --target a cluster is started on this machine for it, and ended afterwards.
@@ -161,7 +171,7 @@ pub(crate) enum Command {
     /// Settle the trades of a day, step by step (registry, exchange).
     ///
     /// The steps in their order: open, submit, manifest, clear, confirm, deliver, statements,
-    /// finalize.
+    /// finalize. Without a command it is `day show`.
     #[command(subcommand)]
     Day(DayCommand),
     /// A year's allocations, emissions and surrenders (registry, province, firm).
@@ -171,8 +181,13 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Parameter(ParameterCommand),
     /// Prices and volumes, day by day.
+    ///
+    /// Without a command it is `price show`.
     #[command(subcommand)]
     Price(PriceCommand),
+    /// What is public: the daily report, the composite index, who has surrendered.
+    #[command(subcommand)]
+    Publish(PublishCommand),
     /// Answers: what an account has and had, who holds what, what became of a trade.
     #[command(subcommand)]
     Query(QueryCommand),
@@ -192,6 +207,21 @@ pub(crate) enum Command {
     /// Sell tonnes and buy them back on an agreed day (firm, exchange, registry).
     #[command(subcommand)]
     Repo(RepoCommand),
+    /// Notices of one-way auctions (exchange, province, registry).
+    #[command(subcommand)]
+    Auction(AuctionCommand),
+    /// CCER that their own registry has frozen for a surrender (firm, registry).
+    #[command(subcommand)]
+    Offset(OffsetCommand),
+    /// Turn old vintages into a later one, within a limit (firm, registry).
+    #[command(subcommand)]
+    CarryOver(CarryOverCommand),
+    /// Lock tonnes for a clearing house, release or take them (firm, clearing house).
+    #[command(subcommand)]
+    Lock(LockCommand),
+    /// Let a bank see a firm's emissions and shortfall (firm, bank).
+    #[command(subcommand)]
+    Consent(ConsentCommand),
     /// Make a file of sample firms for trials; asks no node.
     ///
     /// Their names are invented, and their credit codes are valid.

@@ -16,10 +16,12 @@ mod exit;
 mod help;
 #[cfg(test)]
 mod hints_tests;
+mod instrument_arg;
 mod language;
 mod later;
 mod lists;
 mod output;
+mod own;
 mod pages;
 mod reasons;
 mod task;

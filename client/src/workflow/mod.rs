@@ -1,6 +1,7 @@
 //! Whole jobs made of many calls. Each can be run again after it was cut
 //! short and goes on where the registry stands.
 
+mod auctions;
 mod compare;
 mod held;
 mod load;
@@ -13,11 +14,12 @@ mod settle;
 mod settle_tests;
 mod wire;
 
+pub use auctions::announce_auctions;
 pub use held::{HeldTrade, TopUp, TopUpKind, TopUps};
 pub use load::{AccountNumbers, LoadOptions, LoadProgress, LoadReport, load_population};
 pub use plan::{DayPlan, SettleProgress, SettleReport, Stage};
 pub use settle::settle_day;
-pub use wire::{renumber, wire_trade, wire_trades};
+pub use wire::{renumber, renumber_day, wire_day_trade, wire_day_trades, wire_trade, wire_trades};
 
 use crate::amount::AmountError;
 use crate::error::ClientError;

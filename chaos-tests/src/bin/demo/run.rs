@@ -3,15 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{bail, ensure};
+use anyhow::{Context as _, bail, ensure};
 use registry_chaos_tests::cluster::{
     Cluster, ClusterPlan, Layout, Managed, repository_root, start_links,
 };
 use registry_chaos_tests::sample_day::SampleDay;
+use registry_client::workflow::load_population;
 
 use crate::console::{Console, grouped};
 use crate::history::History;
-use crate::{context, first_hour, kept, pledge, report, show, year_end};
+use crate::{context, first_hour, kept, pledge, report, show, year_end, years};
 
 /// Time for the links to end.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -112,16 +113,17 @@ async fn settle(
     let shown = history.shown().clone();
     let date = shown.figures.date.to_string();
     console.heading(&format!("The firms and trades of {date}, made from seed {}", settings.seed));
-    let day = SampleDay::make(shown.figures, settings.firms, settings.seed, &shown.instrument)?;
+    let day = SampleDay::make(shown.day(), settings.firms, settings.seed)?;
     let others = history.trades_behind(&date, day.trades().len())?;
     let day = day.beside(others);
     let firms = day.population().firms().len();
     console.say(&format!("  {} firms, {} trades", grouped(firms), grouped(day.trades().len())));
     let progress = std::cell::RefCell::new(&mut *console);
-    let loaded = day.load(&officers, RUN, |progress_now| {
+    let options = history.load_options(RUN).with_reserves_for_day(day.population(), day.trades());
+    let loaded = load_population(&officers, day.population(), &options, |progress_now| {
         progress.borrow_mut().progress("firms loaded", progress_now.done, progress_now.total);
     });
-    let loaded = loaded.await?;
+    let loaded = loaded.await.context("loading the firms")?;
 
     console.heading("The exchange streams the day, the registry clears and delivers it");
     let settled = day.settle(&registry, &exchange, &loaded.accounts, RUN, |now| {
@@ -147,6 +149,7 @@ async fn settle(
     if let Some([first, second, third]) = history.acts() {
         let close_fen = pledge::act(console, cluster, history, [first, second]).await?;
         year_end::act(console, cluster, history, third, close_fen).await?;
+        Box::pin(years::act(console, settings)).await?;
     }
     let elapsed_s = console.elapsed().as_secs_f64();
     console.say(&format!("\n{} written after {elapsed_s:.1} s.", path.display()));

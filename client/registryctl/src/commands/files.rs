@@ -2,21 +2,25 @@
 
 use std::fs::File;
 use std::io::{BufReader, BufWriter, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, bail};
 use registry_client::proto::Trade;
 use registry_client::sample::{
-    Population, SampleFileError, SampleTrade, read_trade_table, write_trades,
+    DayTrade, Population, SampleFileError, read_trade_table, write_day_trades,
 };
-use registry_client::workflow::wire_trade;
+use registry_client::workflow::wire_day_trade;
 use registry_tables::{Cell, Fault, Lines, Note, Sheet, Table, write_workbook};
 
 use super::notes;
 use crate::exit::{Advice, Place};
+use crate::language::say;
 
 /// Columns of written tables that hold no numbers.
 const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_at"];
+
+/// Files of office programs, which would not open what we wrote under such a name.
+const NEVER_WRITTEN: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "docx", "pdf"];
 
 /// A file's rows and where they stand.
 #[derive(Clone, Debug)]
@@ -57,13 +61,15 @@ fn told(notes: &[Note], path: &Path) -> Vec<String> {
 fn named(path: &Path, sheet: Option<&str>) -> String {
     let path = path.display();
     match sheet {
-        Some(sheet) => format!("{path}, sheet {sheet}"),
+        // No sentence that names a file translates its name.
+        Some(sheet) => say(&format!("{path}, sheet {sheet}")).into_owned(),
         None => path.to_string(),
     }
 }
 
 /// The error, with its place and what to do.
-fn misread(fault: Fault, path: &Path) -> Error {
+fn misread(mut fault: Fault, path: &Path) -> Error {
+    fault.place.file = Some(path.display().to_string());
     let (file, heading) = (named(path, fault.place.sheet.as_deref()), &fault.place.heading);
     let place = match fault.place.line {
         Some(line) if heading.is_empty() => format!("line {line} of {file}"),
@@ -74,24 +80,24 @@ fn misread(fault: Fault, path: &Path) -> Error {
     Error::new(fault).context(advice).context(Place(place))
 }
 
-pub(crate) fn trade_table(path: &Path) -> Result<Rows<SampleTrade>> {
+pub(crate) fn trade_table(path: &Path) -> Result<Rows<DayTrade>> {
     table(path, read_trade_table)
 }
 
-pub(crate) fn trades(path: &Path) -> Result<Vec<SampleTrade>> {
+pub(crate) fn trades(path: &Path) -> Result<Vec<DayTrade>> {
     Ok(trade_table(path)?.rows)
 }
 
 /// Trades whose account numbers are the registry's.
 pub(crate) fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
     let Rows { rows, lines, file, notes } = trade_table(path)?;
-    Ok(Rows { rows: rows.iter().map(wire_trade).collect(), lines, file, notes })
+    Ok(Rows { rows: rows.iter().map(wire_day_trade).collect(), lines, file, notes })
 }
 
 /// The only trade of a file.
 pub(crate) fn single_trade(path: &Path) -> Result<Trade> {
     match trades(path)?.as_slice() {
-        [trade] => Ok(wire_trade(trade)),
+        [trade] => Ok(wire_day_trade(trade)),
         trades => bail!("{} holds {} trades, exactly one is needed", path.display(), trades.len()),
     }
 }
@@ -111,8 +117,29 @@ pub(crate) fn write_population(path: &Path, population: &Population) -> Result<(
     write_table(path, "firms", |output| population.write(output))
 }
 
-pub(crate) fn write_trade_file(path: &Path, trades: &[SampleTrade]) -> Result<()> {
-    write_table(path, "trades", |output| write_trades(output, trades))
+pub(crate) fn write_trade_file(path: &Path, trades: &[DayTrade]) -> Result<()> {
+    write_table(path, "trades", |output| write_day_trades(output, trades))
+}
+
+pub(super) fn is_called(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|kind| kind.eq_ignore_ascii_case(extension))
+}
+
+/// The name of a file to write that is no workbook.
+pub(super) fn plain_name(text: &str) -> Result<PathBuf, String> {
+    match is_called(Path::new(text), "xlsx") {
+        true => Err("this command writes no workbook: choose a name without .xlsx".to_owned()),
+        false => table_name(text),
+    }
+}
+
+/// The name of a table to write.
+pub(super) fn table_name(text: &str) -> Result<PathBuf, String> {
+    let path = PathBuf::from(text);
+    match NEVER_WRITTEN.iter().find(|kind| is_called(&path, kind)) {
+        Some(kind) => Err(format!("this command writes no .{kind} file: choose another name")),
+        None => Ok(path),
+    }
 }
 
 /// Writes a table: CSV for programs, or a workbook for people if the file is called so.
@@ -122,7 +149,7 @@ fn write_table(
     write: impl FnOnce(&mut dyn Write) -> Result<(), SampleFileError>,
 ) -> Result<()> {
     let named = || path.display().to_string();
-    if !path.extension().is_some_and(|kind| kind.eq_ignore_ascii_case("xlsx")) {
+    if !is_called(path, "xlsx") {
         return write(&mut create(path)?).with_context(named);
     }
     let mut csv = Vec::new();
@@ -200,5 +227,23 @@ mod tests {
         let advice = error.downcast_ref::<Advice>().expect("advice");
         assert!(advice.0.starts_with("write a point before decimals"), "{advice}");
         assert!(error.downcast_ref::<Fault>().is_some() && exit::code(&error) == 1);
+        let asked = crate::advice::Asked { task: crate::task::Task::Read, role: String::new() };
+        let cell = &exit::as_json(&error, &asked)["cell"];
+        assert_eq!((&cell["file"], &cell["line"]), (&"day.xlsx".into(), &3.into()));
+        assert_eq!(cell["remedy"], advice.0);
+    }
+
+    #[test]
+    fn no_file_gets_the_name_of_a_kind_that_it_is_not() {
+        let cases = [
+            ("journal export --out j", "xlsx", "bin"),
+            ("failover report --out r", "XLSX", "json"),
+            ("generate-population --out p", "xls", "xlsx"),
+            ("cash instructions --out p", "pdf", "xlsx"),
+        ];
+        for (line, refused, taken) in cases {
+            let is_taken = |kind| crate::help::parse(format!("r {line}.{kind}").split(' ')).is_ok();
+            assert_eq!((is_taken(refused), is_taken(taken)), (false, true), "{line}");
+        }
     }
 }

@@ -6,11 +6,12 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::sample::{DEFAULT_INSTRUMENT, Population};
-use registry_client::workflow::{LoadOptions, load_population, renumber};
+use registry_client::workflow::{LoadOptions, load_population, renumber_day};
 
 use super::control::Checker;
 use super::{dry_run, files, progress};
 use crate::args::Global;
+use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 
 /// Fill an empty registry with banks, an instrument, firms, allowances and money.
@@ -20,7 +21,7 @@ pub(crate) struct LoadPopulation {
     #[arg(long)]
     population: PathBuf,
     /// Instrument that the firms hold, such as CEA-2020.
-    #[arg(long, default_value = DEFAULT_INSTRUMENT)]
+    #[arg(long, value_parser = instrument, default_value = DEFAULT_INSTRUMENT)]
     instrument: String,
     /// Price that the limits of the first trading day are computed from, in yuan per tonne: the
     /// previous close.
@@ -43,7 +44,7 @@ pub(crate) struct LoadPopulation {
     #[command(flatten)]
     checker: Checker,
     /// File to write, CSV or .xlsx: the same trades with the registry's account numbers, for `settle-day`.
-    #[arg(long, requires = "trades")]
+    #[arg(long, requires = "trades", value_parser = files::table_name)]
     trades_out: Option<PathBuf>,
 }
 
@@ -59,7 +60,7 @@ impl LoadPopulation {
         }
         let reference_price_fen = parse_fen(&self.reference_price).context("--reference-price")?;
         let mut options = LoadOptions::new(&self.run, reference_price_fen)
-            .with_reserves_for(&population, &trades);
+            .with_reserves_for_day(&population, &trades);
         options.instrument.clone_from(&self.instrument);
         options.in_flight = self.in_flight;
         options.keep_numbers = self.keep_numbers;
@@ -73,7 +74,7 @@ impl LoadPopulation {
             .await?;
         bar.finish();
         if let Some(path) = &self.trades_out {
-            files::write_trade_file(path, &renumber(&trades, &report.accounts)?)?;
+            files::write_trade_file(path, &renumber_day(&trades, &report.accounts)?)?;
         }
         let record = Record::default()
             .with("banks", report.banks)

@@ -1,12 +1,16 @@
 //! A file per command group.
 
 pub(crate) mod account;
+pub(crate) mod auction;
 pub(crate) mod audit;
 mod awaited;
 pub(crate) mod backup;
 pub(crate) mod bank;
+pub(crate) mod bank_consent;
 pub(crate) mod books;
+pub(crate) mod bridge;
 pub(crate) mod can_stop;
+pub(crate) mod carry_over;
 pub(crate) mod cash_flow;
 pub(crate) mod cluster;
 pub(crate) mod completion;
@@ -34,15 +38,19 @@ pub(crate) mod instructions;
 pub(crate) mod instrument;
 pub(crate) mod journal;
 pub(crate) mod load;
+pub(crate) mod lock;
 pub(crate) mod man;
 pub(crate) mod node;
 mod notes;
+pub(crate) mod offset;
 mod order;
+mod paging;
 pub(crate) mod parameter;
 pub(crate) mod pki;
 pub(crate) mod pledge;
 pub(crate) mod price;
 pub(crate) mod progress;
+pub(crate) mod publish;
 pub(crate) mod query;
 pub(crate) mod repo;
 pub(crate) mod row;
@@ -50,6 +58,7 @@ pub(crate) mod rules;
 pub(crate) mod runbook;
 pub(crate) mod settle_day;
 pub(crate) mod stop;
+mod trading_fees;
 mod whoami;
 
 use anyhow::Result;
@@ -70,6 +79,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Cluster(command) => Box::pin(command.run(global)).await?,
         Command::Failover(command) => Box::pin(command.run(global)).await?,
         Command::Backup(command) => Box::pin(command.run(global)).await?,
+        Command::Bridge(command) => Box::pin(command.run(global)).await?,
         Command::Drill(command) => Box::pin(command.run()).await?,
         Command::Account(command) => Box::pin(command.run(global)).await?,
         Command::Bank(command) => Box::pin(command.run(global)).await?,
@@ -82,12 +92,18 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Compliance(command) => Box::pin(command.run(global)).await?,
         Command::Parameter(command) => Box::pin(command.run(global)).await?,
         Command::Price(command) => Box::pin(command.run(global)).await?,
+        Command::Publish(command) => Box::pin(command.run(global)).await?,
         Command::Query(command) => Box::pin(command.run(global)).await?,
         Command::Journal(command) => Box::pin(command.run(global)).await?,
         Command::Events(command) => Box::pin(command.run(global)).await?,
         Command::Audit(command) => Box::pin(command.run(global)).await?,
         Command::Inclusive(command) => Box::pin(command.run(global)).await?,
         Command::Repo(command) => Box::pin(command.run(global)).await?,
+        Command::Auction(command) => Box::pin(command.run(global)).await?,
+        Command::Offset(command) => Box::pin(command.run(global)).await?,
+        Command::CarryOver(command) => Box::pin(command.run(global)).await?,
+        Command::Lock(command) => Box::pin(command.run(global)).await?,
+        Command::Consent(command) => Box::pin(command.run(global)).await?,
         Command::GeneratePopulation(command) => command.run()?,
         Command::GenerateDay(command) => command.run()?,
         Command::LoadPopulation(command) => Box::pin(command.run(global)).await?,

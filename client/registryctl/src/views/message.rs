@@ -16,7 +16,16 @@ use crate::language;
 use crate::output::Record;
 
 /// Messages whose fields stand among those of the message that has them.
-const AMONG_OTHERS: [&str; 3] = ["PledgeParties", "RepoTerms", "DailyLimits"];
+const AMONG_OTHERS: [&str; 8] = [
+    "PledgeParties",
+    "RepoTerms",
+    "DailyLimits",
+    "AuctionNotice",
+    "OffsetItem",
+    "CarryOverLimit",
+    "CarryOverFigures",
+    "EarlierTotals",
+];
 /// Numbers that may exceed what readers of JSON take for one.
 const LARGE: [&str; 2] = ["_tco2e", "_grams"];
 
@@ -25,7 +34,7 @@ static PROTOS: LazyLock<DescriptorPool> =
     LazyLock::new(|| DescriptorPool::decode(registry_proto::DESCRIPTORS).unwrap_or_default());
 
 /// These fields of a message, in this order. Of one that is not there, or not the caller's to
-/// see, people get nothing.
+/// see, people get nothing and programs no nought.
 pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
     let is_absent = is_absent(message);
     let Some(message) = described(message) else { return Record::default() };
@@ -34,6 +43,7 @@ pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
         let value = field.as_ref().map_or(Value::Null, |field| shown(&message, field));
         let word = field.as_ref().and_then(|field| word_told(&message, field));
         match (is_absent, word) {
+            (true, _) if value == 0 || value == "0" => record.with(*name, Value::Null),
             (true, _) => record.with_nothing(*name, value),
             (false, Some(word)) => record.with_words(*name, value, word.to_owned()),
             (false, None) => record.with(*name, value),

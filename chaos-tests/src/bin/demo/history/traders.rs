@@ -10,7 +10,7 @@ use registry_client::amount::format_fen;
 use registry_client::proto::{
     DepositRequest, Issuance, MoveHoldingRequest, Position, RegisterInstrumentRequest,
 };
-use registry_client::sample::{Firm, Population, SampleTrade};
+use registry_client::sample::{DayTrade, Firm, Population};
 use registry_client::workflow::{AccountNumbers, LoadOptions, load_population};
 
 use super::plan::{Days, Line};
@@ -25,8 +25,8 @@ pub(super) async fn open(
     days: &Days,
     first: &Line,
 ) -> anyhow::Result<AccountNumbers> {
-    let mut options = LoadOptions::new(RUN, first.figures.previous_close_fen);
-    options.instrument.clone_from(&first.instrument);
+    let mut options = LoadOptions::new(RUN, first.day.figures.previous_close_fen);
+    options.instrument.clone_from(&first.day.instrument);
     let accounts = load_population(officers, traders, &options, |_| {}).await?.accounts;
     let needs = needs(days, |trade| {
         (trade.buyer_account, trade.seller_account, trade.quantity_tco2e * trade.price_fen)
@@ -51,10 +51,10 @@ pub(super) async fn supply(
     days: &Days,
     first: &Line,
 ) -> anyhow::Result<()> {
-    let instrument = &first.instrument;
+    let instrument = &first.day.instrument;
     let request = RegisterInstrumentRequest {
         instrument: instrument.clone(),
-        reference_price_yuan: format_fen(first.figures.previous_close_fen),
+        reference_price_yuan: format_fen(first.day.figures.previous_close_fen),
         ..Default::default()
     };
     match officers.maker().register_instrument(request).await {
@@ -98,7 +98,7 @@ fn each<'a>(
 
 /// What each firm must start with, if what it gets on a day serves from the next day on. `moves`
 /// says who gives, who gets, and how much.
-fn needs(days: &Days, moves: impl Fn(&SampleTrade) -> (u64, u64, i64)) -> BTreeMap<u64, i64> {
+fn needs(days: &Days, moves: impl Fn(&DayTrade) -> (u64, u64, i64)) -> BTreeMap<u64, i64> {
     let (mut needs, mut given) = (BTreeMap::<u64, i64>::new(), BTreeMap::<u64, i64>::new());
     for lines in days.values() {
         let moved = lines.iter().flat_map(|line| &line.trades).map(&moves);
