@@ -40,8 +40,8 @@ const SESSIONS: usize = 8;
 ///
 /// A read that has no answer after 0.3 s is asked of a second node as well, and the first
 /// answer counts; a write never is. A node that kept a caller waiting is asked last for
-/// 10 s. A connection on which nothing comes is asked every 2 s whether it lives, also
-/// while nobody calls, and is given up after 3 s more.
+/// 10 s, unless all others name it as their leader. A connection on which nothing comes is
+/// asked every 2 s whether it lives, also while nobody calls, and is given up after 3 s more.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     /// Client addresses as `host:port`, the nearest first.

@@ -114,8 +114,20 @@ struct Met {
     could_not_lead: bool,
     /// The node has no quorum, and its own state lacks what was asked for.
     lacked_it: bool,
+    /// Of a node that was silent: how many more answers must name it before it is asked again.
+    names_missing: Option<usize>,
     at: Instant,
     cause: String,
+}
+
+/// What becomes of an answer that names a leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Hint {
+    Followed,
+    /// It was silent, and may only have been slow: the other nodes are asked whom they name.
+    Checked,
+    /// It is gone or cut off. Who names it does not know that yet, or is cut off with it.
+    Doubted,
 }
 
 impl<'a> Attempts<'a> {
@@ -257,6 +269,8 @@ impl<'a> Attempts<'a> {
             cause,
         };
         self.retry(attempt, retry);
+        let others = self.connector.endpoints().len().saturating_sub(1);
+        self.met.entry(attempt.node).and_modify(|met| met.names_missing = Some(others));
     }
 
     /// A stream moved on: its time starts anew, and what is known was answered.
@@ -281,23 +295,36 @@ impl<'a> Attempts<'a> {
         self.outcome_unknown |= !retry.not_applied;
         let Retry { reach, cannot_lead: could_not_lead, lacks_it: lacked_it, cause, .. } = retry;
         let at = Instant::now();
-        self.met.insert(attempt.node, Met { reach, could_not_lead, lacked_it, at, cause });
-        let hint = retry.leader_address.as_deref().filter(|address| !self.leads_nobody(address));
-        let named = !retry.same_node && self.connector.turn(self.route, attempt.node, hint);
+        let met = Met { reach, could_not_lead, lacked_it, names_missing: None, at, cause };
+        self.met.insert(attempt.node, met);
+        let leader = retry.leader_address.as_deref();
+        let hint = leader.map(|address| self.weigh(address));
+        let leader = leader.filter(|_| hint == Some(Hint::Followed));
+        let named = !retry.same_node && self.connector.turn(self.route, attempt.node, leader);
         // The first hint is followed at once; two nodes that name each other wait. Whose
         // certificate is refused asks every node once, without a pause.
-        let at_once = (named && !self.followed) || reach == Reach::OtherCertificates;
+        let at_once = (named && !self.followed)
+            || hint == Some(Hint::Checked)
+            || reach == Reach::OtherCertificates;
         self.wait = if at_once { Duration::ZERO } else { self.backoff.next_wait() };
         self.followed = named && !self.followed;
     }
 
-    /// Whether this call has just seen that the node cannot lead: it is gone, silent or
-    /// cut off. Who names it does not know that yet, or is cut off with it.
-    fn leads_nobody(&self, address: &str) -> bool {
-        let nodes = self.connector.endpoints();
-        let tried = nodes.iter().position(|node| node == address);
-        let met = tried.and_then(|node| self.met.get(&node));
-        met.is_some_and(|met| met.could_not_lead && met.at.elapsed() < DOUBT)
+    /// Holds a named leader against what this call has just seen of it.
+    fn weigh(&mut self, address: &str) -> Hint {
+        let tried = self.connector.endpoints().iter().position(|node| node == address);
+        let met = tried.and_then(|node| self.met.get_mut(&node));
+        let Some(met) = met.filter(|met| met.could_not_lead && met.at.elapsed() < DOUBT) else {
+            return Hint::Followed;
+        };
+        match &mut met.names_missing {
+            None => Hint::Doubted,
+            Some(0 | 1) => Hint::Followed,
+            Some(missing) => {
+                *missing -= 1;
+                Hint::Checked
+            }
+        }
     }
 
     fn deadline_error(&self) -> ClientError {

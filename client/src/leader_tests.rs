@@ -174,6 +174,36 @@ async fn nodes_that_are_cut_off_together_do_not_keep_a_caller() {
     assert_eq!((cut_off.asked().len(), follower.asked().len()), (1, 1));
 }
 
+/// Whom a write goes to, of four nodes, after the first was silent and while each of the
+/// others names a leader. Nobody is called.
+async fn asked_after_silence(names: [usize; 4], attempts: usize) -> Vec<usize> {
+    let addresses = [1, 2, 3, 4].map(|port| format!("127.0.0.1:{port}"));
+    let connector = Connector::plaintext(&addresses, Duration::from_secs(3_600));
+    let mut call = Attempts::new(&connector, Call::write("open_account", "a"), Route::Leader);
+    let first = call.next().await.expect("there is time");
+    call.silent(&first);
+    let mut asked = Vec::new();
+    for _ in 0..attempts {
+        let attempt = call.next().await.expect("there is time");
+        asked.push(attempt.node);
+        call.failed(&attempt, &not_leader(&addresses[names[attempt.node]])).expect("it goes on");
+    }
+    asked
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leader_that_was_slow_once_is_asked_again_as_soon_as_all_others_name_it() {
+    let began = tokio::time::Instant::now();
+    assert_eq!(asked_after_silence([0; 4], 4).await, [1, 2, 3, 0]);
+    assert!(began.elapsed() < Duration::from_millis(50), "paused for {:?}", began.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_silent_leader_is_not_asked_again_before_one_that_another_node_names() {
+    assert_eq!(asked_after_silence([0, 0, 3, 3], 3).await, [1, 2, 3]);
+    assert_eq!(asked_after_silence([0, 3, 0, 3], 2).await, [1, 3]);
+}
+
 /// A node without a quorum that was asked for an old answer.
 async fn unknowing() -> FakeNode {
     let metadata = [("outcome", "not_applied"), ("own_reason", "UNKNOWN_ACCOUNT")];
