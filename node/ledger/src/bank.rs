@@ -3,7 +3,7 @@
 use crate::account::overflow;
 use crate::cash::{OwnMoney, positive_amount};
 use crate::codec::Problem;
-use crate::journal::{CashPosition, CashPot, EventKind, Posting};
+use crate::journal::{CashControl, CashPosition, EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::{Table, record};
@@ -199,5 +199,5 @@ impl Ledger {
 /// The other side of money that comes into the market.
 pub(crate) fn from_outside(bank: BankId, amount: Fen) -> Posting {
     let amount = Fen(amount.0.saturating_neg());
-    Posting::CashPot { bank, pot: CashPot::Deposited, amount }
+    Posting::CashControl { bank, control: CashControl::Deposited, amount }
 }

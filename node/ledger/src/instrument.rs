@@ -2,7 +2,7 @@
 
 use crate::account::{overflow, positive_quantity};
 use crate::amount::format_price;
-use crate::journal::{EventKind, GoodsPot, Position, Posting};
+use crate::journal::{EventKind, GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
@@ -136,5 +136,5 @@ impl Ledger {
 /// The other side of units that an issuance creates.
 pub(crate) fn from_issuance(instrument: InstrumentCode, quantity: Quantity) -> Posting {
     let quantity = Quantity(quantity.0.saturating_neg());
-    Posting::GoodsPot { instrument, pot: GoodsPot::Issued, quantity }
+    Posting::GoodsControl { instrument, control: GoodsControl::Issued, quantity }
 }

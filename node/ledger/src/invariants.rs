@@ -155,7 +155,7 @@ impl Ledger {
             let ControlAccounts { fees, reserve, suspense, withdrawn } = bank.own.control_accounts;
             ensure(bank.own.control_accounts.is_sound() && bank.proceeds.0 >= 0, || {
                 format!(
-                    "bank {} has Pots {{ fees: {fees:?}, reserve: {reserve:?}, \
+                    "bank {} has control accounts {{ fees: {fees:?}, reserve: {reserve:?}, \
                      suspense: {suspense:?}, withdrawn: {withdrawn:?} }}",
                     id.0
                 )

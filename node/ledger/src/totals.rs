@@ -2,7 +2,7 @@
 //! up millions of accounts to be told.
 
 use crate::compliance::Retired;
-use crate::journal::GoodsPot;
+use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::receipt::Holding;
 use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
@@ -62,7 +62,7 @@ pub struct InstrumentTotals {
     /// The same by position.
     pub positions: Holding,
     /// What is in the control accounts; what was issued as less than nothing.
-    pub control_accounts: Vec<(GoodsPot, Quantity)>,
+    pub control_accounts: Vec<(GoodsControl, Quantity)>,
     /// Last close, or the reference price before the first.
     pub last_close: Price,
     /// Day of the last close; `None` before the first.
@@ -101,16 +101,17 @@ impl Ledger {
         &self,
         code: InstrumentCode,
         issued: Quantity,
-    ) -> Vec<(GoodsPot, Quantity)> {
+    ) -> Vec<(GoodsControl, Quantity)> {
         let Retired { surrendered, cancelled, carried_out, recalled } =
             self.compliance.retired(code);
         let gone = [
-            (GoodsPot::Surrendered, surrendered),
-            (GoodsPot::Cancelled, cancelled),
-            (GoodsPot::CarriedOut, carried_out),
-            (GoodsPot::Recalled, recalled),
+            (GoodsControl::Surrendered, surrendered),
+            (GoodsControl::Cancelled, cancelled),
+            (GoodsControl::CarriedOut, carried_out),
+            (GoodsControl::Recalled, recalled),
         ];
-        let mut control_accounts = vec![(GoodsPot::Issued, Quantity(issued.0.saturating_neg()))];
+        let mut control_accounts =
+            vec![(GoodsControl::Issued, Quantity(issued.0.saturating_neg()))];
         control_accounts.extend(gone.into_iter().filter(|(_, quantity)| *quantity != Quantity(0)));
         control_accounts
     }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use registry_ledger::PledgeRef;
 use registry_ledger::amount::format_yuan;
 use registry_ledger::journal::{
-    CashPosition, CashPot, Event, EventKind as Ledger, GoodsPot, Position, Posting,
+    CashControl, CashPosition, Event, EventKind as Ledger, GoodsControl, Position, Posting,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::event::What;
@@ -273,18 +273,20 @@ pub(super) fn posting(posting: &Posting) -> proto::Posting {
                 quantity_tco2e: quantity.0,
             })
         }
-        Posting::GoodsPot { instrument, pot, quantity } => Line::GoodsPot(proto::GoodsPotPosting {
-            instrument: instrument.to_string(),
-            pot: match pot {
-                GoodsPot::Issued => proto::GoodsPot::Issued,
-                GoodsPot::Surrendered => proto::GoodsPot::Surrendered,
-                GoodsPot::Cancelled => proto::GoodsPot::Cancelled,
-                GoodsPot::CarriedOut => proto::GoodsPot::CarriedOut,
-                GoodsPot::Recalled => proto::GoodsPot::Recalled,
-            }
-            .into(),
-            quantity_tco2e: quantity.0,
-        }),
+        Posting::GoodsControl { instrument, control, quantity } => {
+            Line::GoodsPot(proto::GoodsPotPosting {
+                instrument: instrument.to_string(),
+                pot: match control {
+                    GoodsControl::Issued => proto::GoodsPot::Issued,
+                    GoodsControl::Surrendered => proto::GoodsPot::Surrendered,
+                    GoodsControl::Cancelled => proto::GoodsPot::Cancelled,
+                    GoodsControl::CarriedOut => proto::GoodsPot::CarriedOut,
+                    GoodsControl::Recalled => proto::GoodsPot::Recalled,
+                }
+                .into(),
+                quantity_tco2e: quantity.0,
+            })
+        }
         Posting::Cash { account, bank, position, amount } => Line::Cash(proto::CashPosting {
             account_id: account.0.into(),
             bank_id: bank.0.into(),
@@ -295,16 +297,16 @@ pub(super) fn posting(posting: &Posting) -> proto::Posting {
             .into(),
             amount_yuan: format_yuan(amount),
         }),
-        Posting::CashPot { bank, pot, amount } => Line::CashPot(proto::CashPotPosting {
+        Posting::CashControl { bank, control, amount } => Line::CashPot(proto::CashPotPosting {
             bank_id: bank.0.into(),
-            pot: match pot {
-                CashPot::Deposited => proto::CashPot::Deposited,
-                CashPot::Interbank => proto::CashPot::Interbank,
-                CashPot::Fees => proto::CashPot::Fees,
-                CashPot::Reserve => proto::CashPot::Reserve,
-                CashPot::Suspense => proto::CashPot::Suspense,
-                CashPot::Withdrawn => proto::CashPot::Withdrawn,
-                CashPot::Proceeds => proto::CashPot::Proceeds,
+            pot: match control {
+                CashControl::Deposited => proto::CashPot::Deposited,
+                CashControl::Interbank => proto::CashPot::Interbank,
+                CashControl::Fees => proto::CashPot::Fees,
+                CashControl::Reserve => proto::CashPot::Reserve,
+                CashControl::Suspense => proto::CashPot::Suspense,
+                CashControl::Withdrawn => proto::CashPot::Withdrawn,
+                CashControl::Proceeds => proto::CashPot::Proceeds,
             }
             .into(),
             amount_yuan: format_yuan(amount),

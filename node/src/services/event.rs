@@ -340,11 +340,11 @@ fn shown(stored: StoredEvent, wanted: Wanted) -> Result<proto::Event, CorruptRec
         (Own::Account(own), Posting::Goods { account, .. } | Posting::Cash { account, .. }) => {
             *account == own
         }
-        (Own::Bank(own), Posting::Cash { bank, .. } | Posting::CashPot { bank, .. }) => {
+        (Own::Bank(own), Posting::Cash { bank, .. } | Posting::CashControl { bank, .. }) => {
             *bank == own
         }
-        (Own::Account(_), Posting::GoodsPot { .. } | Posting::CashPot { .. })
-        | (Own::Bank(_), Posting::Goods { .. } | Posting::GoodsPot { .. }) => false,
+        (Own::Account(_), Posting::GoodsControl { .. } | Posting::CashControl { .. })
+        | (Own::Bank(_), Posting::Goods { .. } | Posting::GoodsControl { .. }) => false,
     });
     Ok(encode_event::event(&event, Vec::new()))
 }

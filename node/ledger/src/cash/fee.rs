@@ -2,10 +2,13 @@
 
 use std::ops::Bound;
 
-use super::{AMOUNT, ControlAccounts, into_pot, less_in, minus, out_of_pot, plus, positive_amount};
+use super::{
+    AMOUNT, ControlAccounts, into_control_account, less_in, minus, out_of_control_account, plus,
+    positive_amount,
+};
 use crate::account::overflow;
 use crate::amount::format_yuan;
-use crate::journal::{CashPosition, CashPot, EventKind, Posting};
+use crate::journal::{CashControl, CashPosition, EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::parameters::Percent;
@@ -94,7 +97,7 @@ impl Ledger {
         self.set_control_accounts(bank, control_accounts);
         let postings = vec![
             less_in(account, bank, CashPosition::Available, amount),
-            into_pot(bank, CashPot::Fees, amount),
+            into_control_account(bank, CashControl::Fees, amount),
         ];
         Ok((after, postings))
     }
@@ -108,12 +111,12 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         self.require_rules(REAL_MARKET)?;
-        let mut pots = self.known_bank(bank, "bank_id")?.own.control_accounts;
+        let mut controls = self.known_bank(bank, "bank_id")?.own.control_accounts;
         positive_amount(amount)?;
         text::check_line(document, "document")?;
-        let (pot, there) = match from_reserve {
-            true => (CashPot::Reserve, &mut pots.reserve),
-            false => (CashPot::Fees, &mut pots.fees),
+        let (control, there) = match from_reserve {
+            true => (CashControl::Reserve, &mut controls.reserve),
+            false => (CashControl::Fees, &mut controls.fees),
         };
         if *there < amount {
             let message = format!(
@@ -125,12 +128,14 @@ impl Ledger {
             return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
         }
         *there = minus(*there, amount)?;
-        pots.withdrawn = plus(pots.withdrawn, amount)?;
+        controls.withdrawn = plus(controls.withdrawn, amount)?;
 
-        self.set_control_accounts(bank, pots);
-        let postings =
-            vec![out_of_pot(bank, pot, amount), into_pot(bank, CashPot::Withdrawn, amount)];
+        self.set_control_accounts(bank, controls);
+        let postings = vec![
+            out_of_control_account(bank, control, amount),
+            into_control_account(bank, CashControl::Withdrawn, amount),
+        ];
         self.record(EventKind::PaidOut { document: document.to_owned() }, postings);
-        Ok(Receipt::ControlAccounts(bank, pots))
+        Ok(Receipt::ControlAccounts(bank, controls))
     }
 }

@@ -12,7 +12,7 @@ mod withdrawal;
 
 use crate::account::overflow;
 use crate::amount::format_yuan;
-use crate::journal::{CashPosition, CashPot, Posting};
+use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::CashBalance;
 use crate::records::record;
@@ -78,7 +78,7 @@ impl ControlAccounts {
     /// Every control account holds at least nothing.
     pub(crate) fn is_sound(&self) -> bool {
         let Self { fees, reserve, suspense, withdrawn } = *self;
-        [fees, reserve, suspense, withdrawn].iter().all(|pot| pot.0 >= 0)
+        [fees, reserve, suspense, withdrawn].iter().all(|control| control.0 >= 0)
     }
 }
 
@@ -188,13 +188,13 @@ pub(crate) fn less_in(
 }
 
 /// More money in a control account.
-pub(crate) fn into_pot(bank: BankId, pot: CashPot, amount: Fen) -> Posting {
-    Posting::CashPot { bank, pot, amount }
+pub(crate) fn into_control_account(bank: BankId, control: CashControl, amount: Fen) -> Posting {
+    Posting::CashControl { bank, control, amount }
 }
 
 /// Less of it.
-pub(crate) fn out_of_pot(bank: BankId, pot: CashPot, amount: Fen) -> Posting {
-    into_pot(bank, pot, negative(amount))
+pub(crate) fn out_of_control_account(bank: BankId, control: CashControl, amount: Fen) -> Posting {
+    into_control_account(bank, control, negative(amount))
 }
 
 fn negative(amount: Fen) -> Fen {

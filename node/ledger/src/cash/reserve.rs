@@ -3,10 +3,13 @@
 
 use std::ops::Bound;
 
-use super::{AMOUNT, ControlAccounts, into_pot, less_in, minus, more_in, out_of_pot, plus};
+use super::{
+    AMOUNT, ControlAccounts, into_control_account, less_in, minus, more_in, out_of_control_account,
+    plus,
+};
 use crate::amount::format_yuan;
 use crate::bank::from_outside;
-use crate::journal::{CashPosition, CashPot, EventKind};
+use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
@@ -49,7 +52,10 @@ impl Ledger {
 
         self.set_deposited(bank, deposited);
         self.set_control_accounts(bank, control_accounts);
-        let postings = vec![into_pot(bank, CashPot::Reserve, amount), from_outside(bank, amount)];
+        let postings = vec![
+            into_control_account(bank, CashControl::Reserve, amount),
+            from_outside(bank, amount),
+        ];
         self.record(EventKind::ReserveFunded { document: document.to_owned() }, postings);
         Ok(Receipt::ControlAccounts(bank, control_accounts))
     }
@@ -73,7 +79,7 @@ impl Ledger {
         self.set_claim(account, bank, claim);
         self.set_status(date, place, TradeStatus::Covered);
         let postings = vec![
-            out_of_pot(bank, CashPot::Reserve, shortfall),
+            out_of_control_account(bank, CashControl::Reserve, shortfall),
             more_in(account, bank, CashPosition::Available, shortfall),
         ];
         let document = document.to_owned();
@@ -120,7 +126,7 @@ impl Ledger {
         self.set_claim(account, bank, claim);
         let postings = vec![
             less_in(account, bank, CashPosition::Available, amount),
-            into_pot(bank, CashPot::Reserve, amount),
+            into_control_account(bank, CashControl::Reserve, amount),
         ];
         self.record(EventKind::ReserveRepaid { claim }, postings);
         Ok(Receipt::Repaid { bank, balance, claim })

@@ -1,10 +1,13 @@
 //! Money that arrived without an owner who is known: taken in, given to its
 //! owner, or sent back.
 
-use super::{AMOUNT, ControlAccounts, into_pot, minus, more_in, out_of_pot, plus, positive_amount};
+use super::{
+    AMOUNT, ControlAccounts, into_control_account, minus, more_in, out_of_control_account, plus,
+    positive_amount,
+};
 use crate::amount::format_yuan;
 use crate::bank::from_outside;
-use crate::journal::{CashPosition, CashPot, EventKind};
+use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -28,7 +31,10 @@ impl Ledger {
 
         self.set_deposited(bank, deposited);
         self.set_control_accounts(bank, control_accounts);
-        let postings = vec![into_pot(bank, CashPot::Suspense, amount), from_outside(bank, amount)];
+        let postings = vec![
+            into_control_account(bank, CashControl::Suspense, amount),
+            from_outside(bank, amount),
+        ];
         self.record(EventKind::SuspenseDeposited { reference: reference.to_owned() }, postings);
         Ok(Receipt::ControlAccounts(bank, control_accounts))
     }
@@ -48,7 +54,7 @@ impl Ledger {
         self.set_control_accounts(bank, control_accounts);
         self.set_cash(account, bank, after);
         let postings = vec![
-            out_of_pot(bank, CashPot::Suspense, amount),
+            out_of_control_account(bank, CashControl::Suspense, amount),
             more_in(account, bank, CashPosition::Available, amount),
         ];
         self.record(EventKind::SuspenseAllocated { document: document.to_owned() }, postings);
@@ -70,8 +76,8 @@ impl Ledger {
 
         self.set_control_accounts(bank, control_accounts);
         let postings = vec![
-            out_of_pot(bank, CashPot::Suspense, amount),
-            into_pot(bank, CashPot::Withdrawn, amount),
+            out_of_control_account(bank, CashControl::Suspense, amount),
+            into_control_account(bank, CashControl::Withdrawn, amount),
         ];
         self.record(EventKind::SuspenseReturned { document: document.to_owned() }, postings);
         Ok(Receipt::ControlAccounts(bank, control_accounts))

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{ControlAccounts, OpenWithdrawal, into_pot, less_in, minus, more_in, plus};
+use super::{ControlAccounts, OpenWithdrawal, into_control_account, less_in, minus, more_in, plus};
 use crate::account::overflow;
-use crate::journal::{CashPosition, CashPot, EventKind};
+use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::{Removable, Table, record};
@@ -167,7 +167,7 @@ impl Ledger {
         self.set_control_accounts(bank, control_accounts);
         let postings = vec![
             less_in(account, bank, CashPosition::PendingOut, amount),
-            into_pot(bank, CashPot::Withdrawn, amount),
+            into_control_account(bank, CashControl::Withdrawn, amount),
         ];
         self.record(EventKind::WithdrawalConfirmed { withdrawal: number }, postings);
         Ok(Receipt::Withdrawal(withdrawal, after))

@@ -2,10 +2,10 @@
 //! too much.
 
 use super::{
-    Allocation, AllocationKind, ComplianceReceipt, EntryFilter, ProvinceCode, QUANTITY, into_pot,
-    less_of, minus, more_of, plus,
+    Allocation, AllocationKind, ComplianceReceipt, EntryFilter, ProvinceCode, QUANTITY,
+    into_control_account, less_of, minus, more_of, plus,
 };
-use crate::journal::{EventKind, GoodsPot, Position};
+use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
@@ -80,7 +80,7 @@ impl Ledger {
         self.retire(instrument, quantity);
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
-            into_pot(instrument, GoodsPot::Recalled, quantity),
+            into_control_account(instrument, GoodsControl::Recalled, quantity),
         ];
         let allocation = self.note_allocation(Allocation {
             number: self.compliance.allocations.next(),

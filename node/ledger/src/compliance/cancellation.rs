@@ -1,7 +1,7 @@
 //! Voluntary cancellation: for good, and for everybody to see.
 
-use super::{Cancellation, ComplianceReceipt, into_pot, less_of, minus};
-use crate::journal::{EventKind, GoodsPot, Position};
+use super::{Cancellation, ComplianceReceipt, into_control_account, less_of, minus};
+use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
@@ -39,7 +39,7 @@ impl Ledger {
         self.put(record::Cancellation(number), cancellation.clone());
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
-            into_pot(instrument, GoodsPot::Cancelled, quantity),
+            into_control_account(instrument, GoodsControl::Cancelled, quantity),
         ];
         let (beneficiary, reason) = (beneficiary.to_owned(), reason.to_owned());
         let what = EventKind::UnitsCancelled { cancellation: number, beneficiary, reason };

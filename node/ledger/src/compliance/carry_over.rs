@@ -7,12 +7,12 @@
 
 use super::{
     CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY, Sector,
-    into_pot, less_of, minus, more_of, plus,
+    into_control_account, less_of, minus, more_of, plus,
 };
 use crate::account::{overflow, positive_quantity};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::instrument::from_issuance;
-use crate::journal::{EventKind, GoodsPot, Position};
+use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
@@ -94,7 +94,7 @@ impl Ledger {
         self.put(record::CarryOver(number), carry_over.clone());
         let postings = vec![
             less_of(account, from, Position::Registered, quantity),
-            into_pot(from, GoodsPot::CarriedOut, quantity),
+            into_control_account(from, GoodsControl::CarriedOut, quantity),
             more_of(account, to, Position::Registered, quantity),
             from_issuance(to, quantity),
         ];

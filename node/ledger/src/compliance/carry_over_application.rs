@@ -7,10 +7,10 @@ use super::carry_over::check_vintages;
 use super::carry_over_limit::check_count;
 use super::{
     CarryOver, CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState, QUANTITY,
-    into_pot, less_of, more_of, plus,
+    into_control_account, less_of, more_of, plus,
 };
 use crate::instrument::from_issuance;
-use crate::journal::{EventKind, GoodsPot, Position};
+use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
@@ -200,7 +200,7 @@ impl Ledger {
         });
         let postings = vec![
             less_of(account, from, Position::PendingOut, quantity),
-            into_pot(from, GoodsPot::CarriedOut, quantity),
+            into_control_account(from, GoodsControl::CarriedOut, quantity),
             more_of(account, to, Position::Registered, quantity),
             from_issuance(to, quantity),
         ];

@@ -6,9 +6,9 @@
 use super::surrender::require_allowance;
 use super::{
     Allocation, AllocationKind, ComplianceReceipt, ComplianceYear, Giver, ProvinceCode, QUANTITY,
-    Surrender, SurrenderState, into_pot, less_of, minus, more_of, plus,
+    Surrender, SurrenderState, into_control_account, less_of, minus, more_of, plus,
 };
-use crate::journal::{EventKind, GoodsPot, Position};
+use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
@@ -61,7 +61,7 @@ impl Ledger {
         self.retire(instrument, quantity);
         let mut postings = vec![
             less_of(own, instrument, Position::Registered, withheld),
-            into_pot(instrument, GoodsPot::Surrendered, quantity),
+            into_control_account(instrument, GoodsControl::Surrendered, quantity),
         ];
         let mut allocation = 0;
         if surplus.0 > 0 {

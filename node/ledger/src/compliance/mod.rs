@@ -34,7 +34,7 @@ mod types;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::account::{overflow, positive_quantity};
-use crate::journal::{GoodsPot, Position, Posting};
+use crate::journal::{GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
@@ -219,14 +219,19 @@ impl Ledger {
 }
 
 impl Compliance {
-    fn note_retired(&mut self, instrument: InstrumentCode, pot: GoodsPot, quantity: Quantity) {
+    fn note_retired(
+        &mut self,
+        instrument: InstrumentCode,
+        control: GoodsControl,
+        quantity: Quantity,
+    ) {
         let retired = self.retired.entry(instrument).or_default();
-        let sum = match pot {
-            GoodsPot::Surrendered => &mut retired.surrendered,
-            GoodsPot::Cancelled => &mut retired.cancelled,
-            GoodsPot::CarriedOut => &mut retired.carried_out,
-            GoodsPot::Recalled => &mut retired.recalled,
-            GoodsPot::Issued => return,
+        let sum = match control {
+            GoodsControl::Surrendered => &mut retired.surrendered,
+            GoodsControl::Cancelled => &mut retired.cancelled,
+            GoodsControl::CarriedOut => &mut retired.carried_out,
+            GoodsControl::Recalled => &mut retired.recalled,
+            GoodsControl::Issued => return,
         };
         // At most what was issued.
         *sum = sum.checked_add(quantity).unwrap_or_default();
@@ -271,6 +276,10 @@ pub(crate) fn less_of(
 }
 
 /// More tonnes in a control account.
-fn into_pot(instrument: InstrumentCode, pot: GoodsPot, quantity: Quantity) -> Posting {
-    Posting::GoodsPot { instrument, pot, quantity }
+fn into_control_account(
+    instrument: InstrumentCode,
+    control: GoodsControl,
+    quantity: Quantity,
+) -> Posting {
+    Posting::GoodsControl { instrument, control, quantity }
 }

@@ -8,7 +8,7 @@ use super::{
     CarryOverApplication, CarryOverState, Compliance, InstructionState, Offset, OffsetInstruction,
 };
 use crate::codec::{Problem, Reader, Writer, known};
-use crate::journal::GoodsPot;
+use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::{FORMAT, Marked, Record, Table, record};
@@ -132,7 +132,7 @@ macro_rules! books {
 books! {
     Allocation: allocations, |all, _, entry| {
         if entry.kind == AllocationKind::Recall {
-            all.note_retired(entry.instrument, GoodsPot::Recalled, entry.quantity);
+            all.note_retired(entry.instrument, GoodsControl::Recalled, entry.quantity);
         }
     };
     Emissions: emissions, |all, _, entry| {
@@ -144,13 +144,13 @@ books! {
         all.count_surrender(entry);
     };
     Cancellation: cancellations, |all, _, entry| {
-        all.note_retired(entry.instrument, GoodsPot::Cancelled, entry.quantity);
+        all.note_retired(entry.instrument, GoodsControl::Cancelled, entry.quantity);
     };
     CarryOver: carry_overs, |all, _, entry| {
         let sum = all.carried_into.entry((entry.account, entry.to)).or_default();
         // At most what was issued.
         *sum = sum.checked_add(entry.quantity).unwrap_or_default();
-        all.note_retired(entry.from, GoodsPot::CarriedOut, entry.quantity);
+        all.note_retired(entry.from, GoodsControl::CarriedOut, entry.quantity);
     };
     Offset: offsets, |all, _, entry| {
         all.offsets_by_reference.insert(entry.item.reference.clone(), entry.number);

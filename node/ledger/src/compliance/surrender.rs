@@ -3,9 +3,9 @@
 
 use super::{
     Compliance, ComplianceReceipt, ComplianceYear, Means, ProvinceCode, QUANTITY, Surrender,
-    SurrenderState, YearLine, help, into_pot, less_of, minus, more_of, plus,
+    SurrenderState, YearLine, help, into_control_account, less_of, minus, more_of, plus,
 };
-use crate::journal::{EventKind, GoodsPot, Position};
+use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
@@ -68,7 +68,7 @@ impl Ledger {
         self.retire(instrument, quantity);
         let postings = vec![
             less_of(holder, instrument, Position::PendingOut, quantity),
-            into_pot(instrument, GoodsPot::Surrendered, quantity),
+            into_control_account(instrument, GoodsControl::Surrendered, quantity),
         ];
         let what = match open.helper() {
             None => EventKind::SurrenderApproved { surrender: number },
@@ -281,7 +281,7 @@ impl Compliance {
             SurrenderState::Approved => {
                 more(&mut line.surrendered, instrument, quantity);
                 if surrender.offset().is_none() {
-                    self.note_retired(instrument, GoodsPot::Surrendered, quantity);
+                    self.note_retired(instrument, GoodsControl::Surrendered, quantity);
                 }
             }
             SurrenderState::Declined | SurrenderState::Asked => {}

@@ -60,7 +60,7 @@ impl AccountBalances {
                     self.cash.remove(&bank);
                 }
             }
-            Posting::GoodsPot { .. } | Posting::CashPot { .. } => {}
+            Posting::GoodsControl { .. } | Posting::CashControl { .. } => {}
         }
         Ok(())
     }
@@ -83,10 +83,10 @@ fn part_of(holding: &mut Holding, position: Position) -> &mut Quantity {
 
 fn opposite(mut posting: Posting) -> Posting {
     match &mut posting {
-        Posting::Goods { quantity, .. } | Posting::GoodsPot { quantity, .. } => {
+        Posting::Goods { quantity, .. } | Posting::GoodsControl { quantity, .. } => {
             *quantity = Quantity(quantity.0.saturating_neg());
         }
-        Posting::Cash { amount, .. } | Posting::CashPot { amount, .. } => {
+        Posting::Cash { amount, .. } | Posting::CashControl { amount, .. } => {
             *amount = Fen(amount.0.saturating_neg());
         }
     }

@@ -30,7 +30,7 @@ pub(super) fn own(postings: Vec<Posting>, account: AccountId) -> Vec<Posting> {
     let mut postings = postings;
     postings.retain(|posting| match posting {
         Posting::Goods { account: of, .. } | Posting::Cash { account: of, .. } => *of == account,
-        Posting::GoodsPot { .. } | Posting::CashPot { .. } => false,
+        Posting::GoodsControl { .. } | Posting::CashControl { .. } => false,
     });
     postings
 }

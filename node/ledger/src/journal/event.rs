@@ -1038,14 +1038,14 @@ impl Event {
                         subjects.push(Subject::Account(account));
                         subjects.push(Subject::Instrument(instrument));
                     }
-                    Posting::GoodsPot { instrument, .. } => {
+                    Posting::GoodsControl { instrument, .. } => {
                         subjects.push(Subject::Instrument(instrument));
                     }
                     Posting::Cash { account, bank, .. } => {
                         subjects.push(Subject::Account(account));
                         subjects.push(Subject::Bank(bank));
                     }
-                    Posting::CashPot { bank, .. } => subjects.push(Subject::Bank(bank)),
+                    Posting::CashControl { bank, .. } => subjects.push(Subject::Bank(bank)),
                 }
             }
         }

@@ -20,7 +20,7 @@ use crate::types::Date;
 use salt::Salt;
 
 pub use event::{Event, EventKind, Subject};
-pub use posting::{CashPosition, CashPot, GoodsPot, Position, Posting};
+pub use posting::{CashControl, CashPosition, GoodsControl, Position, Posting};
 pub use tree::{Tree, leaf_hash};
 
 /// What the ledger knows of its events.

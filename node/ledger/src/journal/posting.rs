@@ -26,7 +26,7 @@ stored_numbers!(Position, "position":
 
 /// A control account of an instrument: where its tonnes come from and go to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum GoodsPot {
+pub enum GoodsControl {
     /// Created; what was issued is posted here as less than nothing.
     Issued,
     /// Met obligations.
@@ -39,7 +39,7 @@ pub enum GoodsPot {
     Recalled,
 }
 
-stored_numbers!(GoodsPot, "goods control account":
+stored_numbers!(GoodsControl, "goods control account":
     Issued = 1, Surrendered = 10, Cancelled = 11, CarriedOut = 12, Recalled = 13);
 
 /// A part of an account's money at one bank.
@@ -55,7 +55,7 @@ stored_numbers!(CashPosition, "cash position": Available = 1, PendingOut = 2);
 
 /// A control account at a bank: where money is, comes from and goes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum CashPot {
+pub enum CashControl {
     /// Paid in from outside the market, as less than nothing.
     Deposited,
     /// Received from the other settlement banks, as less than nothing; over all
@@ -73,7 +73,7 @@ pub enum CashPot {
     Proceeds,
 }
 
-stored_numbers!(CashPot, "cash control account":
+stored_numbers!(CashControl, "cash control account":
     Deposited = 1, Interbank = 2, Fees = 3, Reserve = 4, Suspense = 5, Withdrawn = 6,
     Proceeds = 7);
 
@@ -90,9 +90,9 @@ stored_enum! {
             quantity: Quantity,
         }
         /// Tonnes in a control account.
-        GoodsPot = 2 {
+        GoodsControl = 2 {
             instrument: InstrumentCode,
-            pot: GoodsPot,
+            control: GoodsControl,
             /// How many more.
             quantity: Quantity,
         }
@@ -106,10 +106,10 @@ stored_enum! {
             amount: Fen,
         }
         /// Money in a control account.
-        CashPot = 4 {
+        CashControl = 4 {
             /// At which bank.
             bank: BankId,
-            pot: CashPot,
+            control: CashControl,
             /// How much more.
             amount: Fen,
         }

@@ -5,8 +5,10 @@ use crate::account::overflow;
 use crate::amount::format_yuan;
 use crate::bank::Bank;
 use crate::calendar::beijing_day_end;
-use crate::cash::{into_pot, less_in, minus, out_of_pot, plus, positive_amount};
-use crate::journal::{CashPosition, CashPot, EventKind, Position};
+use crate::cash::{
+    into_control_account, less_in, minus, out_of_control_account, plus, positive_amount,
+};
+use crate::journal::{CashControl, CashPosition, EventKind, Position};
 use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, refuse_stay, require_pledgee, require_state};
 use crate::pledge::state::{Pledge, PledgeState};
@@ -159,7 +161,7 @@ impl Ledger {
         self.set_proceeds(bank, at_bank);
         vec![
             less_in(seller, bank, CashPosition::Available, share),
-            into_pot(bank, CashPot::Proceeds, share),
+            into_control_account(bank, CashControl::Proceeds, share),
         ]
     }
 
@@ -186,8 +188,8 @@ impl Ledger {
         self.set_control_accounts(bank, control_accounts);
         self.set_proceeds(bank, left);
         let postings = vec![
-            out_of_pot(bank, CashPot::Proceeds, amount),
-            into_pot(bank, CashPot::Withdrawn, amount),
+            out_of_control_account(bank, CashControl::Proceeds, amount),
+            into_control_account(bank, CashControl::Withdrawn, amount),
         ];
         self.record(EventKind::ProceedsTaken {}, postings);
         Ok(Receipt::Proceeds { bank, left })

@@ -1,8 +1,8 @@
 //! The pledgor pays what the pledgee claims, and so ends a default without a sale.
 
 use crate::amount::format_yuan;
-use crate::cash::{into_pot, less_in, minus, plus};
-use crate::journal::{CashPosition, CashPot, EventKind};
+use crate::cash::{into_control_account, less_in, minus, plus};
+use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::pledge::check::refuse_stay;
 use crate::pledge::state::PledgeState;
@@ -47,7 +47,7 @@ impl Ledger {
         self.change_pledge(id, |pledge| pledge.proceeds = proceeds);
         let postings = vec![
             less_in(of.pledgor, of.pledgee, CashPosition::Available, amount),
-            into_pot(of.pledgee, CashPot::Proceeds, amount),
+            into_control_account(of.pledgee, CashControl::Proceeds, amount),
         ];
         self.record(EventKind::ClaimPaid { pledge: of, amount, left }, postings);
         if left == Fen(0) {

@@ -2,7 +2,7 @@
 //! both or neither.
 
 use super::{RepoShortage, RepoTerms};
-use crate::journal::{CashPosition, CashPot, Position, Posting};
+use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::record;
@@ -72,7 +72,8 @@ impl Leg {
             position: CashPosition::Available,
             amount,
         };
-        let interbank = |bank, amount| Posting::CashPot { bank, pot: CashPot::Interbank, amount };
+        let interbank =
+            |bank, amount| Posting::CashControl { bank, control: CashControl::Interbank, amount };
         let less = Fen(amount.0.saturating_neg());
         let mut postings = vec![
             goods(giver, Quantity(quantity.0.saturating_neg())),

@@ -2,9 +2,9 @@
 //! lacks, from the sources and in the order that the parameters say, and has a claim on it.
 //! A trade fails only when they cannot cover all of it.
 
-use crate::cash::{ControlAccounts, into_pot, out_of_pot};
+use crate::cash::{ControlAccounts, into_control_account, out_of_control_account};
 use crate::compliance::{less_of, more_of};
-use crate::journal::{CashPot, EventKind, Position};
+use crate::journal::{CashControl, EventKind, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::parameters::{CoverTerms, Source};
@@ -91,11 +91,11 @@ impl Ledger {
             [(Source::Registered, held.registered.0), (Source::Reserve, in_reserve)],
         )
         .ok_or(Uncovered::Fails)?;
-        let pots = self.control_accounts(trade.buyer_bank);
+        let controls = self.control_accounts(trade.buyer_bank);
         let [_, fees] = drawn(
             fen,
             &terms.buyer_cover,
-            [(Source::Reserve, pots.reserve.0), (Source::Fees, pots.fees.0)],
+            [(Source::Reserve, controls.reserve.0), (Source::Fees, controls.fees.0)],
         )
         .ok_or(if terms.must_cover { Uncovered::Waits } else { Uncovered::Fails })?;
         Ok(Cover {
@@ -152,15 +152,17 @@ impl Ledger {
     fn cover_money(&mut self, date: Date, trade: &Trade, fees: Fen) -> TradeStatus {
         let bank = trade.buyer_bank;
         if fees.0 > 0 {
-            let pots = self.control_accounts(bank);
-            let pots = ControlAccounts {
-                fees: Fen(pots.fees.0.saturating_sub(fees.0)),
-                reserve: Fen(pots.reserve.0.saturating_add(fees.0)),
-                ..pots
+            let controls = self.control_accounts(bank);
+            let controls = ControlAccounts {
+                fees: Fen(controls.fees.0.saturating_sub(fees.0)),
+                reserve: Fen(controls.reserve.0.saturating_add(fees.0)),
+                ..controls
             };
-            self.set_control_accounts(bank, pots);
-            let postings =
-                vec![out_of_pot(bank, CashPot::Fees, fees), into_pot(bank, CashPot::Reserve, fees)];
+            self.set_control_accounts(bank, controls);
+            let postings = vec![
+                out_of_control_account(bank, CashControl::Fees, fees),
+                into_control_account(bank, CashControl::Reserve, fees),
+            ];
             self.record(EventKind::ReserveToppedUp { date, trade: trade.number }, postings);
         }
         match self.use_reserve(date, trade.number, BY_DUTY) {

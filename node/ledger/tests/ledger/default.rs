@@ -72,8 +72,8 @@ fn tonnes_now(world: &World) -> [i64; 3] {
 
 /// Reserve, fees, and what accounts owe.
 fn money_now(world: &World) -> [i64; 3] {
-    let pots = world.ledger.banks()[0].control_accounts;
-    [pots.reserve.0, pots.fees.0, world.ledger.claims().map(|(.., claim)| claim.0).sum()]
+    let controls = world.ledger.banks()[0].control_accounts;
+    [controls.reserve.0, controls.fees.0, world.ledger.claims().map(|(.., claim)| claim.0).sum()]
 }
 
 /// Firm 3 owes 100 t, and has 150 t again.

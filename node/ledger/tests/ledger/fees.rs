@@ -94,7 +94,7 @@ fn two_officers_pay_fees_and_reserve_out_of_the_market() {
     let before = it.world.ledger.banks()[0].balance.0;
     let it = it.after([pay_out(ICBC, true, 70), pay_out(ICBC, false, 50)]);
     let bank = &it.world.ledger.banks()[0];
-    let pots = bank.control_accounts;
-    assert_eq!([pots.reserve.0, pots.fees.0, pots.withdrawn.0], [30, 0, 120]);
+    let controls = bank.control_accounts;
+    assert_eq!([controls.reserve.0, controls.fees.0, controls.withdrawn.0], [30, 0, 120]);
     assert_eq!(bank.balance.0, before - 120);
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use registry_ledger::formats::TradesHasher;
 use registry_ledger::journal::{
-    CashPosition, CashPot, Event, EventKind, GoodsPot, Position, Posting, Tree, leaf_hash,
+    CashControl, CashPosition, Event, EventKind, GoodsControl, Position, Posting, Tree, leaf_hash,
 };
 use registry_ledger::{
     AccountId, BankId, CashBalance, Command, Date, DayState, Fen, Holding, InstrumentCode, Ledger,
@@ -27,9 +27,9 @@ type Cash = BTreeMap<(AccountId, BankId, CashPosition), i128>;
 pub(crate) struct Replay {
     tree: Tree,
     goods: Goods,
-    goods_pots: BTreeMap<(InstrumentCode, GoodsPot), i128>,
+    goods_controls: BTreeMap<(InstrumentCode, GoodsControl), i128>,
     cash: Cash,
-    cash_pots: BTreeMap<(BankId, CashPot), i128>,
+    cash_controls: BTreeMap<(BankId, CashControl), i128>,
     claims: BTreeMap<(AccountId, BankId), i64>,
 }
 
@@ -105,14 +105,15 @@ impl Replay {
                 *self.goods.entry((account, instrument, position)).or_default() +=
                     i128::from(quantity.0);
             }
-            Posting::GoodsPot { instrument, pot, quantity } => {
-                *self.goods_pots.entry((instrument, pot)).or_default() += i128::from(quantity.0);
+            Posting::GoodsControl { instrument, control, quantity } => {
+                *self.goods_controls.entry((instrument, control)).or_default() +=
+                    i128::from(quantity.0);
             }
             Posting::Cash { account, bank, position, amount } => {
                 *self.cash.entry((account, bank, position)).or_default() += i128::from(amount.0);
             }
-            Posting::CashPot { bank, pot, amount } => {
-                *self.cash_pots.entry((bank, pot)).or_default() += i128::from(amount.0);
+            Posting::CashControl { bank, control, amount } => {
+                *self.cash_controls.entry((bank, control)).or_default() += i128::from(amount.0);
             }
         }
     }
@@ -131,7 +132,11 @@ impl Replay {
             let position = CashPosition::Available;
             self.post(Posting::Cash { account, bank, position, amount: Fen(fen) });
             if trade.buyer_bank != trade.seller_bank {
-                self.post(Posting::CashPot { bank, pot: CashPot::Interbank, amount: Fen(-fen) });
+                self.post(Posting::CashControl {
+                    bank,
+                    control: CashControl::Interbank,
+                    amount: Fen(-fen),
+                });
             }
         }
     }
@@ -173,21 +178,27 @@ impl Replay {
         assert_eq!(replayed, (goods, cash), "what accounts have");
         for instrument in ledger.instruments() {
             let control_accounts =
-                self.goods_pots.iter().filter(|((code, _), _)| *code == instrument.code);
+                self.goods_controls.iter().filter(|((code, _), _)| *code == instrument.code);
             let outside: i128 = control_accounts.map(|(_, tonnes)| tonnes).sum();
             assert_eq!(-outside, instrument.held.0.into(), "{} outside accounts", instrument.code);
         }
         for bank in ledger.banks() {
-            let pot = |pot| self.cash_pots.get(&(bank.id, pot)).copied().unwrap_or_default();
-            assert_eq!(-pot(CashPot::Deposited), bank.deposited.0.into());
-            assert_eq!(-pot(CashPot::Interbank), bank.interbank.0.into());
+            let control =
+                |control| self.cash_controls.get(&(bank.id, control)).copied().unwrap_or_default();
+            assert_eq!(-control(CashControl::Deposited), bank.deposited.0.into());
+            assert_eq!(-control(CashControl::Interbank), bank.interbank.0.into());
             let registry_ledger::ControlAccounts { fees, reserve, suspense, withdrawn } =
                 bank.control_accounts;
-            let kept = [CashPot::Fees, CashPot::Reserve, CashPot::Suspense, CashPot::Withdrawn];
-            let kept = kept.map(pot);
+            let kept = [
+                CashControl::Fees,
+                CashControl::Reserve,
+                CashControl::Suspense,
+                CashControl::Withdrawn,
+            ];
+            let kept = kept.map(control);
             assert_eq!(kept, [fees, reserve, suspense, withdrawn].map(|fen| fen.0.into()));
             let everything: i128 = self
-                .cash_pots
+                .cash_controls
                 .iter()
                 .filter(|((id, _), _)| *id == bank.id)
                 .map(|(_, fen)| fen)

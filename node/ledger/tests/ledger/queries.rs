@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use registry_ledger::journal::GoodsPot;
+use registry_ledger::journal::GoodsControl;
 use registry_ledger::{
     AccountId, BankId, Command, DayState, Fen, Ledger, LedgerTime, PaymentInstructions, Price,
     Quantity, Trade, TradeKind, TradeRecord, TradeStatus, calendar,
@@ -173,7 +173,7 @@ fn totals_by_position_are_those_of_all_accounts() {
         assert_eq!((positions.pending_in, positions.registered), (Quantity(100), Quantity(30)));
         assert_eq!(positions.trading, Quantity(GOODS.0 - 130));
         assert_eq!((totals.issued, positions.total()), (GOODS, Some(GOODS)));
-        assert_eq!(totals.control_accounts, [(GoodsPot::Issued, Quantity(-GOODS.0))]);
+        assert_eq!(totals.control_accounts, [(GoodsControl::Issued, Quantity(-GOODS.0))]);
     };
     check(&world.ledger);
     check(&Ledger::load(world.ledger.records()).unwrap());

@@ -27,9 +27,10 @@ pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto:
     let there = |posting: &&Posting| match (bank, posting) {
         (None, _) => true,
         (Some(bank), Posting::Cash { bank: of, .. }) => *of == bank,
-        (Some(_), Posting::Goods { .. } | Posting::GoodsPot { .. } | Posting::CashPot { .. }) => {
-            false
-        }
+        (
+            Some(_),
+            Posting::Goods { .. } | Posting::GoodsControl { .. } | Posting::CashControl { .. },
+        ) => false,
     };
     let postings: Vec<_> = entry.postings.iter().filter(there).map(encode_event::posting).collect();
     if bank.is_some() && postings.is_empty() {
@@ -158,8 +159,8 @@ fn yuan(fen: i128) -> String {
 
 pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
     let instrument = totals.code;
-    let pots = totals.control_accounts.iter().filter_map(|(pot, quantity)| {
-        let line = Posting::GoodsPot { instrument, pot: *pot, quantity: *quantity };
+    let pots = totals.control_accounts.iter().filter_map(|(control, quantity)| {
+        let line = Posting::GoodsControl { instrument, control: *control, quantity: *quantity };
         match encode_event::posting(&line).line? {
             Line::GoodsPot(pot) => {
                 Some(proto::GoodsPotTotal { pot: pot.pot, quantity_tco2e: pot.quantity_tco2e })
