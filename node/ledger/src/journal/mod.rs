@@ -7,6 +7,7 @@ mod event;
 mod index;
 mod posting;
 mod salt;
+mod subject;
 mod tree;
 
 use crate::codec::{Problem, Reader, Writer, known};
@@ -19,8 +20,9 @@ use crate::stored::Stored;
 use crate::types::Date;
 use salt::Salt;
 
-pub use event::{Event, EventKind, Subject};
+pub use event::{Event, EventKind};
 pub use posting::{CashControl, CashPosition, GoodsControl, Position, Posting};
+pub use subject::Subject;
 pub use tree::{Tree, leaf_hash};
 
 /// What the ledger knows of its events.

@@ -1,0 +1,250 @@
+//! Whom an event is about: under whose names the store finds it.
+
+use crate::compliance::OffsetRefusal;
+use crate::inclusive::PlatformId;
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::pledge::PledgeRef;
+use crate::repo::RepoId;
+use crate::types::{AccountId, BankId, Date, InstrumentCode, PledgeId, TradeNumber};
+
+/// Whose history an event belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subject {
+    /// One account.
+    Account(AccountId),
+    /// Accounts that were loaded together, from the first one on.
+    Accounts(AccountId, u32),
+    /// One instrument.
+    Instrument(InstrumentCode),
+    /// One settlement bank.
+    Bank(BankId),
+    /// One settlement day.
+    Day(Date),
+    /// One pledge.
+    Pledge(PledgeId),
+    /// Everything pledged to one bank.
+    Pledgee(BankId),
+    /// Trades of a day that were taken together, from this place on.
+    PlacesTaken(Date, u64),
+    /// Trades of a day that were tried together, from this place on.
+    PlacesTried(Date, u64),
+    /// Single trades of one account.
+    TradesOf(AccountId),
+    /// One trade.
+    Trade(Date, TradeNumber),
+    /// One platform of the inclusive-platform instrument.
+    Platform(PlatformId),
+    /// One repo.
+    Repo(RepoId),
+}
+
+impl Event {
+    /// Whose history it belongs to, each once. Trades belong to their day; an
+    /// account's are found there.
+    #[must_use]
+    pub fn subjects(&self) -> Vec<Subject> {
+        let mut subjects = self.what.subjects();
+        if !matches!(self.what, EventKind::AccountsLoaded { .. }) {
+            for posting in &self.postings {
+                match *posting {
+                    Posting::Goods { account, instrument, .. } => {
+                        subjects.push(Subject::Account(account));
+                        subjects.push(Subject::Instrument(instrument));
+                    }
+                    Posting::GoodsControl { instrument, .. } => {
+                        subjects.push(Subject::Instrument(instrument));
+                    }
+                    Posting::Cash { account, bank, .. } => {
+                        subjects.push(Subject::Account(account));
+                        subjects.push(Subject::Bank(bank));
+                    }
+                    Posting::CashControl { bank, .. } => subjects.push(Subject::Bank(bank)),
+                }
+            }
+        }
+        if let EventKind::DayClosed { closes, .. } = &self.what {
+            subjects.extend(closes.iter().map(|(instrument, _)| Subject::Instrument(*instrument)));
+        }
+        subjects.sort_unstable();
+        subjects.dedup();
+        subjects
+    }
+}
+
+impl PledgeRef {
+    fn subjects(&self) -> [Subject; 3] {
+        [Subject::Pledge(self.id), Subject::Account(self.pledgor), Subject::Pledgee(self.pledgee)]
+    }
+}
+
+impl EventKind {
+    fn subjects(&self) -> Vec<Subject> {
+        match *self {
+            Self::PledgeProposed { pledge: id, pledgor, pledgee, .. } => {
+                PledgeRef { id, pledgor, pledgee }.subjects().to_vec()
+            }
+            Self::PledgeAccepted { pledge }
+            | Self::PledgeDeclined { pledge }
+            | Self::PledgeExpired { pledge }
+            | Self::PledgeActivated { pledge, .. }
+            | Self::PledgeAdded { pledge, .. }
+            | Self::PledgeReleased { pledge, .. }
+            | Self::MarginCalled { pledge, .. }
+            | Self::MarginCured { pledge, .. }
+            | Self::PledgeDefaulted { pledge, .. }
+            | Self::PledgeEnforcing { pledge, .. }
+            | Self::ProceedsPaid { pledge, .. }
+            | Self::ClaimPaid { pledge, .. }
+            | Self::SubstitutionOffered { pledge, .. }
+            | Self::Substituted { pledge, .. }
+            | Self::SubstitutionEnded { pledge } => pledge.subjects().to_vec(),
+            Self::PledgedSold { pledge, date, .. } => {
+                let mut subjects = pledge.subjects().to_vec();
+                subjects.push(Subject::Day(date));
+                subjects
+            }
+            Self::Frozen { account, ref stayed, .. }
+            | Self::FreezeLifted { account, ref stayed, .. } => {
+                let mut subjects = vec![Subject::Account(account)];
+                subjects.extend(stayed.iter().flat_map(PledgeRef::subjects));
+                subjects
+            }
+            Self::FreezeExecuted { account, .. } => vec![Subject::Account(account)],
+            Self::UsableUntilSet { instrument, .. } => vec![Subject::Instrument(instrument)],
+            Self::AccountOpened { account, .. }
+            | Self::AccountChanged { account, .. }
+            | Self::AccountRestricted { account, .. }
+            | Self::RestrictionLifted { account, .. }
+            | Self::LimitsSet { account, .. }
+            | Self::AccountClosed { account, .. } => vec![Subject::Account(account)],
+            Self::Reorganised { from, to, .. } => {
+                vec![Subject::Account(from), Subject::Account(to)]
+            }
+            Self::AccountsLoaded { first, count, .. } => vec![Subject::Accounts(first, count)],
+            Self::BankOpened { bank, .. } => vec![Subject::Bank(bank)],
+            Self::InstrumentRegistered { instrument, .. } => vec![Subject::Instrument(instrument)],
+            Self::DayOpened { date, .. }
+            | Self::TradesAccepted { date, .. }
+            | Self::DayClosed { date, .. }
+            | Self::DayCleared { date, .. }
+            | Self::ClearingConfirmed { date }
+            | Self::ClearingDisputed { date, .. }
+            | Self::TradeAmended { date, .. }
+            | Self::TradesDelivered { date, .. }
+            | Self::HeldTradesTried { date, .. }
+            | Self::TradesSettled { date, .. }
+            | Self::StatementsIssued { date }
+            | Self::DayFinal { date }
+            | Self::DaySuspended { date }
+            | Self::DayResumed { date } => vec![Subject::Day(date)],
+            Self::ObjectionRaised { date, account, .. }
+            | Self::ObjectionResolved { date, account, .. } => {
+                vec![Subject::Day(date), Subject::Account(account)]
+            }
+            Self::HoldingMoved {}
+            | Self::Deposited {}
+            | Self::Issued { .. }
+            | Self::HolidaysSet { .. }
+            | Self::Founded { .. }
+            | Self::ClusterChanged { .. }
+            | Self::Restored { .. }
+            | Self::Proposed { .. }
+            | Self::Approved { .. }
+            | Self::Declined { .. }
+            | Self::ProposalWithdrawn { .. }
+            | Self::ProposalExpired { .. }
+            | Self::ProceedsTaken {}
+            | Self::WithdrawalRequested { .. }
+            | Self::WithdrawalConfirmed { .. }
+            | Self::WithdrawalRejected { .. }
+            | Self::FeeCharged { .. }
+            | Self::SuspenseDeposited { .. }
+            | Self::SuspenseAllocated { .. }
+            | Self::SuspenseReturned { .. }
+            | Self::ReserveFunded { .. }
+            | Self::ReserveRepaid { .. } => Vec::new(),
+            Self::ReserveUsed { date, .. } => vec![Subject::Day(date)],
+            Self::BalanceReported { bank, .. } | Self::PaymentReferenced { bank, .. } => {
+                vec![Subject::Bank(bank)]
+            }
+            Self::ParameterSet { instrument, .. } => {
+                instrument.map(Subject::Instrument).into_iter().collect()
+            }
+            Self::HelpAsked { account, helper, .. }
+            | Self::HelpDeclined { account, helper, .. } => {
+                vec![Subject::Account(account), Subject::Account(helper)]
+            }
+            Self::ProvinceAssigned { account, .. }
+            | Self::HelpGiven { account, .. }
+            | Self::HelpApproved { account, .. }
+            | Self::SurrenderEntrusted { account, .. }
+            | Self::EmissionsRecorded { account, .. }
+            | Self::EmissionsCorrected { account, .. } => vec![Subject::Account(account)],
+            Self::Allocated { .. }
+            | Self::SurrenderApplied { .. }
+            | Self::SurrenderApproved { .. }
+            | Self::SurrenderDeclined { .. }
+            | Self::CarriedOver { .. }
+            | Self::UnitsCancelled { .. }
+            | Self::Transferred { .. } => Vec::new(),
+            Self::InclusiveQuotaGranted { platform, .. }
+            | Self::InclusiveAccountsOpened { platform, .. }
+            | Self::InclusiveCredited { platform, .. } => vec![Subject::Platform(platform)],
+            Self::VoucherIssued { platform, bank, .. } => {
+                vec![Subject::Bank(bank), Subject::Platform(platform)]
+            }
+            Self::VoucherRedeemed { bank, .. } => vec![Subject::Bank(bank)],
+            Self::VouchersExpired { .. }
+            | Self::PaidOut { .. }
+            | Self::CarryOverApplied { .. }
+            | Self::CarryOverProcessed { .. }
+            | Self::CarryOverDeclined { .. }
+            | Self::OffsetReceived { refusal: Some(OffsetRefusal::NotBound), .. } => Vec::new(),
+            Self::ReserveToppedUp { date, .. } | Self::TonnesCovered { date, .. } => {
+                vec![Subject::Day(date)]
+            }
+            Self::TonnesReturned { account, .. }
+            | Self::TradingFeesCharged { account, .. }
+            | Self::OffsetApplied { account, .. } => vec![Subject::Account(account)],
+            // Not of its day, whose first event is its opening.
+            Self::AuctionAnnounced { ref notice, .. } => {
+                vec![Subject::Account(notice.applicant), Subject::Instrument(notice.instrument)]
+            }
+            Self::PreviousCloseSet { date, instrument, .. } => {
+                vec![Subject::Day(date), Subject::Instrument(instrument)]
+            }
+            Self::EarlierTotalsSet { ref totals } => vec![Subject::Instrument(totals.instrument)],
+            Self::LockOffered { account, house, .. }
+            | Self::LockAccepted { account, house, .. }
+            | Self::LockReleased { account, house, .. }
+            | Self::LockTaken { account, house, .. } => {
+                vec![Subject::Account(account), Subject::Account(house)]
+            }
+            Self::ConsentSet { account, bank, .. } => {
+                vec![Subject::Account(account), Subject::Bank(bank)]
+            }
+            Self::OffsetReceived { ref item, .. } => vec![Subject::Account(item.account)],
+            Self::OffsetInstructed { account, .. } | Self::OffsetAnswered { account, .. } => {
+                account.map(Subject::Account).into_iter().collect()
+            }
+            Self::CarryOverLimitFixed { ref limit } => {
+                vec![Subject::Account(limit.figures.account)]
+            }
+            Self::RepoProposed { repo, ref terms, .. } => vec![
+                Subject::Account(terms.seller),
+                Subject::Account(terms.buyer),
+                Subject::Instrument(terms.instrument),
+                Subject::Repo(repo),
+            ],
+            Self::RepoOpened { repo, seller, buyer }
+            | Self::RepoDeclined { repo, seller, buyer, .. }
+            | Self::RepoReturned { repo, seller, buyer }
+            | Self::RepoReturnMissed { repo, seller, buyer, .. }
+            | Self::RepoFailed { repo, seller, buyer, .. }
+            | Self::RepoExpired { repo, seller, buyer } => {
+                vec![Subject::Account(seller), Subject::Account(buyer), Subject::Repo(repo)]
+            }
+        }
+    }
+}
