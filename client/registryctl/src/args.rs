@@ -120,6 +120,11 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Pki(PkiCommand),
     /// Keep clusters and identities under names of your own, for --context.
+    ///
+    /// They are kept in the file `$REGISTRYCTL_CONFIG`, else
+    /// `$XDG_CONFIG_HOME/registryctl/contexts.toml`, else `~/.config/registryctl/contexts.toml`.
+    /// You may edit it; what this program does not know in it stays. For scripts, `/dev/null` is a
+    /// file without contexts.
     #[command(subcommand)]
     Context(ContextCommand),
     /// Show who you are for the registry, and until when your certificate is good.
@@ -157,6 +162,13 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Cash(CashCommand),
     /// See what waits for a second person; approve it or not (registry, operator).
+    ///
+    /// Commands that say "propose", and those given --propose, only make a proposal; --request-id
+    /// is then the proposal's. Another person reads it with `control show`, which computes the hash
+    /// from the content that arrived, and has it carried out with `control approve`.
+    ///
+    /// A proposal that the rules refuse stays open. Commands with --checker-identity act for both
+    /// officers, and withdraw what the rules refuse.
     #[command(subcommand)]
     Control(ControlCommand),
     /// Pledge tonnes to a bank, check a pledge, release it (firm, bank, registry).
@@ -200,6 +212,58 @@ pub(crate) enum Command {
     /// Add up all changes and compare them with the books (registry, auditor).
     ///
     /// Exit code 7 means that the books are broken; the message says what to do.
+    ///
+    /// It takes every event in order, computes all books from the events and the trades that they
+    /// name, and stops at the first that cannot be. It checks:
+    ///
+    /// Events: numbered without gaps; log index and ledger time never go back; known kinds, in
+    /// their only encoding. Their tree has the size and root that the node answers.
+    ///
+    /// Postings: of the kind that the event makes; zero in sum per instrument and per bank,
+    /// interbank over all banks.
+    ///
+    /// Books: no position, money or control account on the wrong side of zero after any event or
+    /// trade; what is held of an instrument is what was issued; all money at a bank equals its
+    /// control accounts.
+    ///
+    /// Trades: as the hashes of chunks, manifests, single trades and the clearing say; numbers
+    /// unique in their day; amended and voided only while disputed. The close is the average of the
+    /// day's listed trades, or without one the close before.
+    ///
+    /// Delivery: both legs or none, each trade once, in the order of acceptance; held only while a
+    /// leg falls short; failed only after the top-up deadline, and then not delivered.
+    ///
+    /// Days: states in their legal order, one day at a time; nothing about a final day.
+    ///
+    /// Maker-checker: what needs a checker is followed, in its log entry, by one officer's approval
+    /// of what another proposed in time. A province may have proposed what its own account gives.
+    /// An approval changes nothing only where operators decide of the cluster what stands already.
+    ///
+    /// Pledges and freezes: steps in their legal order by the right party; lines, cover and margin
+    /// calls as the contract and the settled close say; what is pledged and frozen is what they
+    /// hold.
+    ///
+    /// Compliance: what is owed, asked, helped, entrusted and surrendered; vintages, reductions,
+    /// pre-allocation and carry-over as the parameters say.
+    ///
+    /// Parameters: none begins on a day that is decided; since version 7 of the rules every trade
+    /// keeps to its day's limits, threshold and hours.
+    ///
+    /// Persons' grams: batches numbered and within the quota; burned at most what was credited;
+    /// vouchers of whole fen, taken once, by their bank and in time; each step by the platform or
+    /// the bank itself.
+    ///
+    /// Repos: offered, accepted and declined by their parties; both legs as the contract says, the
+    /// return not before it is due; missed or failed only while short; nothing of a frozen account.
+    ///
+    /// Then it compares the result with all that the registry holds, which may be at work
+    /// meanwhile. Only the sum of a platform's persons is left out if the platform credits or burns
+    /// all the while (`persons_summed`). A finding of this comparison names the last event audited.
+    ///
+    /// Not checked are the limits of trades under earlier rules, and the reasons of rejections. The
+    /// journal has the hash of what was proposed, not the content: it shows what was carried out
+    /// with an approval, not that the officers saw these words. A kind of event that this program
+    /// does not know ends the audit: use the `registryctl` of the registry's version.
     Audit(Audit),
     /// Persons' savings in grams and their vouchers (platform, bank, registry).
     #[command(subcommand)]
@@ -225,18 +289,40 @@ pub(crate) enum Command {
     /// Make a file of sample firms for trials; asks no node.
     ///
     /// Their names are invented, and their credit codes are valid.
+    ///
+    /// One group has 100 of 3,768 firms; `generate-day` makes it a quarter of all buyers and
+    /// sellers.
     GeneratePopulation(GeneratePopulation),
     /// Make a file of sample trades for trials; asks no node.
     ///
     /// They add up to the published figures of the day exactly.
+    ///
+    /// Trades are numbered from 1 in the order of time, within 9:30-11:30 and 13:00-15:00 in
+    /// Beijing. A listed trade is under 100,000 t and priced within low and high; a block trade has
+    /// 100,000 t or more, within 30 % of the previous close. In an auction one firm sells, in up to
+    /// four trades at the two prices next to its average.
+    ///
+    /// Figures that contradict each other or a rule are refused by name. A day with CEA-2020 alone
+    /// can be made into any instrument.
     GenerateDay(GenerateDay),
     /// Fill an empty registry with the firms of a file (two registry officers).
     ///
     /// It makes banks, an instrument, accounts, tonnes and money.
+    ///
+    /// The registry numbers the accounts anew, unless --keep-numbers keeps the file's numbers or
+    /// else opens no account. A firm that has an account stops the load.
     LoadPopulation(LoadPopulation),
     /// Settle a whole day from a file of its trades (registry and exchange).
     ///
     /// It does all steps of `day` in their order. Run again, it goes on where the day stands.
+    ///
+    /// It never confirms a clearing that differs from the file's. Without --cover-shortfall held
+    /// trades stay held, and the day stays DELIVERED.
+    ///
+    /// For trades of auctions it enters notices under the reference `from-trades:` and the
+    /// instrument: the side with fewer accounts has applied, for the whole day and just these
+    /// tonnes and prices. Such a notice checks nothing. Enter the published one first with
+    /// `auction announce`, and none is made for its instrument.
     SettleDay(SettleDay),
     Explain(Explain),
     Runbook(Runbook),

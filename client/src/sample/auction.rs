@@ -1,4 +1,6 @@
 //! Quantities and prices of a day's one-way auction.
+//!
+//! The day's other trades are the same with it and without, but for their numbers.
 
 use registry_core::random::Random;
 

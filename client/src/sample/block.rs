@@ -1,4 +1,7 @@
 //! Quantities and prices of a day's block trades.
+//!
+//! From 300,000 t on the search is not complete: a day that can just be met could in principle be
+//! refused. Among 40,000 random days none was.
 
 use super::figures::DayFigures;
 use super::fill::{Bounds, Fill, fit, split};

@@ -44,11 +44,26 @@ struct Args {
     day: Option<String>,
     /// Settle all days of this file of published figures, CSV or xlsx, in place of the sample
     /// days and without the later acts. Days are generated where its closes do not meet.
+    ///
+    /// Where the free days cannot reach a previous close, two officers set it, and a note says so.
+    ///
+    /// Refused with line and column before a node starts: a day and instrument twice, a weekend, a
+    /// day to come, figures that break a rule, a previous close other than the close of listed
+    /// trades on the trading day before.
     #[arg(long, value_name = "FILE")]
     figures: Option<PathBuf>,
     /// Give the price board so many trading days up to now, generated where none is published,
     /// and all sample days before them; 0 for no history. [default: 250 with --keep and without
     /// --figures, else 0]
+    ///
+    /// Generated days follow from --seed and today's date, and avoid weekends, 1 January, 1 May,
+    /// 1-7 October and the exchange's closed days of 2026. Nothing is generated on a published day:
+    /// an instrument without a row has no trade on it. Older published days have only the few
+    /// generated ones before them that the price needs.
+    ///
+    /// All days but --day have a dozen listed trades an instrument, or what their tonnes need,
+    /// among 24 further firms, and are settled with no delay between the cities. Every published
+    /// one is compared with the board.
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u16).range(..=2_500))]
     history_days: Option<u16>,
     /// What the firms and the single trades are made from.

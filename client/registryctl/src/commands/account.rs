@@ -32,6 +32,9 @@ pub(crate) enum AccountCommand {
     ///
     /// For books that were kept elsewhere before. Commands with --checker-identity act for both
     /// officers at once.
+    ///
+    /// Allowances count as issued, money as deposited; banks and instruments must be known before.
+    /// Accounts are opened in the file's order. Tonnes are whole, and an empty quantity is 0.
     Load(books::Load),
     /// Propose another name or credit code of an account's holder (registry).
     ///

@@ -21,13 +21,25 @@ use crate::views::stamp;
 #[derive(Debug, Args)]
 pub(crate) struct Audit {
     /// File that `journal export` wrote, to be audited in place of the registry; no node is asked.
+    ///
+    /// The file must be whole (else exit code 1), pass every check of events, and have the root
+    /// that the node said at the export. One that was changed together with its hash is found by
+    /// its events.
     #[arg(long)]
     file: Option<PathBuf>,
     /// Checkpoint that `journal show` or an audit told earlier: the journal must go on from it.
+    ///
+    /// Without one, all events from some day on could be replaced by others that add up. With one
+    /// that is found, however much later (`ROOT_DIFFERS`).
     #[arg(long, value_name = "EVENTS:ROOT")]
     checkpoint: Option<Checkpoint>,
     /// File in which the audited books are kept: the next audit with it reads only what has
     /// happened since.
+    ///
+    /// All that the registry holds is compared again. Keep the file as you keep a checkpoint:
+    /// whoever can write to it can have later audits begin with other books. A --checkpoint beside
+    /// it must lie behind the state, or be one that the state was compared with. A file of another
+    /// version may be refused: move it away and audit all events once.
     #[arg(long, value_name = "FILE", conflicts_with = "file")]
     state: Option<PathBuf>,
 }

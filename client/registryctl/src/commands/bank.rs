@@ -64,6 +64,9 @@ pub(crate) enum CashCommand {
     ///
     /// The rate is the parameter trading-fee. An account pays for all days that it has not paid
     /// for, and for none twice.
+    ///
+    /// With --traded-since, only delivered trades count. Who cannot pay is listed in `unpaid`, and
+    /// the exit code is 3; run it again as often as needed.
     ChargeTradingFees(TradingFees),
     /// Propose to pay fees or reserve money out of the market (registry).
     ///
@@ -92,6 +95,11 @@ pub(crate) enum CashCommand {
     ///
     /// While `held trades` is not 0 more may be delivered, and the file is not final: write it
     /// again later.
+    ///
+    /// As CSV it has a row `payment_yuan` for each account, negative where it pays, then a row each
+    /// of `date`, `bank_id`, `received_yuan`, `paid_yuan`, `net_yuan`, `interbank_yuan`,
+    /// `held_trades` and `payments_sha256` (see `registryctl runbook formats`). As JSON it has the
+    /// same names and a list `payments`.
     Instructions(Instructions),
 }
 

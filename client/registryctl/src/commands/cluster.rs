@@ -25,10 +25,29 @@ pub(crate) enum ClusterCommand {
     ///
     /// Registry, exchange, operators and auditors may ask. The first line is the verdict; anything
     /// but `serving` is exit code 1. Alarms name the runbook that helps.
+    ///
+    /// `serving`: something was committed in the last seconds, one node leads, and the voters are
+    /// as the layout says. Behind it may stand a city that is out or a node to replace. If most of
+    /// a city `does not answer here`, look at the line between this machine and that city.
+    ///
+    /// Nothing can be written with `NO QUORUM IN` a city (no majority of its voters answers),
+    /// `NO LEADER` (no node that answers leads in the newest term) or `THE LEADER HEARS NO QUORUM`
+    /// (all may answer here, but not to the leader).
+    ///
+    /// `NOTHING HAS BEEN COMMITTED IN THE LAST SECONDS`: see `registryctl runbook commits-stall`.
+    /// `MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS` or `THE CLUSTER IS SPLIT`: see
+    /// `registryctl runbook membership-wrong`. `NOT BOOTSTRAPPED`: form the cluster with
+    /// `cluster bootstrap`.
+    ///
+    /// It asks the endpoints and the members that they name. Disks that hang show after some 9
+    /// seconds, a cut between the cities after 2.5. Alarms alone leave the exit code 0.
     Status(Status),
     /// Say whether nodes can be stopped now, and if not, why and what to do first.
     ///
     /// Exit code 1 means no.
+    ///
+    /// It says yes if most voters of each city are left, answer and have the log, and no change of
+    /// voters and no recovery is under way.
     CanStop(can_stop::CanStop),
     /// Form the cluster of nodes that are started and empty, once (operator).
     ///
@@ -72,6 +91,9 @@ pub(crate) struct Bootstrap {
 pub(crate) struct Status {
     /// Log index at which the states of the nodes are compared; left out, the greatest that all
     /// have applied.
+    ///
+    /// Nodes remember the digests of their last 4,096 entries. Where one is missing (`not reached`,
+    /// `not kept`), `digests_agree` stays empty. Different digests are exit code 1.
     #[arg(long)]
     at_index: Option<u64>,
 }

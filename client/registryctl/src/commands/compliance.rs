@@ -118,6 +118,10 @@ pub(crate) enum ComplianceCommand {
     ///
     /// Exit code 7 means that its signature, its signer or its text does not fit: do not rely on
     /// it.
+    ///
+    /// It needs no identity. It prints what is signed, with `fulfilment`: `MET_IN_TIME`,
+    /// `MET_LATE`, `OPEN` or `ARREARS`. A genuine notice ends with 0 as a certificate does: a
+    /// script tells them apart by `kind`.
     Verify(Verify),
     /// List firms that still owe something for a year (registry, auditor, province).
     Shortfall(Shortfall),

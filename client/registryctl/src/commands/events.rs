@@ -21,6 +21,10 @@ pub(crate) enum EventsCommand {
     /// List events so far, oldest first (registry, auditor, a firm or a bank its own).
     List(List),
     /// Print events as they happen, until interrupted (registry, auditor, firm, bank).
+    ///
+    /// When its node breaks or is silent for ten seconds it goes on at another: nothing is missed,
+    /// nothing comes twice. Standard error says when the feed is cut off and when it is current
+    /// again, in JSON with `feed` (`CUT_OFF`, `CURRENT`) and `through_event`.
     Watch(Watch),
 }
 

@@ -55,6 +55,10 @@ pub(crate) struct GenerateDay {
     out: PathBuf,
     /// File to write as well, CSV or .xlsx: the firms with the tonnes and the money that these
     /// trades need.
+    ///
+    /// Each firm gets tonnes for all its sales, and money for each purchase at its time. Only the
+    /// trades of --goods-short and --cash-short are left short; a day of very few trades may have
+    /// fewer.
     #[arg(long)]
     funded_population: Option<PathBuf>,
     /// Trades that shall lack tonnes, with --funded-population.

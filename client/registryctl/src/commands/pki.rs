@@ -14,6 +14,9 @@ use crate::output::{Page, Record};
 #[derive(Debug, Subcommand)]
 pub(crate) enum PkiCommand {
     /// Make a folder with the certificates of all nodes and users; overwrites nothing.
+    ///
+    /// It has `client-ca`, `peer-ca`, `nodes/NAME/client`, `nodes/NAME/peer` and `users/ROLE-NAME`,
+    /// each as `.pem` and `.key`. A user's --identity is `FOLDER/ROLE-NAME`.
     Init(Init),
     /// Add the certificate of one user or node; overwrites nothing.
     Issue(Issue),

@@ -20,6 +20,10 @@ use crate::exit::Usage;
 #[group(id = "of_a_wall")]
 pub(super) struct Wall {
     /// Serve one page to the screens of a hall, in place of all pages to this machine.
+    ///
+    /// A wall takes no other role than the one named below. It has 512 connections at most, and
+    /// reads --tls-cert only at its start. It calls a day today only while no clock knows a later
+    /// one: the screen's, the console's or the ledger's.
     #[arg(long, value_enum, requires_all = ["listen", "tls_cert", "tls_key"])]
     wall: Option<Shown>,
     /// With --wall: address and port at which screens reach it, such as 0.0.0.0:7443.

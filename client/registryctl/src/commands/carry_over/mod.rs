@@ -39,6 +39,10 @@ pub(crate) enum CarryOverCommand {
     /// What each firm held at the cut-off is asked of the registry. Firms that may not carry over
     /// are left out and named. If the exchange's figure of a firm is not the registry's, nothing is
     /// proposed. Another officer approves each order of 500 firms with `control approve`.
+    ///
+    /// In the answer, firms that are left out are `excluded`, and those whose net sales differ are
+    /// `differing` (exit code 3). It lists `proposals`, and takes no --request-id where there are
+    /// several.
     FixLimits(limits::FixLimits),
     /// Ask to turn registered tonnes into a later vintage (registry, firm).
     ///
@@ -47,6 +51,9 @@ pub(crate) enum CarryOverCommand {
     /// Take an application back, or say no to it (registry, firm).
     Decline(Decline),
     /// Propose to carry out applications that wait (registry).
+    ///
+    /// It makes one proposal for every 500 applications. Where there are several it lists them in
+    /// `proposals`, and takes no --request-id.
     ///
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.

@@ -33,11 +33,17 @@ pub(crate) enum DayCommand {
     ///
     /// Next: `day manifest` with the same file. After an interruption repeat the command with the
     /// same file, flags and --run: nothing is taken twice.
+    ///
+    /// When the whole file comes again, with the same --chunk-trades, what the day has of it is
+    /// compared and not taken twice. The first row that differs is named.
     Submit(submit::Submit),
     /// Say that all trades are sent, with their count, sums and hash (exchange).
     ///
     /// If they agree with what the registry has taken, the day is CLOSED. Next: the registry
     /// computes the clearing with `day clear`.
+    ///
+    /// Nothing is sent unless date, count and totals are the day's. The first row at which file and
+    /// day differ is named.
     Manifest(manifest::Manifest),
     /// Compute what every account and bank receives and pays for a day (registry).
     ///

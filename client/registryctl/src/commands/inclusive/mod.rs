@@ -34,8 +34,13 @@ pub(crate) enum InclusiveCommand {
     ///
     /// Whoever has an account without grams, as after a load that stopped, keeps it. Lines of 0
     /// grams only open accounts.
+    ///
+    /// It credits nobody who was credited before: that is for `inclusive credit`.
     Load(Load),
     /// Credit grams to persons who have accounts, from a file (platform).
+    ///
+    /// A person may stand in several lines. Give new persons, with 0 grams, to `inclusive load`
+    /// first.
     Credit(Load),
     /// Show a person's account (registry, auditor, platform).
     Get(Person),

@@ -109,6 +109,9 @@ pub(crate) struct Set {
     #[arg(value_enum, ignore_case = true)]
     name: Name,
     /// Its new value, such as 7.5%, 100,000, 2026-12-31 or off.
+    ///
+    /// Chinese forms and full-width digits are taken too: `10万吨`, `9:30~11:30、13:00~15:00`,
+    /// `1月1日至1月3日`.
     #[arg(allow_negative_numbers = true)]
     value: String,
     /// Only for this instrument, such as CEA-2025; left out, for all.

@@ -102,6 +102,8 @@ pub(crate) enum PledgeCommand {
     /// List pledges (registry, auditor, a bank or a firm its own).
     List(reads::List),
     /// Follow a bank's pledges, until interrupted (registry, auditor, bank).
+    ///
+    /// It goes on at another node, and says when it is cut off, as `events watch` does.
     Watch(reads::Watch),
 }
 
