@@ -1,6 +1,19 @@
 //! The wide-area network between the nodes, emulated in user space: one route
 //! per pair of nodes, each with its own delay, bandwidth and faults.
-//! `docs/links.md` says what is emulated and what is not.
+//! `docs/links.md` says what is not emulated, and how to send commands.
+//!
+//! - Distance and jitter are exact to fractions of a millisecond, jitter from a seed; bytes of a
+//!   connection keep their order.
+//! - Bandwidth is per route and direction, shared by its connections, with 10 ms of burst; a
+//!   limited route buffers 256 KiB.
+//! - A cut resets every connection, new ones too, until healed. A reset does so once or for a
+//!   time; flapping is cut and whole with a period.
+//! - A blocked direction passes nothing and no connection notices; what was held arrives when
+//!   healed.
+//! - Where large packets are lost, what is larger than a limit is held, and what follows it on the
+//!   same connection; heartbeats pass.
+//! - Of a half-open connection one end is reset; the other is not told and its bytes are
+//!   swallowed, until healed. New connections pass.
 //!
 //! In reading order: a [`Route`] is who dials whom, [`LinkState`] how it fares;
 //! a [`Command`] changes that, at a [`LinkEmulator`] in this process or, by

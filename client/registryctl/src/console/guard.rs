@@ -1,5 +1,24 @@
 //! What every request passes: other sites and other users of the machine get nothing, and no
 //! page can run or load what the console did not bring.
+//!
+//! The console's rules of security, and what each is against:
+//!
+//! - It listens on 127.0.0.1, and `Host` must be `127.0.0.1:PORT` or `localhost:PORT` as a whole,
+//!   else 421: other machines, and sites that make their name point here.
+//! - Data needs a random key of this start, else 401. It comes in the link's fragment, stays in
+//!   `localStorage` and travels as `Authorization`: other users of the machine, and other ports,
+//!   which would share a cookie.
+//! - The browser is opened through a file that only its user can read: others reading command
+//!   lines.
+//! - GET and HEAD only, no CORS headers, fixed routes with fixed parameters: writes, other sites
+//!   reading, flags such as `--out`.
+//! - A content security policy with trusted types, `no-store`, `nosniff`, `no-referrer`, COOP and
+//!   CORP: markup in names, anything loaded from elsewhere, framing.
+//! - Characters that hide or turn text are shown by their codes: a name that passes for another.
+//! - A wall has only its page's routes, gives no files, and of an error only reason and remedy: a
+//!   screen that is taken over.
+//! - The public wall has only `/v1/` and its pages. Its files are what is public, and of an error
+//!   it gives only the reason: anybody.
 
 use std::sync::Arc;
 

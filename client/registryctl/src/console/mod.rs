@@ -1,5 +1,20 @@
 //! `console`: the registry as pages in a browser, asked with the user's own certificate. It
 //! only reads. See `docs/console.md`, and decision 14 for why it is made so.
+//!
+//! Where things are, beside this module's own files (paths below `client/registryctl`):
+//!
+//! - `console/web`: the pages, plain modules with types in JSDoc, served as they are; `assets.rs`
+//!   lists them. `views.rs` has a row for each route, `menu.rs` which page reads it and who has
+//!   that page.
+//! - `console/web/public`: the public wall's pages; `public.rs` has its addresses, `kept.rs` its
+//!   limits.
+//! - `zh/console.po`: the pages' Chinese. `WRITE_TEXTS=1 cargo test -p registryctl` notes new
+//!   texts.
+//! - `console/web/vendor`: Preact, htm, Lightweight Charts and the figures' font with their
+//!   licences. `make console-vendor` makes it of the lock file.
+//! - `console/tests`: `make test-console`, with `ARGS=--test-name-pattern=WORD` for some. It
+//!   leaves pictures of every page in `target/console/pictures`. Times are only told, unless
+//!   `BUDGETS=1` holds them against their limits.
 
 mod assets;
 mod guard;

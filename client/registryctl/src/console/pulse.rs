@@ -1,5 +1,8 @@
 //! What all figures rest on, asked once for all tabs and only while one looks: whether a
 //! quorum confirms the ledger, whether it has changed, and how the nodes do.
+//!
+//! A confirmation is dated by the console's clock: ledger time stands still while nothing is
+//! booked.
 
 use std::convert::Infallible;
 use std::sync::Arc;
