@@ -5,6 +5,10 @@
 //! for every command that there is. The hash of this form is kept with the answers, so
 //! all programs must make the same of the same request: what a rule says of a field that
 //! was ever in a log changes with a version of the ledger's rules only.
+//!
+//! The form has its fields in the order of their numbers and none that has its default; amounts
+//! and prices with two decimals and no zeros in front; no span that is meant when none is given;
+//! holidays ascending, each once; a bank's reference as it is compared.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;

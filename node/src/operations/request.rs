@@ -20,6 +20,10 @@ pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Requ
     Ok(Request { id, fingerprint: fingerprint(tag, &content), canonical })
 }
 
+/// What a remembered answer knows its request by: the command's tag, which is its field in
+/// `storage.v1.LogCommand`, and the request as Protocol Buffers encode it. Since version 5 of
+/// the rules the canonical form counts; answers from before are found by the written one.
+///
 /// The tag keeps apart commands whose messages have the same type, such as clearing a day
 /// and making it final.
 fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {

@@ -2,6 +2,9 @@
 //! began it: a file of its own, because it is needed before anything of the ledger
 //! is read. No file is epoch 0. Beside it, in a folder that others went on without,
 //! lies the statement of the epoch that they began.
+//!
+//! Either file is a SHA-256 of the rest, and an encoded `registry.v1.SignedDocument`. As text an
+//! epoch is its number and the SHA-256 of its plan: `0`, or `1:` and 64 hexadecimal digits.
 
 use std::fmt;
 use std::fs::{self, File};

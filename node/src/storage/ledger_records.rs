@@ -1,5 +1,9 @@
 //! The ledger's records as they lie in RocksDB: one write at a time, and all of
 //! them at a start. Each write is atomic with the mark of what it reflects.
+//!
+//! A record lies under its key with an `r` in front, or in a page (`pages`). The mark has their
+//! log position and digests; a node whose records have other digests refuses to start.
+//! Records are encoded for the store when they are flushed, not at every entry.
 
 use std::fs;
 use std::io::ErrorKind;

@@ -6,7 +6,10 @@
 //! changed account costs its bytes and not a record of RocksDB's.
 //!
 //! A page is a list of slots in ascending order: the place in the page (u16),
-//! the length of the value (u32), the value.
+//! the length of the value (u32), the value. Its key is that of its records, with the
+//! last number divided by 4,096; the remainder is the place.
+//!
+//! Without pages a changed account cost three times its trade, and most of a start.
 
 use registry_ledger::{Changes, is_dense};
 use rocksdb::MergeOperands;

@@ -119,7 +119,8 @@ impl Part for PaymentKey {
     }
 }
 
-/// Every payment whose reference was given.
+/// Every payment whose reference was given. One takes some 80 bytes of a node's memory and 45
+/// on its disk, for ever.
 pub(crate) type Payments = BTreeMap<PaymentKey, Payment>;
 
 impl Ledger {

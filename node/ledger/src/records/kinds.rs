@@ -1,5 +1,16 @@
 //! The table of records: a row for each kind. What a row does not say, it says `by hand`;
 //! then the kind has its own implementation of [`Record`].
+//!
+//! A key is the row's number (u8), then its parts, each of fixed length and big-endian, so keys
+//! sort as bytes. A value is its format number (u8), then what `Stored` or `Record` of its type
+//! writes: `stored_struct!` lists the fields in their order, `stored_numbers!` the codes. The
+//! format is 1, and 2 for balances, a day and a batch; a reader refuses any other.
+//!
+//! These bytes are in digests and on disks for good, and golden bytes in `tests/ledger` pin them.
+//! Outsiders hash the value of an account's record (event 2 in `docs/formats.md`).
+//!
+//! Kinds 31 to 35, 41, 42, 45 and 46 are numbered from 1 without gaps and never removed; a
+//! decision is filled in later.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -129,6 +140,8 @@ macro_rules! changed_by_hand {
 
 // Kinds that have no `Table` to `put` into, and the state that the mark of each opens.
 // Batches and statuses of trades are marked by `Ledger::trades_mut`.
+// The compiler does not see a mark of the wrong key, other state that is changed behind a
+// province's mark, or a use of `Marked::NOTHING`. The tests do: they compute the digests anew.
 changed_by_hand! {
     // Written as a difference from each other, so both may have to be marked before either
     // changes.

@@ -1,5 +1,5 @@
 //! Every piece of state is a record: a key and a value of canonical bytes.
-//! Digests are sums over them and the store keeps them: `docs/formats.md`.
+//! Digests are sums over them and the store keeps them.
 //!
 //! `kinds` is the table of all kinds; `table` says how records change, and `seal` what that
 //! does to the digests.

@@ -1,5 +1,5 @@
-//! Bytes of pledges and freezes: events, records and receipts as `docs/formats.md`
-//! has them.
+//! Bytes of pledges and freezes: events, records and receipts; the events as
+//! `docs/formats.md` has them.
 
 use std::collections::BTreeMap;
 

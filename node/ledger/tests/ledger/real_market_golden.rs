@@ -1,5 +1,5 @@
-//! Bytes of the events, records and outcomes of version 9, field by field as `docs/formats.md`
-//! has them.
+//! Bytes of the events, records and outcomes of version 9, field by field; the events as
+//! `docs/formats.md` has them.
 
 use registry_ledger::journal::Event;
 use registry_ledger::{

@@ -1,5 +1,5 @@
 //! Golden bytes: stored records and canonical hashes do not change by accident.
-//! They stand here as literals of `docs/formats.md`; no encoder of the ledger makes them.
+//! They stand here as literals; no encoder of the ledger makes them.
 
 use registry_ledger::{
     AccountId, BankClearing, BankId, Command, DayState, Entry, Fen, Ledger, Quantity, Trade,

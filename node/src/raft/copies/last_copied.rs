@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use crate::env::blocking;
 use crate::raft::clocks::clock::now_ms;
 
-/// Within the data folder: an encoded [`CopiesMade`].
+/// Within the data folder: an encoded [`CopiesMade`]. Nothing else is lost with it.
 const FILE: &str = "copies";
 /// An archive comes on all the time; so often that is written down.
 const WRITE_EVERY: Duration = Duration::from_secs(60);

@@ -1,4 +1,5 @@
-//! Bytes of the events and records of version 8, field by field as `docs/formats.md` has them.
+//! Bytes of the events and records of version 8, field by field; the events as
+//! `docs/formats.md` has them.
 
 use registry_ledger::journal::{Event, Subject};
 use registry_ledger::{
