@@ -62,7 +62,8 @@ struct Args {
 }
 
 /// Decoded requests and answers come and go by the thousand; the system's
-/// allocator gives their memory back to the kernel and asks for it again.
+/// allocator gives their memory back to the kernel and asks for it again, which took
+/// a quarter of all processor time.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

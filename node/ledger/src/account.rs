@@ -1,4 +1,7 @@
 //! Accounts: one per legal entity, with its holdings and its cash.
+//!
+//! Accounts, like trade numbers and dirty records, lie in lists by number. Balances keep their
+//! hash beside them, so the old state leaves the digest without being hashed again.
 
 use smallvec::SmallVec;
 

@@ -4,7 +4,31 @@
 //! the ledger's own record says which one stands, so that the log gives the same
 //! state whoever applies it and whenever: members of different programs agree while
 //! they are upgraded one after the other, and an old log is applied as it was.
-//! How a rule is changed: docs/decisions/0010-changing-a-rule.md.
+//! Why so: docs/decisions/0010-changing-a-rule.md.
+//!
+//! # Changing a rule
+//!
+//! 1. **Rule.** Raise `RULES_KNOWN`. Name the change and its version here; where the rule is
+//!    checked, ask for it. The old branch stays, for old entries.
+//! 2. **Wire.** A new command names its version in its row of `node/src/operations/table.rs`, a
+//!    field or enum value in `LATER` of `since.rs`; a test names what has none. Nodes that do
+//!    not know a field in a chunk of trades pass over it instead of stopping, so the ledger heeds
+//!    it under its version only. Commands that a leader proposes by itself wait for their
+//!    version too, or it asks in vain.
+//! 3. **Records**, new or in another form: raise `MARK_FORMAT` as well
+//!    (`node/src/storage/ledger_records.rs`). The new program reads the old form, and writes the
+//!    new one only under the new version, or digests would differ between programs.
+//! 4. **Model and audit.** The naive model (`chaos-tests/src/model`; for the cluster's commands
+//!    `node/ledger/tests/ledger/cluster_model`) gets the rule, written anew, and a planted fault;
+//!    its workload activates the version now and then. The auditor (`client/audit`) gets it too,
+//!    with its own `RULES_KNOWN`: one that meets later rules says so instead of judging.
+//! 5. **Tests.** Old and new side by side in `node/ledger/tests/ledger/rules.rs` and `rules/`:
+//!    they differ where the change says, nowhere else; a log over the activation gives one state
+//!    wherever a node begins.
+//! 6. **Docs.** A new reason stands in `docs/errors.md`; decision 10's table gets a line.
+//!
+//! `registry-node --rules-up-to N` rehearses an upgrade: the node behaves like a program that
+//! knows N versions.
 
 use crate::calendar::{beijing_day_number, day_number};
 use crate::cluster::ClusterCommand;

@@ -3,6 +3,10 @@
 //! They are real, unless a simulation owns the thread: then one seed decides all of
 //! them, and every node of a cluster runs on that thread. Whatever could differ
 //! between two runs is asked for here, or drawn by `registry_core::ids::random_bytes`.
+//!
+//! The log's disk is replaced behind the trait of `storage::log_disk`: a simulated one loses what
+//! was not synced, rots, fills up, refuses or takes its time. The ledger's records stay in RocksDB,
+//! which merges no files in a simulation, so that its threads decide nothing.
 
 mod connection;
 

@@ -18,11 +18,11 @@ pub(crate) struct Operation {
 /// what decodes the command, who may call it, whose matter it is, and the list that tests
 /// walk. The tag is the command's in `LogCommand`, `Name` there and in the service, unless
 /// the RPC has a name of its own. `of` names whose matter it is, an account's, a bank's,
-/// a clearing house's, a province's or a platform's: without it the operation is about nobody in particular. An
-/// operation `takes long` if its work grows with the accounts of the market, the trades of
-/// the day, or what one command may hold. `since` is the version of the rules that brings it;
-/// what the first release had goes without. `with request`: the decoder reads the client's
-/// request as well. What a leader proposes itself stands in front, and nobody may call it.
+/// a clearing house's, a province's or a platform's: without it the operation is about nobody in
+/// particular. An operation `takes long` if its work grows with the accounts of the market, the
+/// trades of the day, or what one command may hold. `since` is the version of the rules that
+/// brings it; what the first release had goes without. `with request`: the decoder reads the
+/// client's request as well. What a leader proposes itself stands in front, and nobody may call it.
 macro_rules! operations {
     (
         by_leader {$(
@@ -97,7 +97,8 @@ macro_rules! operations {
 /// ```
 ///
 /// Two registry officers decide unless two operators do. `of` lets that province, that firm
-/// or the exchange propose it, and the firm decide too; `about account` shows it to officers and auditors who look at the account.
+/// or the exchange propose it, and the firm decide too; `about account` shows it to officers and
+/// auditors who look at the account.
 macro_rules! controlled {
     ($(
         $tag:literal $name:ident: $decoder:expr

@@ -4,6 +4,8 @@
 //! field that it does not know: it would decide otherwise than the others. So a leader
 //! lets neither into the log until a version of the rules is in force that every member
 //! must know, and a node stops at what it does not know itself.
+//!
+//! That holds for the leader's own commands too, and for those that are to wait for a checker.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

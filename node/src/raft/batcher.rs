@@ -28,6 +28,7 @@ const BATCH_COMMANDS: usize = 2_048;
 const BATCH_BYTES: usize = 256 << 10;
 /// An entry smaller than this takes as many places as keep few small ones in
 /// flight: an entry costs every node the same work however little it holds.
+/// A lone command still leaves at once.
 const SMALL_BYTES: usize = 32 << 10;
 const SMALL_PLACES: usize = 4;
 

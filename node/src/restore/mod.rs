@@ -1,5 +1,10 @@
 //! Makes this node's data folder of another cluster's backup, offline: what
 //! `registryctl backup restore` runs. docs/backup.md, docs/decisions/0009.
+//!
+//! Every record is checked against the signed state digest, and archived entries are applied by
+//! the node's own code. The result is kept apart from its source: peers refuse another cluster
+//! id, and no node starts on another cluster's ledger. Every answer names its cluster in the
+//! header `cluster-id`; clients send it back, and another cluster answers `OTHER_CLUSTER`.
 
 mod ahead;
 mod archive;

@@ -2,6 +2,10 @@
 //! copied first, and the log of whoever ends where the newest one ends gets one entry
 //! more, with the survivors as its voters. Everything is done with the storage closed,
 //! and doing it again after an interruption goes on where it stopped.
+//!
+//! The epoch is written first, so that the next start finishes an interrupted recovery. The new
+//! entry's term is higher by `TERM_STEP` of `raft/recovery/plan.rs`. Every survivor with
+//! the newest log writes the same entry, so a recovery does not hang on one node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;

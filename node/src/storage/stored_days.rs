@@ -1,5 +1,9 @@
 //! Finished days: the ledger lets go of their trades once they are in the database, and
 //! has them read back from there when somebody asks.
+//!
+//! A day is put away once it is final, a later one is open and its records are written. A reader
+//! fetches it before it looks at the ledger (`services::reading`), so nobody waits for the disk
+//! behind a reader.
 
 use std::fmt;
 use std::sync::Arc;

@@ -2,6 +2,9 @@
 //! cut off from the cluster that it is a copy of.
 //!
 //! Until a cluster is founded on it, it refuses everything, as before any genesis.
+//!
+//! Genesis and topology go; holdings, answers and events stay. An event, and a record for ever,
+//! name the source.
 
 use crate::cluster::topology::Topology;
 use crate::entry::Genesis;

@@ -1,4 +1,7 @@
 //! The day's stream of trades in numbered chunks, each taken whole or not at all.
+//!
+//! A chunk that comes again is compared with the trades taken under its number, which spares a
+//! hash of every chunk: the same trades are a repetition, others a conflict.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

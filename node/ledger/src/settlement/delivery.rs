@@ -1,5 +1,8 @@
 //! Delivery versus payment (货银对付), trade by trade and gross: each trade's
 //! tonnes and money move together or not at all.
+//!
+//! It goes in steps that name their first trade: a step that is sent twice delivers once, and a
+//! new leader goes on where the log stands.
 
 use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};

@@ -6,6 +6,16 @@
 //! goes back: no leader replaces what is committed, and a snapshot stands for the entries
 //! that it replaced. Whoever has less is fenced: it neither votes nor acknowledges any more
 //! (decision 13).
+//!
+//! - Only what is committed counts, so nobody is accused for a tail that was rightly cut off.
+//!   Watermarks go to disk with the log, at most once a second; no write waits for them.
+//! - Whoever starts asks before it votes or acknowledges, until a majority of each city has
+//!   answered or five seconds are over.
+//! - A fence outlasts a restart. The check goes on all the time, since a machine may be put back
+//!   with its memory.
+//! - A recovery has lost nothing if enough survivors have all that anybody knows of them, and each
+//!   is vouched for by one that ran all the time since a majority of each city confirmed it.
+//!   Otherwise the command says which entries may be lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;

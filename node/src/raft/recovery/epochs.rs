@@ -4,6 +4,20 @@
 //! hears of a later epoch asks for the statement by which a survivor began it. Only
 //! that, signed by a survivor of a plan that maker and checker approved, supersedes
 //! a node; a number in a header or a file does not.
+//!
+//! - A survivor signs with its peer key before it closes its storage (`recovery.epoch`). No node
+//!   starts on a statement without a valid signature, or on one that neither a recovery of its own
+//!   nor its ledger's record bears out. A proof must be of this cluster.
+//! - A superseded node stays so after a restart (`recovery.later`; `aside` in its status). If the
+//!   plan names it, it waits to be finished; otherwise it may be wiped.
+//! - Of two plans of one number the one went on that the ledger has recorded. Without an accepted
+//!   loss any two share a survivor, and a node begins only one, so at most one can be recorded.
+//! - After an accepted loss those who were missing could recover apart. So survivors refuse while
+//!   a missing voter answers, and the plan names them.
+//! - One survivor may have begun and gone, while the lost city came back and the old epoch went
+//!   on. Its word stops nobody whose log has gone on since the plan, unless it was recorded.
+//! - The signer's certificate must have been valid when it signed. While the peer authority is
+//!   replaced both stay in `tls.peer_ca`, or old signatures would prove nothing.
 
 use std::sync::Arc;
 use std::time::Duration;
