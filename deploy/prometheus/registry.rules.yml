@@ -4,7 +4,12 @@
 #
 # Planned work wakes nobody. A node that is told to stop tells the others (MEMBER_STOPPED
 # instead of MEMBER_UNREACHABLE), a city is taken out before its nodes are (ONE_CITY), and
-# what a restart causes is over before `for` is.
+# what a restart causes is over before `for` is. SIGTERM tells a node to stop, and so does a
+# shutdown of its machine: that is a ticket after four hours. One that dies pages after two minutes.
+#
+# Route by the label `severity` in Alertmanager. For dashboards: registry_log_fsync_seconds_total
+# by registry_log_fsyncs_total is how slow the disk is; in registry_request_errors_total "ask the
+# leader" counts as refused, not as failed.
 groups:
   - name: registry-alarms
     rules:
