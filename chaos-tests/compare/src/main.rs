@@ -4,6 +4,19 @@
 //!
 //! Everything shares one machine's processors, the client included; what a
 //! ratio says is how much work each system does for the same trade.
+//!
+//! Each is driven at its best as found by trying, in batches of some 4,096 trades:
+//!
+//! - The registry: the whole settlement day in one city, with all rules and TLS.
+//! - PostgreSQL: one primary, two standbys, `ANY 1`, no TLS. A function moves net sums per
+//!   account; single trades are a call each over 64 connections.
+//! - etcd: one transaction with compared revisions per batch or trade; trades of one firm are
+//!   queued by the client.
+//! - TigerBeetle: two linked transfers per trade, four clients; single trades through one
+//!   client, which merges them, without TLS, HTTP/2 or a remembered id per trade.
+//!
+//! PostgreSQL and etcd take part if they are installed. TigerBeetle needs `tigerbeetle-setup`,
+//! then `cargo run --release -p registry-compare --features tigerbeetle`.
 
 mod drive;
 mod etcd;

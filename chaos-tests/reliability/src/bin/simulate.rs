@@ -1,4 +1,7 @@
 //! Simulates whole clusters under faults, and says what they did.
+//!
+//! In a trace `2.382` is term 2, entry 382; the six numbers of a holding are those of the
+//! statement, in tonnes. A seed gives the same trace only at the same commit.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,7 @@
 //! Histories for other checkers: JSON lines, and EDN as Jepsen writes it.
+//!
+//! `ok` is done, `fail` certainly not done, `info` never known. A traced simulation leaves
+//! `target/chaos/seed-N.jsonl` and `.edn`; real nodes leave theirs in `target/chaos/cluster`.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};

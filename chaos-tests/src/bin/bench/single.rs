@@ -1,4 +1,8 @@
 //! The immediate path: one trade, one request, one answer.
+//!
+//! Alone, a trade takes a round trip between the cities, an fsync on both sides at once and half
+//! a millisecond of thread changes. Many callers are limited by what an entry costs in openraft
+//! and RocksDB.
 
 use std::time::{Duration, Instant};
 

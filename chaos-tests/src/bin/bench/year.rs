@@ -1,5 +1,8 @@
 //! A year of settlement days: what finished days leave in a node's memory, and what it
 //! takes to look at them again.
+//!
+//! A node at work holds up to 200 MiB in buffers, and gives them back some seconds later.
+//! Smaller buffers made chunks 10 % slower, single trades 13 %.
 
 use std::path::Path;
 use std::time::{Duration, Instant};

@@ -1,6 +1,17 @@
 //! A day of a thousand times the national market: 5.2 million trades between
 //! 3.8 million accounts, on six nodes in two cities; and how the cost of a
 //! trade grows towards it.
+//!
+//! A file system without direct writes makes it dearer: RocksDB's flushes and merges then go
+//! through the page cache.
+//!
+//! Past one cluster (not built), accounts would be divided by who trades with whom. A trade
+//! across two clusters takes three commits: both hold tonnes and money under its number, the
+//! cluster named by that number records whether both holds stand, both post or release. Whoever
+//! finds a hold without a post asks for that record, so nobody waits for a coordinator. If that
+//! costs 2.6 local trades, four clusters carry 3.0 times what one does with a fifth of the trades
+//! across, 1.8 times with random pairs. Only the day's close and issued = held are sums over all
+//! clusters.
 
 mod growth;
 pub(crate) mod restart;

@@ -1,6 +1,10 @@
 //! Snapshots and catching up over the distance between the cities: a node that
 //! has nothing of a large state gets it with nothing else to do, and while single
 //! trades settle; then it catches up with a day of trades from the log.
+//!
+//! Tables that an earlier snapshot of the same sender brought are not sent again. After a change
+//! of leader in the middle a second snapshot may be needed: followers keep only
+//! `raft.snapshot_keep_entries` of the log.
 
 mod figures;
 
