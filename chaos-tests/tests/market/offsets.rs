@@ -382,6 +382,36 @@ async fn a_bridge_alone_speaks_for_the_other_registry_and_does_nothing_else() ->
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_answer_to_an_earlier_instruction_of_the_same_number_counts_nothing()
+-> anyhow::Result<()> {
+    let (cluster, year) = start("offsets-other-instruction", Layout::SingleCity).await?;
+    year.switch_bridge_on().await?;
+    let bridge = BridgeClient::new(cluster.connect_as("bridge-a")?);
+    let item = Some(item("F-1", 1, REGISTERED, 100));
+    bridge.receive_offset(ReceiveOffsetRequest { item, ..Default::default() }).await?;
+    year.approve(HUBEI, year.apply_offset(1, 1, 60).await?.surrender_id).await?;
+    let issued_at_ms = open_instructions(&year).await?[0].issued_at_ms;
+    let answer = async |instruction_id, issued_at_ms| {
+        let (answer, request_id) = ("done".to_owned(), String::new());
+        let request = AnswerInstructionRequest {
+            request_id,
+            instruction_id,
+            refused: false,
+            answer,
+            issued_at_ms,
+        };
+        bridge.answer_instruction(request).await
+    };
+    for (number, issued_at_ms) in [(1, issued_at_ms - 1), (2, issued_at_ms), (0, issued_at_ms)] {
+        assert_eq!(reason(answer(number, issued_at_ms).await), "OFFSET_CONFLICT", "{number}");
+    }
+    assert_eq!(year.obligation(1).await?.shortfall_tco2e, EMITTED_TCO2E);
+    answer(1, issued_at_ms).await?;
+    assert_eq!(year.obligation(1).await?.shortfall_tco2e, EMITTED_TCO2E - 60);
+    Ok(())
+}
+
 /// Exit code and all that one round prints.
 async fn once(mut command: Command) -> anyhow::Result<(Option<i32>, String)> {
     let done = command.arg("--once").output().await?;

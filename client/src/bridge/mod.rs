@@ -234,6 +234,7 @@ impl Ends {
             instruction_id,
             refused: reply.refused,
             answer: answer.clone(),
+            issued_at_ms: open.issued_at_ms,
         };
         match self.registry.answer_instruction(request).await {
             Ok(_) => Ok(reply.refused.then(|| Notice::Declined {

@@ -35,6 +35,8 @@ struct Later {
 const LATER: &[Later] = &[
     // Programs that do not know it pass over it, and it counts from version 5 on only.
     Later { of: "storage.v1.LogBatch", numbers: &[4], since: FIRST_RULES },
+    // The node that takes the answer compares it, and leaves it out of the log.
+    Later { of: "registry.v1.AnswerInstructionRequest", numbers: &[5], since: 9 },
     // The bank's reference of a payment.
     Later { of: "registry.v1.DepositRequest", numbers: &[5], since: 5 },
     Later { of: "registry.v1.DepositToSuspenseRequest", numbers: &[5], since: 5 },

@@ -1,11 +1,12 @@
 //! Offsets, and the instructions that the bridge carries to the other registry.
 
 use registry_ledger::{
-    EntryFilter, InstructionKind, InstructionState, Offset, OffsetInstruction, OffsetItem,
-    OffsetRefusal,
+    EntryFilter, InstructionKind, InstructionState, Ledger, Offset, OffsetInstruction, OffsetItem,
+    OffsetRefusal, Reason, Rejection,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::offset_service_server::OffsetService;
+use registry_proto::storage::log_command::Command;
 use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
@@ -22,7 +23,22 @@ impl OffsetService for Offsets {
     writes! {
         receive_offset: ReceiveOffset(ReceiveOffsetRequest) -> OffsetReply;
         release_offset: ReleaseOffset(ReleaseOffsetRequest) -> OffsetInstructionReply;
-        answer_instruction: AnswerInstruction(AnswerInstructionRequest) -> OffsetInstructionReply;
+    }
+
+    async fn answer_instruction(
+        &self,
+        mut request: Request<proto::AnswerInstructionRequest>,
+    ) -> Result<Response<proto::OffsetInstructionReply>, Status> {
+        let _caller = Caller::of(request.extensions())?;
+        // An instruction keeps its number until a recovery, with which this node starts anew.
+        // So the node can compare, and the log needs no time.
+        let issued_at_ms = std::mem::take(&mut request.get_mut().issued_at_ms);
+        if issued_at_ms != 0 {
+            let number = request.get_ref().instruction_id;
+            let is_meant = |ledger: &Ledger| require_issued_at(ledger, number, issued_at_ms);
+            self.0.read(proto::Consistency::Linearizable.into(), is_meant).await?;
+        }
+        self.0.carry_out(request, Command::AnswerInstruction).await
     }
 
     async fn list_offsets(
@@ -72,6 +88,18 @@ impl OffsetService for Offsets {
         let Page { stamp, entries: instructions, next_after: next_after_id } = page.await?;
         Ok(Response::new(proto::ListOffsetInstructionsReply { stamp, instructions, next_after_id }))
     }
+}
+
+fn require_issued_at(ledger: &Ledger, number: u64, issued_at_ms: i64) -> Result<(), Rejection> {
+    let found = ledger.instructions_after(EntryFilter::default(), number.saturating_sub(1), 1);
+    if found.iter().any(|it| (it.number, it.issued_at.0) == (number, issued_at_ms)) {
+        return Ok(());
+    }
+    let message = format!(
+        "instruction {number} is not the one that was answered, which a recovery has lost; the \
+         two registries must compare their books"
+    );
+    Err(Rejection::new(Reason::OffsetConflict, "issued_at_ms", message))
 }
 
 pub(super) fn offset(offset: &Offset) -> proto::Offset {

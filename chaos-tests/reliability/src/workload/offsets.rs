@@ -146,16 +146,18 @@ impl Offsets {
         let oldest =
             ListOffsetInstructionsRequest { only_open: true, page_size: 1, ..Default::default() };
         let open = self.bridges[0].1.reads().list_offset_instructions(oldest).await;
-        let Some(instruction_id) =
-            open.ok().and_then(|it| Some(it.instructions.first()?.instruction_id))
-        else {
-            return Ok(());
-        };
+        let Some(open) = open.ok().and_then(|mut it| it.instructions.pop()) else { return Ok(()) };
+        let (instruction_id, issued_at_ms) = (open.instruction_id, open.issued_at_ms);
         let sent = self.bridges.iter().map(async |(city, bridge, caller)| {
             let ask = async |request_id| {
                 let answer = format!("cancelled, told in {city}");
-                let request =
-                    AnswerInstructionRequest { request_id, instruction_id, refused: false, answer };
+                let request = AnswerInstructionRequest {
+                    request_id,
+                    instruction_id,
+                    refused: false,
+                    answer,
+                    issued_at_ms,
+                };
                 bridge.answer_instruction(request).await
             };
             caller.write("answer", &format!("answer-{number}-{city}"), ask).await?.instruction

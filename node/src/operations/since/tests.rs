@@ -83,7 +83,7 @@ fn the_table_has_everything_that_came_after_the_first_release() {
                 "number {number} of {name} can be in a log entry. If it is new, members that do \
                  not know it would decide without it. A command says `since N` in its row of \
                  operations/table.rs, where N is the version of the rules under which the ledger \
-                 heeds it (docs/decisions/0010); a field gets a row in `LATER` of \
+                 heeds it (ledger/src/rules.rs); a field gets a row in `LATER` of \
                  operations/since.rs, `Later {{ of: \"{name}\", numbers: &[{number}], since: N }}`; \
                  a message that only a new command has gets a line in operations/since/later.txt"
             );
