@@ -18,21 +18,21 @@ use serde_json::Value;
 
 use super::{refused, words};
 
-const OFFICER: &str = "registry-officer-1";
-const CHECKER: &str = "registry-officer-2";
+pub(super) const OFFICER: &str = "registry-officer-1";
+pub(super) const CHECKER: &str = "registry-officer-2";
 const EXCHANGE: &str = "exchange-sh";
-const HUBEI: u32 = 42;
+pub(super) const HUBEI: u32 = 42;
 const DAY: &str = "2021-12-16";
 
-/// Emitters 1 to 4 have 1,000 t in trading and 10,000 yuan. The institutions 5 and 8, Hubei's
-/// account 6 and emitter 7 have nothing.
-struct Scene {
-    cluster: Cluster,
-    year: YearEnd,
+pub(super) struct Scene {
+    pub(super) cluster: Cluster,
+    pub(super) year: YearEnd,
 }
 
 impl Scene {
-    async fn start(name: &str) -> anyhow::Result<Self> {
+    /// Emitters 1 to 4 have 1,000 t in trading and 10,000 yuan. The institutions 5 and 8, Hubei's
+    /// account 6 and emitter 7 have nothing.
+    pub(super) async fn start(name: &str) -> anyhow::Result<Self> {
         let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
         let cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
         cluster.bootstrap_with_rules(9).await?;
@@ -45,13 +45,17 @@ impl Scene {
         Ok(Self { cluster, year })
     }
 
-    async fn run(&self, user: &str, line: &str) -> anyhow::Result<Value> {
+    pub(super) async fn run(&self, user: &str, line: &str) -> anyhow::Result<Value> {
         let line = format!("{line} --output json");
         Ok(serde_json::from_str(&self.cluster.registryctl(user, words(&line)).await?)?)
     }
 
     /// What the approval of a proposal answers.
-    async fn by_two(&self, [maker, checker]: [&str; 2], line: &str) -> anyhow::Result<Value> {
+    pub(super) async fn by_two(
+        &self,
+        [maker, checker]: [&str; 2],
+        line: &str,
+    ) -> anyhow::Result<Value> {
         self.run(checker, &approval(&self.run(maker, line).await?)).await
     }
 
@@ -59,19 +63,23 @@ impl Scene {
         self.by_two([OFFICER, CHECKER], &format!("parameter set {parameter} --document n")).await
     }
 
-    async fn certify(&self, role: &str, name: &str) -> anyhow::Result<Value> {
+    pub(super) async fn certify(&self, role: &str, name: &str) -> anyhow::Result<Value> {
         let dir = self.cluster.plan().pki_dir();
         let line = format!("pki issue --dir {} --role {role} --name {name}", dir.display());
         self.run(OFFICER, &line).await
     }
 
-    async fn assert_refused(&self, user: &str, line: &str, reason: &str) {
+    pub(super) async fn assert_refused(&self, user: &str, line: &str, reason: &str) {
         let said = refused(&self.cluster, user, line).await;
         let is_refused = said.contains(reason) && !said.starts_with("not refused");
         assert!(is_refused, "{user}: {line}: {said}");
     }
 
-    async fn registered(&self, account_id: u64, instrument: &str) -> anyhow::Result<i64> {
+    pub(super) async fn registered(
+        &self,
+        account_id: u64,
+        instrument: &str,
+    ) -> anyhow::Result<i64> {
         let asked = GetAccountRequest { account_id, ..Default::default() };
         let account = self.year.registry().reads().get_account(asked).await?.account;
         let mut holdings = account.unwrap_or_default().holdings.into_iter();
@@ -84,7 +92,7 @@ impl Scene {
         self.run(OFFICER, &line).await
     }
 
-    async fn audit(&self) -> anyhow::Result<()> {
+    pub(super) async fn audit(&self) -> anyhow::Result<()> {
         let reads = self.year.registry().reads();
         audit_node(reads, Consistency::Linearizable, None, |_, _| {}).await?;
         Ok(())
@@ -96,13 +104,13 @@ fn opening(number: u64, kind: AccountKind) -> OpenAccountRequest {
     OpenAccountRequest { uscc, name, kind: kind.into(), ..Default::default() }
 }
 
-fn approval(proposed: &Value) -> String {
+pub(super) fn approval(proposed: &Value) -> String {
     let sha256 = proposed["content_sha256"].as_str().unwrap_or_default();
     format!("control approve --proposal {} --sha256 {sha256}", proposed["proposal_id"])
 }
 
 /// One column of a list, with blanks between its values.
-fn column(list: &Value, key: &str) -> String {
+pub(super) fn column(list: &Value, key: &str) -> String {
     let text = |line: &Value| line[key].to_string().trim_matches('"').to_owned();
     list.as_array().into_iter().flatten().map(text).collect::<Vec<_>>().join(" ")
 }
