@@ -23,6 +23,7 @@ use super::freezes::Freezes;
 use super::holders::{Holders, check_consent};
 use super::inclusive::Persons;
 use super::kept::kept;
+use super::lists::Lists;
 use super::locks::Locks;
 use super::parameters::Parameters;
 use super::past_days::PastDays;
@@ -132,6 +133,7 @@ pub struct Auditor {
     fees: Fees,
     pub(crate) locks: Locks,
     pub(crate) cut_offs: CutOffs,
+    pub(crate) lists: Lists,
 }
 
 kept!(
@@ -139,6 +141,7 @@ kept!(
     proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster,
     parameters, holders;
     added past_days, auctions, fees, locks, cut_offs;
+    then lists;
     without checkpoint, root_then, selling, following, just_held
 );
 
@@ -271,6 +274,7 @@ impl Auditor {
         trades: &[TradeLine],
     ) -> Result<(), Finding> {
         self.check(event, trades).map_err(|wrong| wrong.at(event.number, event.what.name()))?;
+        self.lists.note(event, &self.compliance);
         self.tree.push(leaf_hash(bytes));
         if self.checkpoint.is_some_and(|noted| noted.event_count == self.tree.leaves()) {
             self.root_then = Some(self.tree.root());

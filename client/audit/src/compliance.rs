@@ -20,6 +20,7 @@ pub(crate) use self::in_force::InForce;
 use self::offsets::Offsets;
 pub(crate) use self::reorganisation::{is_published, publication_of};
 use self::surrender::Application;
+pub(crate) use self::surrender::set_aside;
 use super::books::Books;
 use super::cluster::WHOLE_MARKET;
 use super::code::{AllocationKind, Date, HolderKind, Instrument, Sector, TransferCause};

@@ -1,14 +1,13 @@
 //! Withdrawals that wait for their bank, and what accounts owe the reserve.
 
 use std::collections::BTreeMap;
-use std::fmt::Debug;
 use std::ops::Bound;
 
 use registry_proto::registry::{ReserveClaim, Withdrawal};
 
 use super::code::{CashPart, Instrument};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{Checked, Wrong, same, same_page};
 use super::kept::kept;
 use super::posting::Posting;
 use super::trade::TradeLine;
@@ -140,28 +139,6 @@ impl Dues {
             claim_yuan: format_fen(*fen),
         });
         same_page("claims of the reserve on the node", expected, found, is_last)
-    }
-}
-
-/// That a page has the next of these, and all of them if it is the last.
-fn same_page<T: PartialEq + Debug>(
-    what: &str,
-    mut expected: impl Iterator<Item = T>,
-    found: &[T],
-    is_last: bool,
-) -> Checked {
-    for found in found {
-        match expected.next() {
-            Some(expected) if expected == *found => {}
-            Some(expected) => {
-                return Err(Wrong::new(what, format!("{expected:?}"), format!("{found:?}")));
-            }
-            None => return Err(Wrong::new(what, "no more", format!("{found:?}"))),
-        }
-    }
-    match expected.next().filter(|_| is_last) {
-        None => Ok(()),
-        Some(missing) => Err(Wrong::new(what, format!("{missing:?}"), "not among them")),
     }
 }
 

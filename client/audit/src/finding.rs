@@ -93,6 +93,28 @@ pub(crate) fn same_hash(what: impl Into<String>, expected: &[u8], found: &[u8]) 
     same(what, registry_core::ids::hex(expected), registry_core::ids::hex(found))
 }
 
+/// That a page has the next of these, and all of them if it is the last.
+pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
+    what: &str,
+    mut expected: impl Iterator<Item = T>,
+    found: &[T],
+    is_last: bool,
+) -> Checked {
+    for found in found {
+        match expected.next() {
+            Some(expected) if expected == *found => {}
+            Some(expected) => {
+                return Err(Wrong::new(what, format!("{expected:?}"), format!("{found:?}")));
+            }
+            None => return Err(Wrong::new(what, "no more", format!("{found:?}"))),
+        }
+    }
+    match expected.next().filter(|_| is_last) {
+        None => Ok(()),
+        Some(missing) => Err(Wrong::new(what, format!("{missing:?}"), "not among them")),
+    }
+}
+
 /// Why an audit did not end well.
 #[derive(Debug, thiserror::Error)]
 pub enum AuditError {

@@ -9,7 +9,8 @@ use super::bytes::{DecodeError, Reader, Wire};
 
 /// Says how a struct of the books is kept: its mark, then these fields. Those behind
 /// `without` are at their defaults between two log entries. Those behind `added` are at their
-/// defaults in books from before version 9 of the rules, so a default must accuse nobody.
+/// defaults in books from before version 9 of the rules, so a default must accuse nobody. Those
+/// behind `then` came later still.
 macro_rules! kept {
     ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
         impl $crate::bytes::Wire for $name {
@@ -25,24 +26,32 @@ macro_rules! kept {
             }
         }
     };
-    ($name:ident: $($field:ident),+; added $($added:ident),+ $(; without $($other:ident),+)?) => {
+    (
+        $name:ident: $($field:ident),+; added $($added:ident),+ $(; then $($later:ident),+)?
+        $(; without $($other:ident),+)?
+    ) => {
         impl $crate::bytes::Wire for $name {
             fn read(
                 from: &mut $crate::bytes::Reader<'_>,
             ) -> Result<Self, $crate::bytes::DecodeError> {
                 use $crate::kept::Mark;
-                let earlier = Mark::of(stringify!($name $($field)+));
-                let is_whole = Mark::of(stringify!($name $($field)+ $($added)+)).or(earlier, from)?;
+                let first = Mark::of(stringify!($name $($field)+));
+                let second = Mark::of(stringify!($name $($field)+ $($added)+));
+                let whole = Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?));
+                let mark = Mark::one_of(&[first, second, whole], from)?;
                 Ok(Self {
                     $($field: from.read()?,)+
-                    $($added: if is_whole { from.read()? } else { Default::default() },)+
+                    $($added: if mark != first { from.read()? } else { Default::default() },)+
+                    $($($later: if mark == whole { from.read()? } else { Default::default() },)+)?
                     $($($other: Default::default(),)+)?
                 })
             }
             fn put(&self, to: &mut Vec<u8>) {
-                $crate::kept::Mark::of(stringify!($name $($field)+ $($added)+)).put(to);
+                let whole = stringify!($name $($field)+ $($added)+ $($($later)+)?);
+                $crate::kept::Mark::of(whole).put(to);
                 $(self.$field.put(to);)+
                 $(self.$added.put(to);)+
+                $($(self.$later.put(to);)+)?
             }
         }
     };
@@ -83,13 +92,13 @@ impl Mark {
     }
 
     pub(crate) fn expect_in(self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        self.or(self, from).map(drop)
+        Self::one_of(&[self], from).map(drop)
     }
 
-    /// Reads one of two marks; says whether it is this one.
-    pub(crate) fn or(self, other: Self, from: &mut Reader<'_>) -> Result<bool, DecodeError> {
+    /// Reads one of these marks.
+    pub(crate) fn one_of(known: &[Self], from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         match from.read::<Self>()? {
-            mark if mark == self || mark == other => Ok(mark == self),
+            mark if known.contains(&mark) => Ok(mark),
             _ => from.bad("books with other fields than this program's"),
         }
     }

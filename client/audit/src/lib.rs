@@ -43,6 +43,7 @@ mod goods;
 mod holders;
 mod inclusive;
 mod kept;
+mod lists;
 mod live;
 mod locks;
 mod originals;

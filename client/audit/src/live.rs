@@ -24,6 +24,7 @@ use crate::trade::{TradeLine, TradeRange};
 use crate::tree::{Tree, leaf_hash};
 
 mod cash;
+mod lists;
 
 const PAGE_SIZE: u32 = 1_000;
 /// Persons' accounts are small.
@@ -75,8 +76,9 @@ pub struct NodeReport {
 
 /// Audits the journal of a registry and compares what follows from it with
 /// every account, bank, control account, open withdrawal, instrument, obligation, pledge,
-/// freeze and repo. Each page of those is compared at its own log index, so the registry
-/// may go on working. The journal must go on from `checkpoint`, if one is given.
+/// freeze, repo, entry of emissions, surrender, application to carry over, offset, instruction,
+/// lock, consent and row of a parameter. Each page of those is compared at its own log index, so
+/// the registry may go on working. The journal must go on from `checkpoint`, if one is given.
 /// `on_progress` is told the events audited and how many there were at least.
 ///
 /// With [`Consistency::StaleOk`] one node is audited as it stands, which is all
@@ -211,6 +213,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         let freezes = self.freezes().await?;
         let withdrawals = self.withdrawals().await?;
         let claims = self.reserves().await?;
+        self.lists().await?;
         let journal = self.root().await?;
         self.auditor.check_checkpoint()?;
         Ok(NodeReport {

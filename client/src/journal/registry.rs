@@ -3,11 +3,15 @@
 use registry_audit::{Answer, Registry};
 use registry_proto::registry::{
     GetJournalReply, GetJournalRequest, GetReconciliationReply, GetReconciliationRequest,
-    ListAccountsReply, ListAccountsRequest, ListBanksReply, ListBanksRequest, ListEventsReply,
-    ListEventsRequest, ListFreezesReply, ListFreezesRequest, ListInclusiveAccountsReply,
-    ListInclusiveAccountsRequest, ListInstrumentsReply, ListInstrumentsRequest,
-    ListObligationsReply, ListObligationsRequest, ListPlatformsReply, ListPlatformsRequest,
-    ListPledgesReply, ListPledgesRequest, ListReposReply, ListReposRequest, ListTradesReply,
+    ListAccountsReply, ListAccountsRequest, ListBanksReply, ListBanksRequest,
+    ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest, ListComplianceRequest,
+    ListConsentsReply, ListConsentsRequest, ListEmissionsReply, ListEventsReply, ListEventsRequest,
+    ListFreezesReply, ListFreezesRequest, ListInclusiveAccountsReply, ListInclusiveAccountsRequest,
+    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
+    ListObligationsReply, ListObligationsRequest, ListOffsetInstructionsReply,
+    ListOffsetInstructionsRequest, ListOffsetsReply, ListOffsetsRequest, ListParametersReply,
+    ListParametersRequest, ListPlatformsReply, ListPlatformsRequest, ListPledgesReply,
+    ListPledgesRequest, ListReposReply, ListReposRequest, ListSurrendersReply, ListTradesReply,
     ListTradesRequest, ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply,
     ListWithdrawalsRequest,
 };
@@ -30,6 +34,18 @@ impl Registry for ReadClient {
     fn list_banks(&self, request: ListBanksRequest) -> Answer<'_, ListBanksReply> {
         Self::list_banks(self, request)
     }
+    fn list_carry_over_applications(
+        &self,
+        request: ListCarryOverApplicationsRequest,
+    ) -> Answer<'_, ListCarryOverApplicationsReply> {
+        Self::list_carry_over_applications(self, request)
+    }
+    fn list_consents(&self, request: ListConsentsRequest) -> Answer<'_, ListConsentsReply> {
+        Self::list_consents(self, request)
+    }
+    fn list_emissions(&self, request: ListComplianceRequest) -> Answer<'_, ListEmissionsReply> {
+        Self::list_emissions(self, request)
+    }
     fn list_events(&self, request: ListEventsRequest) -> Answer<'_, ListEventsReply> {
         Self::list_events(self, request)
     }
@@ -48,11 +64,26 @@ impl Registry for ReadClient {
     ) -> Answer<'_, ListInstrumentsReply> {
         Self::list_instruments(self, request)
     }
+    fn list_locks(&self, request: ListLocksRequest) -> Answer<'_, ListLocksReply> {
+        Self::list_locks(self, request)
+    }
     fn list_obligations(
         &self,
         request: ListObligationsRequest,
     ) -> Answer<'_, ListObligationsReply> {
         Self::list_obligations(self, request)
+    }
+    fn list_offset_instructions(
+        &self,
+        request: ListOffsetInstructionsRequest,
+    ) -> Answer<'_, ListOffsetInstructionsReply> {
+        Self::list_offset_instructions(self, request)
+    }
+    fn list_offsets(&self, request: ListOffsetsRequest) -> Answer<'_, ListOffsetsReply> {
+        Self::list_offsets(self, request)
+    }
+    fn list_parameters(&self, request: ListParametersRequest) -> Answer<'_, ListParametersReply> {
+        Self::list_parameters(self, request)
     }
     fn list_platforms(&self, request: ListPlatformsRequest) -> Answer<'_, ListPlatformsReply> {
         Self::list_platforms(self, request)
@@ -62,6 +93,9 @@ impl Registry for ReadClient {
     }
     fn list_repos(&self, request: ListReposRequest) -> Answer<'_, ListReposReply> {
         Self::list_repos(self, request)
+    }
+    fn list_surrenders(&self, request: ListComplianceRequest) -> Answer<'_, ListSurrendersReply> {
+        Self::list_surrenders(self, request)
     }
     fn list_trades(&self, request: ListTradesRequest) -> Answer<'_, ListTradesReply> {
         Self::list_trades(self, request)

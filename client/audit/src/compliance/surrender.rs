@@ -186,7 +186,7 @@ impl Compliance {
 }
 
 /// The line of what waits: more when it is asked, less when it is decided.
-fn set_aside(event: &Event) -> Checked<(u64, Instrument, i64)> {
+pub(crate) fn set_aside(event: &Event) -> Checked<(u64, Instrument, i64)> {
     let waits = event.postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, instrument, part: PositionPart::PendingOut, tonnes } => {
             Some((account, instrument, tonnes))

@@ -34,7 +34,11 @@ fn of(
     officer((what, postings))
 }
 
-fn entrusted(surrender: u64, withheld_and_surrendered: [i64; 2], allocation: u64) -> Deed {
+pub(super) fn entrusted(
+    surrender: u64,
+    withheld_and_surrendered: [i64; 2],
+    allocation: u64,
+) -> Deed {
     of((POOR, cea()), surrender, withheld_and_surrendered, allocation)
 }
 

@@ -18,7 +18,7 @@ fn asked_of(helper: u64, surrender: u64, instrument: Instrument, tonnes: i64) ->
     ("firm/1", (what, vec![]), 0)
 }
 
-fn asked(surrender: u64) -> Deed {
+pub(super) fn asked(surrender: u64) -> Deed {
     asked_of(HELPER, surrender, cea(), 200)
 }
 
@@ -26,18 +26,18 @@ fn moved(account: u64, from: PositionPart, to: PositionPart, tonnes: i64) -> Vec
     vec![goods(account, from, -tonnes), goods(account, to, tonnes)]
 }
 
-fn given(surrender: u64) -> Deed {
+pub(super) fn given(surrender: u64) -> Deed {
     let what = EventKind::HelpGiven { surrender, account: SELLER };
     ("firm/4", (what, moved(HELPER, Registered, PendingOut, 200)), 0)
 }
 
-fn accepted(surrender: u64) -> Deed {
+pub(super) fn accepted(surrender: u64) -> Deed {
     let postings = vec![goods(HELPER, PendingOut, -200), pot(cea(), GoodsPot::Surrendered, 200)];
     (PROVINCE, (EventKind::HelpApproved { surrender, account: SELLER }, postings), 0)
 }
 
 /// Before the helper has given.
-fn refused(surrender: u64) -> Deed {
+pub(super) fn refused(surrender: u64) -> Deed {
     let (account, helper, reason) = (SELLER, HELPER, "no".to_owned());
     ("firm/4", (EventKind::HelpDeclined { surrender, account, helper, reason }, vec![]), 0)
 }

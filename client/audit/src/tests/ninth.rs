@@ -6,6 +6,7 @@ mod carry_over;
 mod days;
 mod defaults;
 mod earlier_state;
+mod lists;
 mod locks;
 mod offsets;
 mod refusals;

@@ -150,7 +150,7 @@ fn account(auditor: &Auditor, id: u64) -> wire::Account {
     }
 }
 
-fn listed(event: &Event) -> wire::Event {
+pub(super) fn listed(event: &Event) -> wire::Event {
     let what = match event.what {
         EventKind::TradeAmended { .. } => WireWhat::TradeAmended(wire::TradeAmended::default()),
         _ => WireWhat::Deposited(wire::Deposited {}),
@@ -168,8 +168,12 @@ fn listed(event: &Event) -> wire::Event {
 
 /// A node that holds this, in small pages.
 pub(super) fn serving(held: &Held) -> Scripted {
+    Scripted(Arc::new(script(held)))
+}
+
+pub(super) fn script(held: &Held) -> Script {
     let Held { stamp, accounts, journal, events, trades, leaves_events_out, .. } = held.clone();
-    Scripted(Arc::new(Script {
+    Script {
         stamp,
         banks: held.banks.clone(),
         instruments: held.instruments.clone(),
@@ -209,7 +213,8 @@ pub(super) fn serving(held: &Held) -> Scripted {
             wire::ListEventsReply { stamp, events: page, next_after_event }
         }),
         get_journal: Box::new(move || journal.clone()),
-    }))
+        ..Script::default()
+    }
 }
 
 #[tokio::test]

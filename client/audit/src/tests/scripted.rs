@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use registry_core::error::ClientError;
 use registry_proto::registry::*;
 
 use crate::{Answer, Registry};
@@ -29,6 +30,27 @@ pub(super) struct Script {
     pub(super) reconciliations: Vec<Reconciliation>,
     /// Listed one a page.
     pub(super) claims: Vec<ReserveClaim>,
+    pub(super) listed: Listed,
+    /// The calls of later rules are refused.
+    pub(super) known_rules: u32,
+}
+
+/// Lists of compliance and of the whole market: two rows a page, or the consents of one account.
+#[derive(Clone, Default)]
+pub(super) struct Listed {
+    /// Of all but the obligations, if it is not that of the other lists.
+    pub(super) stamp: Option<Stamp>,
+    /// All in one page.
+    pub(super) obligations: Vec<Obligation>,
+    pub(super) emissions: Vec<Emissions>,
+    pub(super) surrenders: Vec<Surrender>,
+    pub(super) applications: Vec<CarryOverApplication>,
+    pub(super) offsets: Vec<Offset>,
+    pub(super) instructions: Vec<OffsetInstruction>,
+    pub(super) locks: Vec<Lock>,
+    pub(super) consents: Vec<Consent>,
+    /// All in one page.
+    pub(super) parameters: Vec<Parameter>,
 }
 
 impl Default for Script {
@@ -46,6 +68,8 @@ impl Default for Script {
             withdrawals: Vec::new(),
             reconciliations: Vec::new(),
             claims: Vec::new(),
+            listed: Listed::default(),
+            known_rules: 9,
         }
     }
 }
@@ -63,7 +87,58 @@ fn answered<'a, T: Send + 'a>(reply: T) -> Answer<'a, T> {
     Box::pin(std::future::ready(Ok(reply)))
 }
 
+impl Script {
+    /// Of a call that came with a version of the rules.
+    fn since<'a, T: Send + 'a>(
+        &self,
+        rules: u32,
+        reply: impl FnOnce(Option<Stamp>) -> T,
+    ) -> Answer<'a, T> {
+        if rules <= self.known_rules {
+            return answered(reply(self.listed.stamp.or(self.stamp)));
+        }
+        let (reason, message) = ("NOT_AUTHORISED".to_owned(), "no such call".to_owned());
+        Box::pin(std::future::ready(Err(ClientError::Denied { reason, message })))
+    }
+}
+
+macro_rules! two_rows {
+    ($($call:ident($request:ident) -> $reply:ident.$rows:ident since $rules:literal;)+) => {$(
+        fn $call(&self, request: $request) -> Answer<'_, $reply> {
+            let (all, after) = (&self.0.listed.$rows, request.after_id);
+            let $rows = all.iter().skip(after as usize).take(2).cloned().collect();
+            let next_after_id = if after + 2 < all.len() as u64 { after + 2 } else { 0 };
+            self.0.since($rules, |stamp| $reply { stamp, $rows, next_after_id })
+        }
+    )+};
+}
+
 impl Registry for Scripted {
+    two_rows! {
+        list_emissions(ListComplianceRequest) -> ListEmissionsReply.emissions since 1;
+        list_surrenders(ListComplianceRequest) -> ListSurrendersReply.surrenders since 1;
+        list_carry_over_applications(ListCarryOverApplicationsRequest)
+            -> ListCarryOverApplicationsReply.applications since 9;
+        list_offsets(ListOffsetsRequest) -> ListOffsetsReply.offsets since 9;
+        list_offset_instructions(ListOffsetInstructionsRequest)
+            -> ListOffsetInstructionsReply.instructions since 9;
+        list_locks(ListLocksRequest) -> ListLocksReply.locks since 9;
+    }
+
+    fn list_consents(&self, request: ListConsentsRequest) -> Answer<'_, ListConsentsReply> {
+        let mut accounts = self.0.listed.consents.chunk_by(|a, b| a.account_id == b.account_id);
+        let own = accounts.find(|own| own[0].account_id > request.after_account_id);
+        let more = own.filter(|_| accounts.next().is_some());
+        let next_after_account_id = more.map_or(0, |own| own[0].account_id);
+        let consents = own.unwrap_or_default().to_vec();
+        self.0.since(9, |stamp| ListConsentsReply { stamp, consents, next_after_account_id })
+    }
+
+    fn list_parameters(&self, _: ListParametersRequest) -> Answer<'_, ListParametersReply> {
+        let rows = self.0.listed.parameters.clone();
+        self.0.since(7, |stamp| ListParametersReply { stamp, rows, ..Default::default() })
+    }
+
     fn get_journal(&self, _: GetJournalRequest) -> Answer<'_, GetJournalReply> {
         let script = &self.0;
         answered((script.get_journal)())
@@ -115,7 +190,8 @@ impl Registry for Scripted {
 
     fn list_obligations(&self, _: ListObligationsRequest) -> Answer<'_, ListObligationsReply> {
         let script = &self.0;
-        answered(ListObligationsReply { stamp: script.stamp, ..Default::default() })
+        let obligations = script.listed.obligations.clone();
+        answered(ListObligationsReply { stamp: script.stamp, obligations, ..Default::default() })
     }
 
     fn list_platforms(&self, _: ListPlatformsRequest) -> Answer<'_, ListPlatformsReply> {

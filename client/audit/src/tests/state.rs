@@ -114,3 +114,33 @@ fn a_file_that_does_not_fit_is_refused_in_words() {
     other.extend(sha256);
     assert!(refused(&other).contains("another version of this program"), "{}", refused(&other));
 }
+
+/// Books as three programs keep them, one after the other.
+macro_rules! program {
+    ($name:ident { $($field:ident)+ } $($kept:tt)+) => {
+        mod $name {
+            #[derive(Debug, PartialEq)]
+            pub(super) struct Books { $(pub(super) $field: u64,)+ }
+            crate::kept::kept!(Books: $($kept)+);
+        }
+    };
+}
+program! { first { a } a }
+program! { second { a b } a; added b }
+program! { third { a b c } a; added b; then c }
+
+#[test]
+fn books_that_have_gained_fields_twice_read_those_of_both_programs_before() {
+    fn read<T: Wire>(written: &impl Wire) -> Result<T, DecodeError> {
+        let mut bytes = Vec::new();
+        written.put(&mut bytes);
+        let mut from = Reader::new(&bytes);
+        let books = from.read()?;
+        from.finish().map(|()| books)
+    }
+    let whole = |a, b, c| third::Books { a, b, c };
+    assert_eq!(read(&first::Books { a: 1 }).ok(), Some(whole(1, 0, 0)));
+    assert_eq!(read(&second::Books { a: 1, b: 2 }).ok(), Some(whole(1, 2, 0)));
+    assert_eq!(read(&whole(1, 2, 3)).ok(), Some(whole(1, 2, 3)));
+    read::<second::Books>(&whole(1, 2, 3)).expect_err("of a later program");
+}

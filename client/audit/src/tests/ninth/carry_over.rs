@@ -23,7 +23,7 @@ fn days() -> Vec<Entry> {
     ]
 }
 
-fn limit() -> CarryOverLimit {
+pub(super) fn limit() -> CarryOverLimit {
     CarryOverLimit {
         account: SELLER,
         sector: Sector::Power,
@@ -40,7 +40,7 @@ fn limit() -> CarryOverLimit {
 }
 
 /// A day after the entry before.
-fn fixed(limit: CarryOverLimit) -> Entry {
+pub(super) fn fixed(limit: CarryOverLimit) -> Entry {
     officers((EventKind::CarryOverLimitFixed { limit }, vec![])).later(DAY_MS)
 }
 
@@ -69,7 +69,7 @@ fn application(
     alone(OFFICER, (EventKind::CarryOverApplied { application, account, from, to, tonnes }, lines))
 }
 
-fn applied(number: u64, tonnes: i64) -> Entry {
+pub(super) fn applied(number: u64, tonnes: i64) -> Entry {
     application(number, SELLER, (cea(), new()), tonnes).by(A)
 }
 
@@ -89,11 +89,11 @@ fn processing(
     (EventKind::CarryOverProcessed { application: number, carry_over: number, document }, lines)
 }
 
-fn processed(number: u64, tonnes: i64) -> Change {
+pub(super) fn processed(number: u64, tonnes: i64) -> Change {
     processing(number, SELLER, (cea(), new()), tonnes)
 }
 
-fn declined(application: u64, tonnes: i64) -> Entry {
+pub(super) fn declined(application: u64, tonnes: i64) -> Entry {
     let lines = vec![goods(SELLER, PendingOut, -tonnes), goods(SELLER, Registered, tonnes)];
     alone(A, (EventKind::CarryOverDeclined { application, reason: document() }, lines))
 }

@@ -19,16 +19,16 @@ fn offered() -> Entry {
     offered_to(BUYER)
 }
 
-fn accepted() -> Entry {
+pub(super) fn accepted() -> Entry {
     alone(HOUSE, (EventKind::LockAccepted { parties: PARTIES }, vec![]))
 }
 
-fn released(tonnes: i64, left: i64) -> Entry {
+pub(super) fn released(tonnes: i64, left: i64) -> Entry {
     let lines = vec![goods(SELLER, PendingOut, -tonnes), goods(SELLER, Registered, tonnes)];
     alone(HOUSE, (EventKind::LockReleased { parties: PARTIES, left }, lines))
 }
 
-fn taken(receiver: u64, tonnes: i64, left: i64) -> Entry {
+pub(super) fn taken(receiver: u64, tonnes: i64, left: i64) -> Entry {
     let lines = vec![goods(SELLER, PendingOut, -tonnes), goods(receiver, Registered, tonnes)];
     alone(HOUSE, (EventKind::LockTaken { parties: PARTIES, left, document: document() }, lines))
 }

@@ -21,7 +21,7 @@ fn on() -> Entry {
     row(1, CcerBridge, "", "on")
 }
 
-fn item() -> OffsetItem {
+pub(super) fn item() -> OffsetItem {
     OffsetItem {
         reference: "F-1".to_owned(),
         account: SELLER,
@@ -35,7 +35,7 @@ fn item() -> OffsetItem {
     }
 }
 
-fn came(offset: u64, item: OffsetItem, refusal: Option<OffsetRefusal>) -> Entry {
+pub(super) fn came(offset: u64, item: OffsetItem, refusal: Option<OffsetRefusal>) -> Entry {
     alone(BRIDGE, (EventKind::OffsetReceived { offset, item, refusal }, vec![]))
 }
 
@@ -43,7 +43,7 @@ fn received() -> Vec<Entry> {
     vec![on(), came(1, item(), None)]
 }
 
-fn applied(surrender: u64, tonnes: i64) -> Entry {
+pub(super) fn applied(surrender: u64, tonnes: i64) -> Entry {
     let (account, province) = (SELLER, HUBEI);
     alone(
         A,
@@ -84,15 +84,15 @@ fn instruction(
     )
 }
 
-fn decided(part: u64, kind: InstructionKind, tonnes: i64) -> Entry {
+pub(super) fn decided(part: u64, kind: InstructionKind, tonnes: i64) -> Entry {
     alone(PROVINCE, instruction(part, Some(SELLER), kind, tonnes, Some(part)))
 }
 
-fn given_back(part: u64, tonnes: i64) -> Entry {
+pub(super) fn given_back(part: u64, tonnes: i64) -> Entry {
     alone(A, instruction(part, Some(SELLER), Release, tonnes, None))
 }
 
-fn answered(instruction: u64, refused: bool) -> Entry {
+pub(super) fn answered(instruction: u64, refused: bool) -> Entry {
     let (account, answer) = (Some(SELLER), "C-1".to_owned());
     alone(BRIDGE, (EventKind::OffsetAnswered { instruction, account, refused, answer }, vec![]))
 }

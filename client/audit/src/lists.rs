@@ -1,0 +1,230 @@
+//! What a node must list of emissions, surrenders, offsets, applications to carry over, locks,
+//! consents and parameters: each row with all its fields, as the events leave it.
+//!
+//! No event is judged by these rows. Books that an earlier program kept have none, so of a row
+//! that was made before them only its place in the list is compared.
+
+mod compliance;
+mod locks;
+mod offsets;
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+
+use prost::Message;
+use registry_proto::registry::{
+    CarryOverApplication, Consent, Emissions, Lock, Offset, OffsetInstruction, Parameter, Surrender,
+};
+
+use crate::auditor::Auditor;
+use crate::bytes::{DecodeError, Reader, Wire};
+use crate::code::{Date, ParameterName};
+use crate::compliance::Compliance;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same, same_page};
+use crate::kept::kept;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Lists {
+    emissions: Rows<Emissions>,
+    surrenders: Rows<Surrender>,
+    applications: Rows<CarryOverApplication>,
+    offsets: Rows<Offset>,
+    instructions: Rows<OffsetInstruction>,
+    locks: Rows<Lock>,
+    parameters: Rows<Parameter>,
+    /// The last day of each that was not ended, by account and bank.
+    consents: BTreeMap<(u64, u64), Date>,
+    /// Events that these follow from.
+    consents_set: u64,
+}
+
+kept!(
+    Lists: emissions, surrenders, applications, offsets, instructions, locks, parameters,
+    consents, consents_set
+);
+
+/// Of a list that is numbered from 1 and loses none.
+pub(crate) trait Row: Message + Default + PartialEq + Debug {
+    /// What a finding calls the list.
+    const LIST: &'static str;
+    /// Kinds of events that add one.
+    const MADE_BY: &'static [&'static str];
+
+    fn number(&self) -> u64;
+    fn rows(lists: &Lists) -> &Rows<Self>;
+}
+
+macro_rules! rows {
+    ($($row:ident.$number:ident in $rows:ident: $list:literal, $($kind:ident)|+;)+) => {$(
+        impl Row for $row {
+            const LIST: &'static str = $list;
+            const MADE_BY: &'static [&'static str] = &[$(stringify!($kind)),+];
+
+            fn number(&self) -> u64 {
+                self.$number
+            }
+            fn rows(lists: &Lists) -> &Rows<Self> {
+                &lists.$rows
+            }
+        }
+    )+};
+}
+
+rows! {
+    Emissions.emissions_id in emissions:
+        "verified emissions on the node", EmissionsRecorded | EmissionsCorrected;
+    Surrender.surrender_id in surrenders:
+        "surrenders on the node", SurrenderApplied | HelpAsked | SurrenderEntrusted | OffsetApplied;
+    CarryOverApplication.application_id in applications:
+        "applications to carry over on the node", CarryOverApplied;
+    Offset.offset_id in offsets: "offsets on the node", OffsetReceived;
+    OffsetInstruction.instruction_id in instructions:
+        "instructions about offsets on the node", OffsetInstructed;
+    Lock.lock_id in locks: "locks on the node", LockOffered;
+    Parameter.parameter_id in parameters: "rows of parameters on the node", ParameterSet;
+}
+
+/// By number.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Rows<T>(BTreeMap<u64, T>);
+
+impl<T: Row> Rows<T> {
+    fn add(&mut self, row: T) {
+        self.0.insert(row.number(), row);
+    }
+
+    fn get(&self, number: u64) -> Option<&T> {
+        self.0.get(&number)
+    }
+
+    fn change(&mut self, number: u64, change: impl FnOnce(&mut T)) {
+        if let Some(row) = self.0.get_mut(&number) {
+            change(row);
+        }
+    }
+}
+
+/// A count, then the bytes of each as the protos have them.
+impl<T: Row> Wire for Rows<T> {
+    fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        let mut rows = Self::default();
+        for _ in 0..from.read::<u64>()? {
+            match T::decode(&from.read::<Vec<u8>>()?[..]) {
+                Ok(row) => rows.add(row),
+                Err(error) => return from.bad(error.to_string()),
+            }
+        }
+        Ok(rows)
+    }
+    fn put(&self, to: &mut Vec<u8>) {
+        (self.0.len() as u64).put(to);
+        self.0.values().for_each(|row| row.encode_to_vec().put(to));
+    }
+}
+
+impl Lists {
+    /// Of an event that was found sound, and is in the books of compliance.
+    pub(crate) fn note(&mut self, event: &Event, compliance: &Compliance) {
+        self.note_emissions(event, compliance);
+        self.note_surrender(event);
+        self.note_application(event);
+        self.note_offset(event);
+        self.note_lock(event);
+        self.note_consent(event);
+        self.note_parameter(event);
+    }
+
+    fn note_consent(&mut self, event: &Event) {
+        let EventKind::ConsentSet { account, bank, until } = event.what else { return };
+        self.consents_set += 1;
+        match until {
+            Some(until) => self.consents.insert((account, bank), until),
+            None => self.consents.remove(&(account, bank)),
+        };
+    }
+
+    fn note_parameter(&mut self, event: &Event) {
+        let EventKind::ParameterSet {
+            parameter,
+            name,
+            instrument,
+            year,
+            value,
+            valid_from,
+            document,
+        } = &event.what
+        else {
+            return;
+        };
+        self.parameters.add(Parameter {
+            parameter_id: *parameter,
+            name: listed_name(*name),
+            instrument: instrument.map(|of| of.to_string()).unwrap_or_default(),
+            year: year.map_or(0, narrow),
+            value: value.clone(),
+            valid_from_date: valid_from.to_string(),
+            document: document.clone(),
+            decided_at_ms: event.ledger_time_ms,
+        });
+    }
+}
+
+impl Auditor {
+    /// A page of a node's list, which begins after so many rows and may be the last one; says
+    /// how many are compared then.
+    pub(crate) fn compare_rows<T: Row>(
+        &self,
+        mut compared: u64,
+        found: &[T],
+        is_last: bool,
+    ) -> Checked<u64> {
+        let made = self.events_of(T::MADE_BY);
+        for found in found {
+            compared += 1;
+            match T::rows(&self.lists).get(compared) {
+                Some(row) if row == found => {}
+                Some(row) => {
+                    return Err(Wrong::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
+                }
+                None if compared <= made => same(T::LIST, compared, found.number())?,
+                None => return Err(Wrong::new(T::LIST, "no more", format!("{found:?}"))),
+            }
+        }
+        if is_last {
+            same(T::LIST, made, compared)?;
+        }
+        Ok(compared)
+    }
+
+    /// A node's consents of the accounts after one, through a later one. Books that have not
+    /// seen every consent set judge none.
+    pub(crate) fn compare_consents(&self, after: u64, through: u64, found: &[Consent]) -> Checked {
+        if self.lists.consents_set < self.events_of(&["ConsentSet"]) {
+            return Ok(());
+        }
+        let standing = self.lists.consents.range((after.saturating_add(1), 0)..);
+        let standing = standing.take_while(|((account, _), _)| *account <= through);
+        let expected = standing.map(|((account, bank), until)| Consent {
+            account_id: *account,
+            bank_id: narrow(*bank),
+            until_date: until.to_string(),
+        });
+        same_page("consents on the node", expected, found, true)
+    }
+
+    fn events_of(&self, kinds: &[&str]) -> u64 {
+        kinds.iter().filter_map(|kind| self.counts().kinds.get(*kind)).sum()
+    }
+}
+
+/// Events and protos give a name the same number.
+fn listed_name(name: ParameterName) -> i32 {
+    let mut bytes = Vec::new();
+    name.put(&mut bytes);
+    bytes.first().map_or(0, |number| (*number).into())
+}
+
+fn narrow(number: u64) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
+}

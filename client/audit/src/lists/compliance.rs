@@ -1,0 +1,160 @@
+//! Rows of verified emissions, of surrenders, and of applications to carry over.
+
+use registry_proto::registry::{
+    CarryOverApplication, CarryOverState, Emissions, Surrender, SurrenderState,
+};
+
+use super::{Lists, narrow};
+use crate::code::Instrument;
+use crate::compliance::{Compliance, set_aside};
+use crate::event::{Event, EventKind};
+
+impl Lists {
+    pub(super) fn note_emissions(&mut self, event: &Event, compliance: &Compliance) {
+        match event.what {
+            EventKind::EmissionsRecorded { emissions, account, year, tonnes, report_sha256 } => {
+                self.emissions.add(Emissions {
+                    emissions_id: emissions,
+                    account_id: account,
+                    province: compliance.province_of(account).map_or(0, u32::from),
+                    year: narrow(year),
+                    verified_tco2e: tonnes,
+                    report_sha256: report_sha256.to_vec().into(),
+                    recorded_at_ms: event.ledger_time_ms,
+                    ..Default::default()
+                });
+            }
+            // It stays with the province that verified, wherever the firm has moved since.
+            EventKind::EmissionsCorrected {
+                emissions,
+                corrects,
+                tonnes,
+                report_sha256,
+                ref document,
+                ..
+            } => {
+                let Some(before) = self.emissions.get(corrects).cloned() else { return };
+                self.emissions.add(Emissions {
+                    emissions_id: emissions,
+                    verified_tco2e: tonnes,
+                    report_sha256: report_sha256.to_vec().into(),
+                    corrects_emissions_id: corrects,
+                    document: document.clone(),
+                    recorded_at_ms: event.ledger_time_ms,
+                    ..before
+                });
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn note_surrender(&mut self, event: &Event) {
+        let now_ms = event.ledger_time_ms;
+        if let Some(new) = new_surrender(event) {
+            self.surrenders.add(new);
+        }
+        match event.what {
+            // Help is as timely as the helper's yes.
+            EventKind::HelpGiven { surrender, .. } => self.surrenders.change(surrender, |row| {
+                row.set_state(SurrenderState::Pending);
+                row.applied_at_ms = now_ms;
+            }),
+            EventKind::SurrenderApproved { surrender }
+            | EventKind::HelpApproved { surrender, .. } => self.decide(surrender, None, now_ms),
+            EventKind::SurrenderDeclined { surrender, ref reason }
+            | EventKind::HelpDeclined { surrender, ref reason, .. } => {
+                self.decide(surrender, Some(reason), now_ms);
+            }
+            _ => {}
+        }
+    }
+
+    /// Approves a surrender, unless there is a reason why it is declined.
+    pub(super) fn decide(&mut self, surrender: u64, declined_for: Option<&str>, now_ms: i64) {
+        self.surrenders.change(surrender, |row| {
+            row.set_state(
+                declined_for.map_or(SurrenderState::Approved, |_| SurrenderState::Declined),
+            );
+            row.decided_at_ms = now_ms;
+            row.reason = declined_for.unwrap_or_default().to_owned();
+        });
+    }
+
+    pub(super) fn note_application(&mut self, event: &Event) {
+        let (application, state, reason) = match event.what {
+            EventKind::CarryOverApplied { application, account, from, to, tonnes } => {
+                return self.applications.add(CarryOverApplication {
+                    application_id: application,
+                    account_id: account,
+                    from_instrument: from.to_string(),
+                    to_instrument: to.to_string(),
+                    quantity_tco2e: tonnes,
+                    state: CarryOverState::Pending.into(),
+                    applied_at_ms: event.ledger_time_ms,
+                    ..Default::default()
+                });
+            }
+            EventKind::CarryOverProcessed { application, .. } => {
+                (application, CarryOverState::Done, String::new())
+            }
+            EventKind::CarryOverDeclined { application, ref reason } => {
+                (application, CarryOverState::Declined, reason.clone())
+            }
+            _ => return,
+        };
+        self.applications.change(application, |row| {
+            row.set_state(state);
+            (row.decided_at_ms, row.reason) = (event.ledger_time_ms, reason);
+        });
+    }
+}
+
+fn new_surrender(event: &Event) -> Option<Surrender> {
+    let pending = |number, account, province: u8, year, of: Instrument, tonnes| Surrender {
+        surrender_id: number,
+        account_id: account,
+        province: province.into(),
+        year: narrow(year),
+        instrument: of.to_string(),
+        quantity_tco2e: tonnes,
+        state: SurrenderState::Pending.into(),
+        applied_at_ms: event.ledger_time_ms,
+        ..Default::default()
+    };
+    Some(match event.what {
+        EventKind::SurrenderApplied { surrender, province, year } => {
+            let (account, instrument, tonnes) = set_aside(event).ok()?;
+            pending(surrender, account, province, year, instrument, tonnes)
+        }
+        EventKind::HelpAsked { surrender, account, helper, province, year, instrument, tonnes } => {
+            Surrender {
+                state: SurrenderState::Asked.into(),
+                helper_account_id: helper,
+                ..pending(surrender, account, province, year, instrument, tonnes)
+            }
+        }
+        EventKind::SurrenderEntrusted {
+            surrender,
+            account,
+            province,
+            year,
+            instrument,
+            tonnes,
+            ref document,
+            ..
+        } => Surrender {
+            state: SurrenderState::Approved.into(),
+            decided_at_ms: event.ledger_time_ms,
+            entrusted: true,
+            document: document.clone(),
+            ..pending(surrender, account, province, year, instrument, tonnes)
+        },
+        EventKind::OffsetApplied { surrender, offset, account, province, year, tonnes } => {
+            Surrender {
+                offset_id: offset,
+                ..pending(surrender, account, province, year, Instrument::REDUCTIONS, tonnes)
+            }
+        }
+        _ => return None,
+    })
+}

@@ -1,0 +1,115 @@
+//! Emissions, surrenders, parameters and the lists of the whole market, compared page by page.
+
+use registry_proto::registry::{
+    CarryOverApplication, Emissions, ListCarryOverApplicationsRequest, ListComplianceRequest,
+    ListConsentsRequest, ListLocksRequest, ListOffsetInstructionsRequest, ListOffsetsRequest,
+    ListParametersRequest, Lock, Offset, OffsetInstruction, Stamp, Surrender,
+};
+
+use super::{Audit, PAGE_SIZE};
+use crate::cluster::{DATED_PARAMETERS, WHOLE_MARKET};
+use crate::finding::AuditError;
+use crate::lists::Row;
+use crate::registry::{Answer, Registry};
+
+struct Page<T> {
+    stamp: Option<Stamp>,
+    rows: Vec<T>,
+    is_last: bool,
+}
+
+trait Paged: Row {
+    fn ask(reads: &dyn Registry, after_id: u64, consistency: i32) -> Answer<'_, Page<Self>>;
+}
+
+macro_rules! paged {
+    ($($row:ident: $call:ident($request:ident).$rows:ident;)+) => {$(
+        impl Paged for $row {
+            fn ask(
+                reads: &dyn Registry,
+                after_id: u64,
+                consistency: i32,
+            ) -> Answer<'_, Page<Self>> {
+                let request =
+                    $request { after_id, page_size: PAGE_SIZE, consistency, ..Default::default() };
+                Box::pin(async move {
+                    let reply = reads.$call(request).await?;
+                    let is_last = reply.next_after_id == 0 || reply.$rows.is_empty();
+                    Ok(Page { stamp: reply.stamp, rows: reply.$rows, is_last })
+                })
+            }
+        }
+    )+};
+}
+
+paged! {
+    Emissions: list_emissions(ListComplianceRequest).emissions;
+    Surrender: list_surrenders(ListComplianceRequest).surrenders;
+    CarryOverApplication:
+        list_carry_over_applications(ListCarryOverApplicationsRequest).applications;
+    Offset: list_offsets(ListOffsetsRequest).offsets;
+    OffsetInstruction: list_offset_instructions(ListOffsetInstructionsRequest).instructions;
+    Lock: list_locks(ListLocksRequest).locks;
+}
+
+impl<P: FnMut(u64, u64)> Audit<'_, P> {
+    /// A list is asked for once the rules that bring it are in force. Before, the node may be of
+    /// a release that lacks the call; from then on none is, and a refusal ends the audit.
+    pub(super) async fn lists(&mut self) -> Result<(), AuditError> {
+        self.rows::<Emissions>().await?;
+        self.rows::<Surrender>().await?;
+        if self.auditor.cluster.rules_version() >= DATED_PARAMETERS {
+            self.parameters().await?;
+        }
+        if self.auditor.cluster.rules_version() >= WHOLE_MARKET {
+            self.rows::<CarryOverApplication>().await?;
+            self.rows::<Offset>().await?;
+            self.rows::<OffsetInstruction>().await?;
+            self.rows::<Lock>().await?;
+            self.consents().await?;
+        }
+        Ok(())
+    }
+
+    async fn rows<T: Paged>(&mut self) -> Result<(), AuditError> {
+        let mut compared = 0;
+        loop {
+            let page = T::ask(self.reads.as_ref(), compared, self.consistency).await?;
+            self.advance(page.stamp).await?;
+            compared = self.check(self.auditor.compare_rows(compared, &page.rows, page.is_last))?;
+            if page.is_last {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn parameters(&mut self) -> Result<(), AuditError> {
+        let request = ListParametersRequest { consistency: self.consistency, ..Default::default() };
+        let all = self.reads.list_parameters(request).await?;
+        self.advance(all.stamp).await?;
+        self.check(self.auditor.compare_rows(0, &all.rows, true))?;
+        Ok(())
+    }
+
+    async fn consents(&mut self) -> Result<(), AuditError> {
+        let mut after_account_id = 0;
+        loop {
+            let request = ListConsentsRequest {
+                after_account_id,
+                page_size: PAGE_SIZE,
+                consistency: self.consistency,
+                ..Default::default()
+            };
+            let page = self.reads.list_consents(request).await?;
+            self.advance(page.stamp).await?;
+            let next = page.next_after_account_id;
+            let is_last = next <= after_account_id || page.consents.is_empty();
+            let through = if is_last { u64::MAX } else { next };
+            self.check(self.auditor.compare_consents(after_account_id, through, &page.consents))?;
+            if is_last {
+                return Ok(());
+            }
+            after_account_id = next;
+        }
+    }
+}
