@@ -7,12 +7,13 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { chromium } from 'playwright-core';
-import { OUT, PATIENCE_MS, WORK, env, program } from './cluster.js';
+import { OUT, PATIENCE_MS, WORK, env, program, until } from './cluster.js';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 export const PHONE = { width: 390, height: 844 };
 export const DESK = { width: 1280, height: 800 };
 export const WALL = { width: 3840, height: 2160 };
+export const MOMENT = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/;
 
 let browser;
 
@@ -93,6 +94,26 @@ export async function axe(page) {
 }
 
 export const overflows = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
+
+/** Takes its pictures, in which it must fit a phone and a desk, and axe find nothing. */
+export async function fits(page, name, fullPage = true) {
+  await isRead(page);
+  for (const viewport of [PHONE, DESK]) {
+    await page.setViewportSize(viewport);
+    await picture(page, `${name}-${viewport.width}`, fullPage);
+    assert.ok(!(await overflows(page)), `${name} is wider than ${viewport.width}`);
+  }
+  assert.deepEqual(await axe(page), [], name);
+}
+
+/** Waits until a row has exactly these cells; a pattern stands for one that is not known to the letter. */
+export async function seesRow(page, where, cells) {
+  const read = () => page.locator(`${where} tr`).evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.innerText.trim())));
+  const isIt = (row) => row.length === cells.length && cells.every((cell, place) => (cell instanceof RegExp ? cell.test(row[place]) : String(cell) === row[place]));
+  await until('a row', async () => (await read()).some(isIt)).catch(async () => {
+    assert.fail(`${where} has no row ${cells.join(' | ')}, but:\n${(await read()).map((row) => row.join(' | ')).join('\n')}`);
+  });
+}
 
 /** Tells a figure. It is held against its limit only where asked for: on a quiet machine. */
 export function measured(t, what, figure, limit) {

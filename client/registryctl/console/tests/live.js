@@ -1,9 +1,9 @@
 // What happens shows without a reload, also in eight tabs and in long lists.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { axe, look, measured, picture, sees, serve, took, turn } from './browser.js';
-import { ctl, exchange, market, officer, serving } from './cluster.js';
-import { BUSY_BANK, offerMany, writeDay } from './market.js';
+import { axe, fits, look, measured, picture, sees, seesRow, serve, took, turn } from './browser.js';
+import { byTwo, ctl, exchange, market, officer, serving } from './cluster.js';
+import { BUSY_BANK, INSTRUMENT, offerMany, prepareDay } from './market.js';
 
 const TRADES = 20_000;
 const PLEDGES = 10_000;
@@ -29,6 +29,45 @@ async function longestPause(page, section, typed) {
   return page.evaluate(() => window.longest);
 }
 
+async function showsTheAuction(t) {
+  const { DAY, BUYER, SELLER, PRICE } = market;
+  const site = await serve(t, 'exchange-sh');
+  // 21,498 t were listed at the last close and 5,000 t auctioned at 47.50.
+  const average = (Math.round((21_498 * Math.round(PRICE * 100) + 5_000 * 4_750) / 26_498) / 100).toFixed(2);
+  for (const [locale, colorScheme, method, total, kind, delivered] of [
+    ['en', 'light', 'Auction', 'Total', 'auction', 'delivered'], ['zh', 'dark', '单向竞价', '合计', '单向竞价', '已交收'],
+  ]) {
+    const page = await look(t, site, `prices?instrument=${INSTRUMENT}&date=${DAY}`, { locale, colorScheme });
+    await seesRow(page, '.methods', [method, '5,000', '47.50', '']);
+    await seesRow(page, '.methods', [total, '26,498', average, '']);
+    // It is in no open, high, low or close.
+    assert.deepEqual((await page.locator('.close strong, .headline dd').allInnerTexts()).slice(0, 4), Array(4).fill(PRICE));
+    assert.deepEqual(await page.locator('.shares i').evaluateAll((all) => all.map((of) => of.style.width)), ['81.13%', '18.87%']);
+    await fits(page, `prices-auction-${locale}`);
+    await turn(page, `settlement?date=${DAY}`);
+    await seesRow(page, '.trades', [1, INSTRUMENT, BUYER, SELLER, '5,000', '47.50', kind, '10:00:00', delivered]);
+    await page.close();
+  }
+}
+
+async function showsTonnesOwed(t) {
+  const site = await serve(t, 'auditor-1');
+  const tabs = [];
+  for (const [locale, colorScheme, title] of [['en', 'light', 'Tonnes owed to the risk reserve'], ['zh', 'dark', '应归还风险准备金的配额']]) {
+    const page = await look(t, site, `account?account=${market.DEFAULTER}`, { locale, colorScheme });
+    const owed = `[aria-label="${title}"]`;
+    await seesRow(page, owed, [INSTRUMENT, '1,234']);
+    await fits(page, `account-tonnes-owed-${locale}`);
+    tabs.push([page, owed]);
+  }
+  const what = `--account ${market.DEFAULTER} --instrument ${INSTRUMENT} --quantity`;
+  await byTwo(`instrument issue ${what} 1234 --document test`);
+  await officer(`cash return-tonnes ${what} 1000`);
+  for (const [page, owed] of tabs) await seesRow(page, owed, [INSTRUMENT, '234']);
+  await officer(`cash return-tonnes ${what} 234`);
+  for (const [page, owed] of tabs) await page.locator(owed).waitFor({ state: 'detached' });
+}
+
 export function live() {
   it('follows a day from its opening to its end, held trades first', async (t) => {
     const site = await serve(t, 'registry-officer-1');
@@ -39,9 +78,9 @@ export function live() {
     const times = [];
     const shows = async (where, text) => times.push(await took(() => sees(page, where, text)));
     const isAt = (state) => shows('.steps [aria-current]', state);
-    writeDay(TRADES);
+    await prepareDay(TRADES);
 
-    await officer(`day open --date ${DAY}`);
+    await officer(`day open --date ${DAY} --topup-window-ms 1`);
     await isAt('open');
     await exchange(`day submit ${file}`);
     await shows('.day dd', '20,000');
@@ -58,13 +97,15 @@ export function live() {
     await officer(`day clear --date ${DAY}`);
     await exchange(`day confirm ${file}`);
     await exchange(`day deliver --date ${DAY}`);
-    await shows('.held tbody', /20000.*short of cash/);
+    await shows('.held tbody', /short of tonnes.*20000.*short of cash/);
     t.diagnostic(`all 20,000 trades are read anew after that, ms: ${Math.round(await took(() => sees(page, '.trades tbody', 'delivered')))}`);
     await sees(page, '.held .told', `account ${BUYER} lacks`);
     await sees(page, '.trades .count', '20,000 of 20,000');
     await picture(page, 'settlement-held-en-1280');
     measured(t, '20,000 trades, longest pause, ms', await longestPause(page, '.trades', '19999'), 100);
 
+    await officer(`day fail-held --date ${DAY} --trades 2`);
+    await page.locator('.held code', { hasText: /retry-held.* 20000$/ }).waitFor();
     await officer(`cash deposit --account ${BUYER} --bank ${SELLER_BANK} --amount 500.00 --bank-reference test-2`);
     await officer((await page.locator('.held code', { hasText: 'retry-held' }).innerText()).replace('registryctl ', ''));
     await shows('.held', 'No trade is held');
@@ -72,6 +113,11 @@ export function live() {
     await officer(`day finalize --date ${DAY}`);
     await isAt('final');
     measured(t, 'a step of the day shows, longest, ms', Math.max(...times), 1_500);
+    await page.close();
+
+    // The registry has one free day, so what needs a day goes on from this one.
+    await t.test('shows its auction among prices and trades', showsTheAuction);
+    await t.test('shows the tonnes that a seller owes the reserve, until they are given back', showsTonnesOwed);
   });
 
   it('lists ten thousand pledges, the nearest to its line first', async (t) => {

@@ -1,10 +1,11 @@
 // What the tests add to the demonstration's market.
+import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
-import { ROOT, WORK, byTwo, ctl, market, officer } from './cluster.js';
+import { ROOT, WORK, byTwo, ctl, exchange, market, officer } from './cluster.js';
 
 export const MARKUP = '<img src=x onerror=alert(1)>&amp; "Power" <b>';
 export const INSTRUMENT = 'CEA-2020';
@@ -51,36 +52,74 @@ export async function furnish() {
   market.PROVINCE = short.province;
 }
 
-/** Writes `day.csv`: trades of a tonne, of which the last is paid from a bank where nothing lies. */
-export function writeDay(count) {
+/** With the check character of GB 32100, and unlike any of the demonstration. */
+function creditCode(number) {
+  const digits = `91510100${String(number).padStart(9, '0')}`;
+  const sum = [...digits].reduce((so, digit, place) => so + digit * (3 ** place % 31), 0);
+  return digits + '0123456789ABCDEFGHJKLMNPQRTUWXY'[(31 - (sum % 31)) % 31];
+}
+
+let opened = 0;
+/** One that no account has yet. */
+export const newCode = () => creditCode((opened += 1));
+
+/** Opens an account with so many registered tonnes; answers its number. */
+export async function holder(name, tonnes, kind = 'emitter') {
+  const { account_id: account } = await officer(`account open --uscc ${newCode()} --kind ${kind} --name`, name);
+  if (tonnes > 0) await byTwo(`instrument issue --account ${account} --instrument ${INSTRUMENT} --quantity ${tonnes} --document test`);
+  return account;
+}
+
+/** Methods of a service as a user has them, each a promise: for what no command does, or a process for each would take minutes. */
+export async function withService(who, file, name, use) {
+  const { leader_address: leader } = await ctl('operator-1', 'cluster status');
+  const protos = grpc.loadPackageDefinition(loadSync(`registry/v1/${file}.proto`, { includeDirs: [join(ROOT, 'proto')], keepCase: true, longs: Number }));
+  const files = ['client-ca.pem', `users/${who}.key`, `users/${who}.pem`].map((of) => readFileSync(join(WORK, 'pki', of)));
+  const options = { 'grpc.ssl_target_name_override': 'carbon-registry', 'grpc.enable_http_proxy': 0 };
+  const client = new protos.registry.v1[name](leader, grpc.credentials.createSsl(...files), options);
+  const call = (method, request) => promisify(client[method]).call(client, { request_id: randomUUID(), ...request });
+  return use(call).finally(() => client.close());
+}
+
+/** For each number from 1 on, a hundred at a time. */
+export function forMany(count, each) {
+  let next = 1;
+  return Promise.all(Array.from({ length: 100 }, async () => {
+    while (next <= count) await each(next++);
+  }));
+}
+
+/**
+ * Writes `day.csv`, and enters what it needs. Trade 1 is an auction's; the seller of trade 2 has 266 of its 1,500 t, and the
+ * reserve the rest. All others are of a tonne, and the last is paid from a bank where nothing lies.
+ */
+export async function prepareDay(count) {
   const { SELLER, BUYER, SELLER_BANK, BUYER_BANK, PRICE, DAY } = market;
-  const rows = Array.from({ length: count }, (_, place) => [
-    place + 1, 'listed', INSTRUMENT, BUYER, SELLER, place + 1 === count ? SELLER_BANK : BUYER_BANK, SELLER_BANK, 1, PRICE, `${DAY}T10:00:00.000+08:00`,
-  ].join());
+  market.DEFAULTER = await holder('Short Power', 266);
+  await byTwo(`parameter set reserve-account ${await holder('Reserve', 2_000, 'institution')} --document test`);
+  await exchange(`auction announce --date ${DAY} --account ${SELLER} --side sell --instrument ${INSTRUMENT} --quantity 5000 --lowest-price 45.00 --reference test`);
+  const unusual = [['auction', SELLER, 5_000, '47.50'], ['listed', market.DEFAULTER, 1_500, PRICE]];
+  const rows = Array.from({ length: count }, (_, place) => {
+    const [kind, from, tonnes, price] = unusual[place] ?? ['listed', SELLER, 1, PRICE];
+    const bank = place + 1 === count ? SELLER_BANK : BUYER_BANK;
+    return [place + 1, kind, INSTRUMENT, BUYER, from, bank, SELLER_BANK, tonnes, price, `${DAY}T10:00:00.000+08:00`].join();
+  });
   const header = 'trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,seller_bank,quantity_tco2e,price_yuan,traded_at';
   writeFileSync(join(WORK, 'day.csv'), [header, ...rows, ''].join('\n'));
 }
 
-/** Over gRPC: a process for each would take minutes. The last one is the nearest to its line. */
+/** The last one is the nearest to its line. */
 export async function offerMany(count) {
   const { price, date } = await lastClose();
-  const { leader_address: leader } = await ctl('operator-1', 'cluster status');
-  const protos = grpc.loadPackageDefinition(loadSync('registry/v1/pledge.proto', { includeDirs: [join(ROOT, 'proto')], keepCase: true, longs: Number }));
-  const files = ['client-ca.pem', `users/${seller()}.key`, `users/${seller()}.pem`].map((file) => readFileSync(join(WORK, 'pki', file)));
-  const options = { 'grpc.ssl_target_name_override': 'carbon-registry', 'grpc.enable_http_proxy': 0 };
-  const client = new protos.registry.v1.PledgeService(leader, grpc.credentials.createSsl(...files), options);
-  const propose = (number, warning) => promisify(client.ProposePledge).call(client, {
-    request_id: `many-${number}`, pledgor_account: market.SELLER, pledgee_bank: BUSY_BANK, instrument: INSTRUMENT, quantity_tco2e: 1, from: 'POSITION_TRADING',
-    terms: {
-      contract: `loan ${number}`, principal_yuan: '5.00', maturity_date: market.MATURITY, reference_price_yuan: price, reference_date: date,
-      loan_to_value_bp: 5000, warning_price_yuan: warning, disposal_price_yuan: '8.00', cure_period_ms: 86_400_000,
-    },
+  return withService(seller(), 'pledge', 'PledgeService', async (call) => {
+    const propose = (number, warning) => call('ProposePledge', {
+      pledgor_account: market.SELLER, pledgee_bank: BUSY_BANK, instrument: INSTRUMENT, quantity_tco2e: 1, from: 'POSITION_TRADING',
+      terms: {
+        contract: `loan ${number}`, principal_yuan: '5.00', maturity_date: market.MATURITY, reference_price_yuan: price, reference_date: date,
+        loan_to_value_bp: 5000, warning_price_yuan: warning, disposal_price_yuan: '8.00', cure_period_ms: 86_400_000,
+      },
+    });
+    await forMany(count - 1, (number) => propose(number, `1${number % 10}.00`));
+    return (await propose(count, price)).pledge.pledge_id;
   });
-  let next = 1;
-  await Promise.all(Array.from({ length: 100 }, async () => {
-    while (next < count) await propose(next, `1${next++ % 10}.00`);
-  }));
-  const { pledge } = await propose(count, price);
-  client.close();
-  return pledge.pledge_id;
 }

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, it } from 'node:test';
-import { DESK, PHONE, axe, isRead, look, overflows, picture, sees, serve, turn } from './browser.js';
+import { DESK, PHONE, axe, fits, isRead, look, overflows, picture, sees, serve, turn } from './browser.js';
 import { WORK, byTwo, issue, market, officer } from './cluster.js';
-import { INSTRUMENT, MARKUP } from './market.js';
+import { INSTRUMENT, MARKUP, forMany, holder, newCode, withService } from './market.js';
 import { wall } from './walls.js';
 
 const FORMULA = '=1+2';
+const PAGE_ROWS = 1_000;
 
 /** Where, and what it must show in English and in Chinese. */
 const SHOWN = [
@@ -18,6 +19,19 @@ const SHOWN = [
   ['cancellations', MARKUP, MARKUP],
   ['reorganisations', 'Mergers and divisions', '合并与分立'],
 ];
+
+/** Follows a list to its second and last page; answers a column of both. */
+async function bothPages(page, list, next, column) {
+  const cells = page.locator(`section.${list} tbody td:nth-child(${column})`);
+  const link = page.locator(`section.${list} a`, { hasText: next });
+  await link.waitFor();
+  const first = await cells.allTextContents();
+  assert.equal(first.length, PAGE_ROWS);
+  await link.click();
+  await link.waitFor({ state: 'detached' });
+  await cells.first().waitFor();
+  return [first, await cells.allTextContents()];
+}
 
 export function publicWall() {
   before(async () => {
@@ -64,5 +78,40 @@ export function publicWall() {
       await turn(page, `report?date=${date}`);
       await sees(page, '.fault', told);
     }
+  });
+
+  it('leads to the next page of the cancellations, whose file is that page', async (t) => {
+    const account = await holder('Generous Power', PAGE_ROWS + 40);
+    await issue('firm', account);
+    const cancel = { account_id: account, instrument: INSTRUMENT, quantity_tco2e: 1, beneficiary: 'the games', reason: 'neutral' };
+    const { cancellation: { cancellation_id: last } } = await withService(`firm-${account}`, 'compliance', 'ComplianceService', async (call) => {
+      await forMany(PAGE_ROWS + 39, () => call('CancelUnits', cancel));
+      return call('CancelUnits', cancel);
+    });
+    const page = await look(t, await serve(t, 'display-web', wall('public')), 'cancellations');
+    const [first, second] = await bothPages(page, 'cancellations', 'Next page', 1);
+    assert.deepEqual([...first, ...second], Array.from({ length: last }, (_, place) => String(place + 1)));
+    assert.equal(await page.evaluate(() => scrollY), 0, 'it is read from its top');
+    await fits(page, 'public-cancellations-next-en', false);
+    const [saved] = await Promise.all([page.waitForEvent('download'), page.locator('.cancellations a', { hasText: 'CSV' }).click()]);
+    assert.deepEqual(readFileSync(await saved.path(), 'utf8').match(/^\d+/gm), second);
+    await page.goBack();
+    await sees(page, '.links a', 'Next page');
+  });
+
+  it('keeps year and province on the next page of the firms', async (t) => {
+    const names = Array.from({ length: PAGE_ROWS + 2 }, (_, place) => `Listed Power ${place + 1}`);
+    await withService('registry-officer-1', 'account', 'AccountService', (accounts) => withService('registry-officer-1', 'compliance', 'ComplianceService', async (call) => {
+      const enter = async (name, province) => {
+        const { account_id: account } = await accounts('OpenAccount', { uscc: newCode(), name, kind: 'ACCOUNT_KIND_EMITTER' });
+        await call('AssignProvince', { account_id: account, province, document: 'test' });
+        await call('RecordEmissions', { account_id: account, year: 2022, verified_tco2e: 30_000, report_sha256: Buffer.alloc(32, 1) });
+      };
+      await forMany(names.length, (number) => enter(names[number - 1], 42));
+      await enter('Elsewhere Power', 44);
+    }));
+    const page = await look(t, await serve(t, 'display-web', wall('public')), 'status?year=2022&province=42', { locale: 'zh', colorScheme: 'dark' });
+    assert.deepEqual((await bothPages(page, 'status', '下一页', 1)).flat().sort(), names.sort());
+    await fits(page, 'public-status-next-zh', false);
   });
 }

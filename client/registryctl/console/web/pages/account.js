@@ -11,6 +11,8 @@ import { deadline, giver, heldFor, named, t } from '/words.js';
 /** @import { Column } from '/table.js' */
 
 const USUAL_PERIOD_MS = 30 * 86_400_000;
+/** A table with more takes the whole width: its last column would be out of sight. */
+const COLUMNS_IN_A_HALF = 6;
 const LONG = { everyMs: 60_000, isLong: true };
 
 /** A number needs no search, and a bank may not make one by number. @param {string} typed */
@@ -98,7 +100,8 @@ function Overview({ account }) {
   ];
   const cash = [text(t('Bank'), 'bank_id'), figure(t('Available, CNY'), 'available_yuan'), figure(t('Being paid out, CNY'), 'pending_out_yuan')];
   /** @param {string} title @param {Column[]} columns @param {Row[]} rows @param {string} [empty] */
-  const part = (title, columns, rows, empty) => html`<div><h3>${title}</h3><${Table} title=${title} columns=${columns} rows=${rows} empty=${empty} /></div>`;
+  const part = (title, columns, rows, empty) => html`<div class=${columns.length > COLUMNS_IN_A_HALF ? 'across' : undefined}>
+    <h3>${title}</h3><${Table} title=${title} columns=${columns} rows=${rows} empty=${empty} /></div>`;
   /** @param {Row} of */
   const show = (of) => html`
     <${Facts} large facts=${[

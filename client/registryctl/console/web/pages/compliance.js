@@ -8,6 +8,7 @@ import { Count, Table, figure, matching, text } from '/table.js';
 import { deadline, giver, named, t } from '/words.js';
 
 /** @import { Now, Row } from '/line.js' */
+/** @typedef {Map<string, bigint>} Confirming tonnes of offsets, by firm and year */
 
 /** Applications that stand with their commands at one time. */
 const DECIDED_AT_ONCE = 10;
@@ -18,22 +19,45 @@ export function Page({ chosen, now }) {
   // The year that firms surrender for at present; before the first does, the year before this.
   const usual = surrenders.data?.rows.at(-1)?.year ?? Number(dateOf(Date.now()).slice(0, 4)) - 1;
   const year = chosen.year ?? ((surrenders.fault || surrenders.data) && String(usual));
+  const confirming = useMemo(() => tonnesConfirming(surrenders.data?.rows ?? []), [surrenders.data?.rows]);
   return html`
-    ${now.role === 'firm' ? html`<${Own} />` : year && html`<${Obligations} year=${year} />`}
+    ${now.role === 'firm' ? html`<${Own} confirming=${confirming} />` : year && html`<${Obligations} year=${year} confirming=${confirming} />`}
     <${Surrenders} got=${surrenders} now=${now} />
     ${now.role === 'province' && html`<${Province} />`}
     ${year && html`<${Parameters} year=${year} />`}`;
 }
 
-const obligationColumns = () => [
+/** @param {Row} of a surrender or an obligation */
+const firmAndYear = (of) => `${of.account_id} ${of.year}`;
+
+/** @param {Row[]} surrenders @returns {Confirming} */
+function tonnesConfirming(surrenders) {
+  const tonnes = new Map();
+  for (const of of surrenders) {
+    if (of.state === 'CONFIRMING') tonnes.set(firmAndYear(of), (tonnes.get(firmAndYear(of)) ?? 0n) + BigInt(of.quantity_tco2e));
+  }
+  return tonnes;
+}
+
+/** The ledger counts as pending also what the province has approved and the registry of CCER has yet to cancel. @param {Row} of @param {Confirming} confirming */
+function waitsForProvince(of, confirming) {
+  const [reductions, listed] = [BigInt(of.pending_reductions_tco2e), confirming.get(firmAndYear(of)) ?? 0n];
+  // The two lists are not read at one moment.
+  const approved = listed < reductions ? listed : reductions;
+  const waits = grouped(BigInt(of.pending_allowances_tco2e) + reductions - approved);
+  return approved > 0n ? html`<small>(${named('CONFIRMING', 'SURRENDER_STATE_')} ${grouped(approved)})</small> ${waits}` : waits;
+}
+
+/** @param {Confirming} confirming */
+const obligationColumns = (confirming) => [
   figure(t('Owed, t'), 'obligation_tco2e', 8),
   figure(t('Allowances surrendered'), 'surrendered_allowances_tco2e', 11),
   figure(t('CCER surrendered'), 'surrendered_reductions_tco2e', 9),
   {
     title: t('Waits for the province'),
-    cell: (/** @type {Row} */ of) => grouped(BigInt(of.pending_allowances_tco2e) + BigInt(of.pending_reductions_tco2e)),
+    cell: (/** @type {Row} */ of) => waitsForProvince(of, confirming),
     isFigure: true,
-    width: 11,
+    width: 13,
   },
   {
     title: t('Shortfall, t'),
@@ -44,22 +68,23 @@ const obligationColumns = () => [
   text(t('Deadline'), deadline, 12),
 ];
 
-function Own() {
+/** @param {{ confirming: Confirming }} props */
+function Own({ confirming }) {
   /** @param {Row} of */
   const vintages = (of) => of.first_vintage && `${of.first_vintage}–${of.last_vintage}`;
-  const columns = [text(t('Year'), 'year'), ...obligationColumns(), text(t('Vintages'), vintages), figure(t('CCER limit, t'), 'reductions_limit_tco2e')];
+  const columns = [text(t('Year'), 'year'), ...obligationColumns(confirming), text(t('Vintages'), vintages), figure(t('CCER limit, t'), 'reductions_limit_tco2e')];
   return html`<${Section} name="obligations" title=${t('Obligations')} got=${useView('overview', {})} show=${(/** @type {Row} */ of) => html`
     <${Table} title=${t('Obligations')} columns=${columns} rows=${of.obligations} empty=${t('No emissions are recorded')} />`} />`;
 }
 
-/** @param {{ year: string }} props */
-function Obligations({ year }) {
+/** @param {{ year: string, confirming: Confirming }} props */
+function Obligations({ year, confirming }) {
   const got = useList('obligations', 'obligations', { year }, { everyMs: 60_000 });
   const [typed, setTyped] = useState('');
   /** @type {Row[]} */
   const all = useMemo(() => [...(got.data?.rows ?? [])].sort((one, other) => other.shortfall_tco2e - one.shortfall_tco2e), [got.data?.rows]);
   const rows = useMemo(() => matching(all, typed, ['account_id', 'province']), [all, typed]);
-  const columns = [text(t('Account'), (of) => accountLink(of.account_id), 6), text(t('Province'), 'province', 5), ...obligationColumns()];
+  const columns = [text(t('Account'), (of) => accountLink(of.account_id), 6), text(t('Province'), 'province', 5), ...obligationColumns(confirming)];
   /** @param {string} key */
   const sum = (key) => tonnesHeadline(all.reduce((so, of) => so + BigInt(of[key]), 0n));
   const short = all.filter((of) => of.shortfall_tco2e !== '0').length;
@@ -96,7 +121,7 @@ function Surrenders({ got, now }) {
     text(t('Year'), 'year', 4),
     text(t('Instrument'), 'instrument'),
     figure(t('Tonnes'), 'quantity_tco2e'),
-    text(t('Given by'), giver, 13),
+    text(t('Given by'), giver, 15),
     text(t('Asked for'), (of) => moment(of.applied_at_ms), 11),
     text(t('Why'), 'reason', 14),
   ];

@@ -131,14 +131,15 @@ function Methods({ day }) {
     { ...line(html`<i class="key"></i>${t('Block')}`, BigInt(day.block_tco2e), fen(day.block_yuan)), limits: limits('block') },
   ];
   // Its limits are those of its notice.
-  if (auctioned(day) > 0n) rows.push({ ...line(html`<i class="key"></i>${t('Auction')}`, BigInt(day.auction_tco2e), auctioned(day)), limits: '' });
-  const listed = Number(perCent(rows[0].tonnes, volume(day))) / 100;
+  if (auctioned(day) > 0n) rows.push({ ...line(html`<i class="key auction"></i>${t('Auction')}`, BigInt(day.auction_tco2e), auctioned(day)), limits: '' });
+  /** @param {Row} row */
+  const part = (row) => ({ width: `${Number(perCent(row.tonnes, volume(day))) / 100}%` });
   const columns = [text(t('Method'), 'name'), figure(t('Volume, t'), 'tonnes'), figure(t('Average'), 'price')];
   // A node of an earlier release does not say them.
   if (rows.some((of) => of.limits)) columns.push({ title: t('Price limits'), cell: (of) => of.limits, isFigure: true });
   return html`<section class="methods">
     <div class="title"><h2>${t('By method')}</h2></div>
-    <p class="shares"><i style=${{ width: `${listed}%` }}></i></p>
+    <p class="shares"><i style=${part(rows[0])}></i>${rows[2] && html`<i class="auction" style=${part(rows[2])}></i>`}</p>
     <${Table} title=${t('By method')} columns=${columns} rows=${rows} sum=${line(t('Total'), volume(day), turnover(day))} />
   </section>`;
 }
