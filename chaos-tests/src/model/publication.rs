@@ -96,13 +96,21 @@ impl Model {
             lines,
             total,
             average_price: (tonnes > 0).then(|| Price(fits((2 * fen + tonnes) / (2 * tonnes)))),
-            counted_from: self
-                .days
-                .keys()
-                .next()
-                .copied()
-                .filter(|_| self.earlier_totals.keys().all(|code| vintage(*code).is_none())),
+            counted_from: self.counted_from(),
         }
+    }
+
+    /// The first day, while something that it knew may have been traded before it uncounted.
+    fn counted_from(&self) -> Option<Date> {
+        let first = self.days.values().next()?;
+        for instrument in first.previous_closes.keys().copied() {
+            let is_old = vintage(instrument).is_some_and(|of| of < first.date.yyyymmdd() / 10_000);
+            let mut entered = self.earlier_totals.keys().copied().map(published);
+            if is_old && !entered.any(|code| code == published(instrument)) {
+                return Some(first.date);
+            }
+        }
+        None
     }
 
     fn composite_index(&self, day: &Day) -> Option<(Date, Price)> {

@@ -64,7 +64,7 @@ pub struct DailyReport {
     pub total: ReportLine,
     /// Of all methods, rounded half up; no index.
     pub average_price: Option<Price>,
-    /// The first settlement day, unless earlier totals were entered.
+    /// The first settlement day, until each earlier vintage has earlier totals.
     pub counted_from: Option<Date>,
 }
 
@@ -181,9 +181,18 @@ impl Ledger {
         }
         let Volume { quantity, amount } = total.day.all();
         let average_price = divide_half_up(amount.0.into(), quantity.0.into()).map(Price);
-        let has_earlier = self.earlier_totals.keys().any(|code| code.vintage().is_some());
-        let counted_from = self.days.keys().next().copied().filter(|_| !has_earlier);
+        let first = self.days.values().next().filter(|first| self.lacks_earlier_totals(first));
+        let counted_from = first.map(|first| first.date);
         Ok(DailyReport { date: day.date, lines, total, average_price, counted_from })
+    }
+
+    /// Whether an allowance has none that was there on the first day, and of an earlier year.
+    fn lacks_earlier_totals(&self, first: &Day) -> bool {
+        let entered: Vec<_> = self.earlier_totals.keys().map(|code| code.published()).collect();
+        let year = first.date.yyyymmdd() / 10_000;
+        let is_earlier = |code: &&InstrumentCode| code.vintage().is_some_and(|of| u32::from(of) < year);
+        let mut allowances = first.prices.keys().filter(is_earlier);
+        allowances.any(|code| !entered.contains(&code.published()))
     }
 
     /// The composite index of closed days in order of date, both ends included.

@@ -109,6 +109,16 @@ fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
 }
 
 #[test]
+fn the_report_says_where_it_begins_until_every_earlier_vintage_has_totals() {
+    let begun = market().on("2023-09-01").day("2023-09-01", &[], DayState::Closed);
+    let it = Checked::new(begun).after([earlier("CEA-2020", "2023-08-31", volume(5, 5))]);
+    assert_eq!(it.lean.daily_report(None).unwrap().counted_from, Some(date("2023-09-01")));
+    // CEA-2025 is known too, and was not traded before.
+    let it = it.after([earlier("CEA-2021", "2023-08-31", volume(0, 0))]);
+    assert_eq!(it.lean.daily_report(None).unwrap().counted_from, None);
+}
+
+#[test]
 fn the_index_is_the_closes_by_the_weights_of_their_day_rounded_half_up() {
     let mut world = market().day("2021-12-16", &[listed(1, 0, 4_307)], DayState::Final);
     let days = [
