@@ -6,7 +6,7 @@ use crate::cash::ControlAccounts;
 use crate::dense_set::DenseSet;
 use crate::freeze::FreezeTarget;
 use crate::ledger::Ledger;
-use crate::requests::request_key;
+use crate::request_index::RequestKey;
 use crate::settlement::clearing::check_balance;
 use crate::settlement::day::{Day, Totals, state_name};
 use crate::settlement::price::PriceLine;
@@ -294,9 +294,9 @@ impl Ledger {
             count(&mut report.answers);
             let stored = crate::records::answer::StoredAnswer::decode(&record)
                 .map_err(|problem| BrokenInvariant(format!("answer {ordinal}: {problem}")))?;
-            let key = request_key(&stored.actor, &stored.request_id);
-            let found = self.answers.by_request.get(&key);
-            ensure(found == Some(&ordinal) && ordinal < self.answers.next_ordinal, || {
+            let key = RequestKey::of(&stored.actor, &stored.request_id);
+            let found = self.answers.by_request.get(key);
+            ensure(found == Some(ordinal) && ordinal < self.answers.next_ordinal, || {
                 format!("answer {ordinal} is not found under its request id")
             })?;
         }

@@ -25,6 +25,7 @@ use crate::receipt::{Answer, Receipt};
 use crate::records::{Days, Digests, Recorded, record};
 use crate::rejection::{Reason, Rejection};
 use crate::repo::Repos;
+use crate::request_index::RequestKey;
 use crate::requests::Answers;
 use crate::segmented::Segmented;
 use crate::settlement::auction::AuctionNotice;
@@ -111,10 +112,17 @@ impl Ledger {
     ///
     /// A rejection is a replicated answer, not a fault; it moves nothing.
     pub fn apply(&mut self, entry: &Entry) -> Answer {
+        let request = entry.request.as_ref();
+        self.apply_keyed(entry, request.map(|request| RequestKey::of(&entry.actor, &request.id)))
+    }
+
+    /// The same where the key of the entry's request is known.
+    pub(crate) fn apply_keyed(&mut self, entry: &Entry, key: Option<RequestKey>) -> Answer {
         self.advance_time(entry.proposed_at);
         self.forget_expired_answers();
-        let known = match &entry.request {
-            Some(request) => self.remembered_answer(&entry.actor, request),
+        let request = key.zip(entry.request.as_ref());
+        let known = match request {
+            Some((key, request)) => self.remembered_answer(key, request),
             None => Ok(None),
         };
         match known {
@@ -123,16 +131,15 @@ impl Ledger {
             Err(rejection) => self.answer(entry, Err(rejection)),
             Ok(None) => {
                 // By the rules before the command, which may change them.
-                let asked = entry.request.as_ref();
-                let asked = asked.map(|request| (&*request.id, self.fingerprint_of(request)));
+                let asked = request.map(|(key, of)| (key, &*of.id, self.fingerprint_of(of)));
                 let outcome = self.carry_out(entry, &entry.command);
                 let answer = self.answer(entry, outcome);
                 // Before the genesis there is no registry that could remember:
                 // the same request succeeds once there is one.
-                if let Some((id, fingerprint)) = asked
+                if let Some((key, id, fingerprint)) = asked
                     && self.genesis.is_some()
                 {
-                    self.remember(&entry.actor, id, &fingerprint, &answer);
+                    self.remember(key, &entry.actor, id, &fingerprint, &answer);
                 }
                 answer
             }

@@ -63,6 +63,7 @@ mod receipt;
 mod records;
 mod rejection;
 mod repo;
+mod request_index;
 mod requests;
 mod rules;
 mod search;
@@ -143,7 +144,7 @@ pub use repo::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
-pub use requests::ANSWER_RETENTION_MS;
+pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{ACCOUNTS_LIVE, FIRST_RULES, MARKET_RULES, REAL_MARKET, RULES_KNOWN};
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
@@ -151,6 +152,7 @@ pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, OBJECTIONS_LIMIT,
     TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
 };
+pub use settlement::trade_requests::{TradeRequest, TradeRequests};
 pub use totals::{HoldersPage, InstrumentTotals};
 pub use types::{
     AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, FreezeId, HeldReason,

@@ -190,7 +190,8 @@ impl Ledger {
     fn lacks_earlier_totals(&self, first: &Day) -> bool {
         let entered: Vec<_> = self.earlier_totals.keys().map(|code| code.published()).collect();
         let year = first.date.yyyymmdd() / 10_000;
-        let is_earlier = |code: &&InstrumentCode| code.vintage().is_some_and(|of| u32::from(of) < year);
+        let is_earlier =
+            |code: &&InstrumentCode| code.vintage().is_some_and(|of| u32::from(of) < year);
         let mut allowances = first.prices.keys().filter(is_earlier);
         allowances.any(|code| !entered.contains(&code.published()))
     }

@@ -4,11 +4,10 @@
 //! that lived through them and on one that loaded them.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 
-use sha2::{Digest as _, Sha256};
-
+use crate::codec::Writer;
 use crate::entry::Request;
 use crate::ledger::Ledger;
 use crate::packed::Bytes;
@@ -16,6 +15,7 @@ use crate::receipt::Answer;
 use crate::records::answer::StoredAnswer;
 use crate::records::{Marked, Opens, record};
 use crate::rejection::{Reason, Rejection};
+use crate::request_index::{RequestIndex, RequestKey};
 use crate::types::LedgerTime;
 
 /// How long answers are remembered, in ledger time: 30 days.
@@ -35,8 +35,9 @@ pub(crate) struct Answers {
     fresh: usize,
     /// Ordinal of the next answer; never reused.
     pub(crate) next_ordinal: u64,
-    /// Index: ordinal by [`request_key`].
-    pub(crate) by_request: BTreeMap<u128, u64>,
+    pub(crate) by_request: RequestIndex,
+    /// Room in which a record is written, before it gets as much as it needs.
+    scratch: Writer,
 }
 
 impl Answers {
@@ -76,55 +77,45 @@ impl Answers {
     pub(crate) fn push(
         &mut self,
         _clock: &Marked<impl Opens<LedgerTime>>,
-        actor: &str,
-        id: &str,
-        record: Vec<u8>,
+        key: RequestKey,
+        record: Box<[u8]>,
     ) {
         let ordinal = self.next_ordinal;
         self.next_ordinal = ordinal.saturating_add(1);
-        self.records.push_back(Bytes::Whole(record.into_boxed_slice()));
+        self.records.push_back(Bytes::Whole(record));
         self.fresh = self.fresh.saturating_add(1);
-        self.by_request.insert(request_key(actor, id), ordinal);
+        self.by_request.insert(key, ordinal);
     }
 
     /// Forgets the first answer, which is this one.
     fn pop(&mut self, stored: &StoredAnswer) {
         self.records.pop_front();
-        self.by_request.remove(&request_key(&stored.actor, &stored.request_id));
+        self.by_request.remove(RequestKey::of(&stored.actor, &stored.request_id));
     }
-}
-
-/// Half of the SHA-256 of actor and request id. A client may choose its ids
-/// freely; nobody can choose two with the same key.
-pub(crate) fn request_key(actor: &str, id: &str) -> u128 {
-    let mut hasher = Sha256::new_with_prefix(actor.as_bytes());
-    hasher.update([0]);
-    hasher.update(id.as_bytes());
-    hasher.finalize().into_iter().take(16).fold(0, |key, byte| key << 8 | u128::from(byte))
 }
 
 impl Ledger {
     /// Answers stay on record, but no request is known by its id any more.
     #[cfg(feature = "planted")]
     pub fn forget_requests(&mut self) {
-        self.answers.open(&Marked::NOTHING).by_request.clear();
+        self.answers.open(&Marked::NOTHING).by_request = RequestIndex::default();
     }
 
     /// Whether the actor got an answer under this request id that is remembered.
     #[must_use]
     pub fn has_answered(&self, actor: &str, request_id: &str) -> bool {
-        self.answers.by_request.contains_key(&request_key(actor, request_id))
+        self.answers.by_request.get(RequestKey::of(actor, request_id)).is_some()
     }
 
     /// The answer that this request got before, if any.
     pub(crate) fn remembered_answer(
         &self,
-        actor: &str,
+        key: RequestKey,
         request: &Request,
     ) -> Result<Option<Answer>, Rejection> {
         check_id(&request.id)?;
-        let ordinal = self.answers.by_request.get(&request_key(actor, &request.id));
-        let Some(record) = ordinal.and_then(|ordinal| self.answers.record(*ordinal)) else {
+        let ordinal = self.answers.by_request.get(key);
+        let Some(record) = ordinal.and_then(|ordinal| self.answers.record(ordinal)) else {
             return Ok(None);
         };
         // Answers from before requests were known by their values are remembered by how
@@ -138,16 +129,20 @@ impl Ledger {
 
     pub(crate) fn remember(
         &mut self,
+        key: RequestKey,
         actor: &str,
         id: &str,
         fingerprint: &[u8; 32],
         answer: &Answer,
     ) {
         let ordinal = self.answers.next_ordinal;
-        let answered = StoredAnswer::encode(actor, id, fingerprint, answer);
         let clock = self.mark(record::Clock());
         let marked = self.mark(record::Answer(ordinal));
-        self.answers.open(&marked).push(&clock, actor, id, answered);
+        let answers = self.answers.open(&marked);
+        answers.scratch.clear();
+        StoredAnswer::write(&mut answers.scratch, actor, id, fingerprint, answer);
+        let answered = answers.scratch.as_slice().into();
+        answers.push(&clock, key, answered);
     }
 
     /// Forgets some of the answers that are past their time.
@@ -188,6 +183,22 @@ fn reused(id: &str, first: Option<Answer>) -> Rejection {
     Rejection::new(Reason::RequestIdReused, "request_id", message)
 }
 
+/// Whether it is 1 to 64 characters of `[A-Za-z0-9._:-]`.
+#[must_use]
+pub fn is_request_id(id: &str) -> bool {
+    /// A table, because the processor cannot foresee whether a digit or a letter comes next.
+    static ALLOWED: [bool; 256] = {
+        let (mut allowed, mut byte) = ([false; 256], 0_u8);
+        while byte.is_ascii() {
+            allowed[byte as usize] =
+                byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b':' | b'-');
+            byte += 1;
+        }
+        allowed
+    };
+    (1..=ID_LIMIT).contains(&id.len()) && id.bytes().all(|byte| ALLOWED[usize::from(byte)])
+}
+
 fn check_id(id: &str) -> Result<(), Rejection> {
     const FIELD: &str = "request_id";
     if id.is_empty() {
@@ -200,8 +211,7 @@ fn check_id(id: &str) -> Result<(), Rejection> {
             format!("request_id has {} bytes, at most {ID_LIMIT} are allowed", id.len()),
         ));
     }
-    let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._:-".contains(&byte);
-    if !id.bytes().all(allowed) {
+    if !is_request_id(id) {
         return Err(Rejection::new(
             Reason::BadCharacter,
             FIELD,

@@ -9,6 +9,7 @@ use crate::records::master_data::{read_cash, read_holding, write_cash, write_hol
 use crate::records::table::{Marked, Record, USUAL_BYTES};
 use crate::records::{FORMAT, record, status_from_number, status_number};
 use crate::rejection::{Reason, Rejection};
+use crate::request_index::RequestKey;
 use crate::stored::Stored;
 use crate::types::{AccountId, BankId, Fen, LedgerTime, ProposalId, Quantity, TradeNumber};
 
@@ -21,13 +22,13 @@ pub(crate) struct StoredAnswer {
 }
 
 impl StoredAnswer {
-    pub(crate) fn encode(
+    pub(crate) fn write(
+        writer: &mut Writer,
         actor: &str,
         request_id: &str,
         fingerprint: &[u8; 32],
         answer: &Answer,
-    ) -> Vec<u8> {
-        let mut writer = Writer::new();
+    ) {
         writer.u8(FORMAT);
         // First, so that expiry need not read the rest.
         writer.i64(answer.ledger_time.0);
@@ -37,7 +38,7 @@ impl StoredAnswer {
         writer.text(request_id);
         writer.raw(fingerprint);
         match &answer.outcome {
-            Ok(receipt) => write_receipt(&mut writer, receipt),
+            Ok(receipt) => write_receipt(writer, receipt),
             Err(rejection) => {
                 writer.u8(0);
                 writer.u16(rejection.reason.number());
@@ -45,7 +46,6 @@ impl StoredAnswer {
                 writer.text(&rejection.message);
             }
         }
-        writer.finish()
     }
 
     pub(crate) fn decode(value: &[u8]) -> Result<Self, Problem> {
@@ -328,7 +328,11 @@ impl Record for record::Answer {
         } else if answers.next_ordinal != self.0 {
             return Err(format!("follows answer {}", answers.next_ordinal));
         }
-        answers.push(&Marked::NOTHING, &stored.actor, &stored.request_id, value.to_vec());
+        answers.push(
+            &Marked::NOTHING,
+            RequestKey::of(&stored.actor, &stored.request_id),
+            value.into(),
+        );
         Ok(())
     }
 

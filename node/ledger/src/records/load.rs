@@ -10,6 +10,7 @@ use crate::day_store::DayStore;
 use crate::digest::{Hex, record_hash};
 use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
+use crate::request_index::RequestIndex;
 use crate::types::{AccountId, Date};
 
 /// Rebuilds a ledger from its records, one after the other in key order.
@@ -32,6 +33,14 @@ impl Loader {
     #[must_use]
     pub fn putting_away(store: DayStore) -> Self {
         Self { store: Some(store), ..Self::default() }
+    }
+
+    /// Before the first record: gives the index of request ids a secret, so that nobody can
+    /// choose ids that make it slow. No answer and no digest depends on it.
+    #[must_use]
+    pub fn with_seed(mut self, seed: [u64; 2]) -> Self {
+        self.ledger.answers.open(&Marked::NOTHING).by_request = RequestIndex::seeded(seed);
+        self
     }
 
     /// Takes the next record.

@@ -22,4 +22,5 @@ pub(crate) mod price;
 pub(crate) mod statement;
 pub(crate) mod suspend;
 pub(crate) mod trade;
+pub(crate) mod trade_requests;
 pub(crate) mod trades;

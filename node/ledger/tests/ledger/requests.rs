@@ -1,8 +1,11 @@
 //! Request ids: the same answer again, or a refusal.
 
-use registry_ledger::{ANSWER_RETENTION_MS, Answer, Command, Entry, LedgerTime, Reason, Request};
+use registry_ledger::{
+    ANSWER_RETENTION_MS, Answer, Command, Entry, LedgerTime, Reason, Request, Trade, TradeRequest,
+    TradeRequests,
+};
 
-use crate::world::{World, open_account, settle, today, trade};
+use crate::world::{POOR, World, open_account, settle, today, trade};
 
 fn ask(world: &mut World, actor: &str, id: &str, content: u8, command: Command) -> Answer {
     let request = Some(Request::new(id, [content; 32]));
@@ -107,4 +110,43 @@ fn ledger_time_never_runs_back() {
     let answer = world.apply_as("x/y", open_account(9));
     assert_eq!(answer.ledger_time, before);
     assert_eq!(world.ledger.ledger_time(), before);
+}
+
+#[test]
+fn single_trades_of_one_entry_are_applied_as_one_after_the_other() {
+    let ids: Vec<String> = (0..50).map(|number| format!("id-{}", number % 37)).collect();
+    // Repeats within the entry and of the one before, ids that are used otherwise, ids of
+    // another actor, and trades that are refused.
+    let request = |(at, id): (u8, _)| TradeRequest {
+        actor: if at == 40 { "exchange/other" } else { "exchange/sh" },
+        request_id: String::as_str(id),
+        fingerprint: [if at == 45 { 99 } else { at % 37 }; 32],
+        date: today(),
+        trade: match at % 5 {
+            0 => Trade { buyer: POOR, ..trade(at.into()) },
+            _ => trade(at.into()),
+        },
+    };
+    let requests: Vec<_> = (0..).zip(&ids).map(request).collect();
+    let world = World::open();
+    let (mut together, mut apart) = (world.ledger.clone(), world.ledger);
+    let later =
+        [(100, 0, &requests[..20]), (101, 1, &requests), (102, ANSWER_RETENTION_MS + 1, &requests)];
+    for (log_index, after_ms, requests) in later {
+        let (term, proposed_at, salt) = (3, LedgerTime(world.now.0 + after_ms), [9; 32]);
+        let one = |asked: &TradeRequest<'_>| {
+            let request = Some(Request::new(asked.request_id, asked.fingerprint));
+            let command = Command::SettleTrade { date: asked.date, trade: asked.trade };
+            let actor = asked.actor.to_owned();
+            apart.apply(&Entry { term, log_index, proposed_at, salt, actor, request, command })
+        };
+        let expected: Vec<Answer> = requests.iter().map(one).collect();
+        assert!(expected.iter().any(|it| it.outcome.is_ok()));
+        assert!(expected.iter().any(|it| it.outcome.is_err()));
+        let all = TradeRequests { term, log_index, proposed_at, salt, requests: requests.to_vec() };
+        assert_eq!(together.apply_trade_requests(&all), expected);
+        assert_eq!(together.seal(), apart.seal());
+        assert_eq!(together.take_events(), apart.take_events());
+    }
+    together.check_invariants().unwrap();
 }

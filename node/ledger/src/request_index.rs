@@ -1,0 +1,118 @@
+//! Finds a remembered answer by its request, in two lines of memory where a tree would read
+//! five. Its order is never looked at, so no answer depends on its seed.
+
+use hashbrown::HashTable;
+use sha2::{Digest as _, Sha256};
+
+/// Many small tables: each grows at another moment, and none of them for long.
+const PARTS: usize = 256;
+
+/// Half of the SHA-256 of actor and request id. A client may choose its ids freely; nobody can
+/// choose two with the same key.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct RequestKey([u64; 2]);
+
+impl RequestKey {
+    pub(crate) fn of(actor: &str, id: &str) -> Self {
+        let hash = Sha256::new_with_prefix(actor).chain_update([0]).chain_update(id).finalize();
+        let (words, _) = hash.as_chunks();
+        Self([u64::from_le_bytes(words[0]), u64::from_le_bytes(words[1])])
+    }
+}
+
+/// Ordinals of answers by their keys.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RequestIndex {
+    /// None until the first key comes.
+    parts: Vec<HashTable<(RequestKey, u64)>>,
+    seed: Seed,
+}
+
+/// Who knows it can search for ids that crowd one place of a table.
+#[derive(Clone, Copy, Debug, Default)]
+struct Seed([u64; 2]);
+
+impl Seed {
+    /// The two halves of a product, folded: each bit of it depends on all of key and seed.
+    fn hash(self, RequestKey([one, other]): RequestKey) -> u64 {
+        let product = u128::from(one ^ self.0[0]).wrapping_mul(u128::from(other ^ self.0[1]));
+        (product >> 64) as u64 ^ product as u64
+    }
+}
+
+/// By bits that the tables do not use.
+fn part_of(hash: u64) -> usize {
+    usize::from(hash.to_le_bytes()[5])
+}
+
+impl RequestIndex {
+    pub(crate) fn seeded(seed: [u64; 2]) -> Self {
+        Self { parts: Vec::new(), seed: Seed(seed) }
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.parts.iter().map(HashTable::len).fold(0, usize::saturating_add)
+    }
+
+    pub(crate) fn get(&self, key: RequestKey) -> Option<u64> {
+        let hash = self.seed.hash(key);
+        let found = self.parts.get(part_of(hash))?.find(hash, |(known, _)| *known == key);
+        found.map(|(_, ordinal)| *ordinal)
+    }
+
+    pub(crate) fn insert(&mut self, key: RequestKey, ordinal: u64) {
+        self.parts.resize_with(PARTS, HashTable::new);
+        let (seed, hash) = (self.seed, self.seed.hash(key));
+        let rehash = |(known, _): &(RequestKey, u64)| seed.hash(*known);
+        self.parts[part_of(hash)]
+            .entry(hash, |(known, _)| *known == key, rehash)
+            .insert((key, ordinal));
+    }
+
+    /// A table that has become nearly empty gives its memory back.
+    pub(crate) fn remove(&mut self, key: RequestKey) {
+        let (seed, hash) = (self.seed, self.seed.hash(key));
+        let Some(part) = self.parts.get_mut(part_of(hash)) else { return };
+        if let Ok(found) = part.find_entry(hash, |(known, _)| *known == key) {
+            found.remove();
+        }
+        if part.len() < part.capacity() / 8 {
+            part.shrink_to(part.len().saturating_mul(2), |(known, _)| seed.hash(*known));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn key(number: u64) -> RequestKey {
+        RequestKey::of("exchange/sh", &number.to_string())
+    }
+
+    #[test]
+    fn every_seed_finds_the_same_and_room_goes_with_the_keys() {
+        for seed in [[0, 0], [1, u64::MAX], [0x9e37_79b9_7f4a_7c15, 42]] {
+            let mut index = RequestIndex::seeded(seed);
+            assert_eq!(index.get(key(0)), None);
+            (0..20_000).for_each(|number| index.insert(key(number), number));
+            assert_eq!(index.len(), 20_000);
+            (0..19_900).for_each(|number| index.remove(key(number)));
+            for number in 0..20_100 {
+                let kept = (19_900..20_000).contains(&number);
+                assert_eq!(index.get(key(number)), kept.then_some(number));
+            }
+            let room: usize = index.parts.iter().map(HashTable::capacity).sum();
+            assert!(index.len() == 100 && room < 4_000, "room for {room}");
+        }
+    }
+
+    #[test]
+    fn ids_that_crowd_one_part_without_the_seed_are_spread_with_it() {
+        let crowding = (0..).map(key).filter(|key| part_of(Seed::default().hash(*key)) == 0);
+        let mut index = RequestIndex::seeded([0x243f_6a88_85a3_08d3, 0x1319_8a2e_0370_7344]);
+        crowding.take(200).for_each(|key| index.insert(key, 0));
+        let fullest = index.parts.iter().map(HashTable::len).max();
+        assert!(fullest < Some(10), "{fullest:?} of 200");
+    }
+}

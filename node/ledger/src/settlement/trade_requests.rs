@@ -1,0 +1,70 @@
+//! An entry of nothing but single trades, which is what a busy exchange sends. Each is applied
+//! as any command is; they only share what is made anew for other commands, and the waits for
+//! memory.
+
+use crate::command::Command;
+use crate::entry::{Entry, Request};
+use crate::ledger::{Ledger, READ_AHEAD};
+use crate::receipt::Answer;
+use crate::request_index::RequestKey;
+use crate::types::{Date, LedgerTime, Trade};
+
+/// Each has two accounts.
+const TOGETHER: usize = READ_AHEAD / 2;
+
+/// Requests to settle a trade at once that share a log entry; the fields are those of [`Entry`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TradeRequests<'a> {
+    pub term: u64,
+    pub log_index: u64,
+    pub proposed_at: LedgerTime,
+    pub salt: [u8; 32],
+    pub requests: Vec<TradeRequest<'a>>,
+}
+
+/// One of them, written in its canonical form, with its texts where they lie.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TradeRequest<'a> {
+    pub actor: &'a str,
+    pub request_id: &'a str,
+    pub fingerprint: [u8; 32],
+    pub date: Date,
+    pub trade: Trade,
+}
+
+impl Ledger {
+    /// The answers and the state that [`Ledger::apply`] gives for one after the other.
+    pub fn apply_trade_requests(&mut self, all: &TradeRequests<'_>) -> Vec<Answer> {
+        let TradeRequests { term, log_index, proposed_at, salt, .. } = *all;
+        let Some(&TradeRequest { date, trade, .. }) = all.requests.first() else {
+            return Vec::new();
+        };
+        let (actor, command) = (String::new(), Command::SettleTrade { date, trade });
+        let mut entry = Entry { term, log_index, proposed_at, salt, actor, request: None, command };
+        let mut answers = Vec::with_capacity(all.requests.len());
+        for few in all.requests.chunks(TOGETHER) {
+            let mut keys = [RequestKey::default(); TOGETHER];
+            for (key, asked) in keys.iter_mut().zip(few) {
+                *key = RequestKey::of(asked.actor, asked.request_id);
+            }
+            let known = keys.iter().take(few.len()).map(|key| self.answers.by_request.get(*key));
+            std::hint::black_box(known.flatten().count());
+            self.read_ahead(few.iter().flat_map(|asked| [asked.trade.seller, asked.trade.buyer]));
+            for (key, asked) in keys.into_iter().zip(few) {
+                asked.write_into(&mut entry);
+                answers.push(self.apply_keyed(&entry, Some(key)));
+            }
+        }
+        answers
+    }
+}
+
+impl TradeRequest<'_> {
+    fn write_into(&self, entry: &mut Entry) {
+        self.actor.clone_into(&mut entry.actor);
+        let request = entry.request.get_or_insert_with(|| Request::new("", self.fingerprint));
+        self.request_id.clone_into(&mut request.id);
+        request.fingerprint = self.fingerprint;
+        entry.command = Command::SettleTrade { date: self.date, trade: self.trade };
+    }
+}
