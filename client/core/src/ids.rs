@@ -1,14 +1,20 @@
 //! Request ids: what makes a repeated write the same write.
 
 use std::cell::RefCell;
+use std::sync::LazyLock;
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
+use rustls::crypto::SecureRandom;
 
 use crate::error::ClientError;
 use crate::random::Random;
 
 /// Longest request id a node takes.
 pub const MAX_REQUEST_ID_BYTES: usize = 64;
+
+/// Asked anew for every id: bytes kept in advance would be the same in a process that forks.
+static SYSTEM: LazyLock<&dyn SecureRandom> =
+    LazyLock::new(|| rustls::crypto::ring::default_provider().secure_random);
 
 thread_local! {
     static SEEDED: RefCell<Option<Random>> = const { RefCell::new(None) };
@@ -44,8 +50,7 @@ pub fn random_bytes<const N: usize>() -> Result<[u8; N], ClientError> {
     if is_seeded {
         return Ok(bytes);
     }
-    rustls::crypto::ring::default_provider()
-        .secure_random
+    SYSTEM
         .fill(&mut bytes)
         .map_err(|_| ClientError::Setup("the operating system gives no random bytes".to_owned()))?;
     Ok(bytes)
