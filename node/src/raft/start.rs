@@ -218,6 +218,9 @@ fn election_timeout_ms(config: &Config) -> (u64, u64) {
     }
 }
 
+/// Until this node notices that its consensus has stopped, at most.
+const FAILURE_NOTICED: Duration = Duration::from_millis(100);
+
 fn settings(config: &Config) -> RaftSettings {
     let heartbeat_interval_ms = config.raft.heartbeat_interval_ms;
     let (election_timeout_min_ms, election_timeout_max_ms) = election_timeout_ms(config);
@@ -289,6 +292,8 @@ impl Running {
             if metrics.changed().await.is_err() {
                 return anyhow::anyhow!("consensus stopped");
             }
+            // They change several times an entry, and the main thread would wake for each.
+            tokio::time::sleep(FAILURE_NOTICED).await;
         }
     }
 
