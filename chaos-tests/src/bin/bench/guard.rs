@@ -11,24 +11,29 @@ use crate::measure::median;
 use crate::report::{right_from, say, table};
 use crate::size::Size;
 
-/// Cases that take a few seconds each.
-const COMPARED: [&str; 2] = ["chunks-one-city", "single-256-callers-one-city"];
-/// As many as fit in four minutes.
-const ROUNDS: usize = 8;
+/// The benchmark's case, among so many accounts if not its usual ones, and the rounds of it
+/// that fit in four minutes with the others.
+const COMPARED: [(&str, Option<u64>, usize); 3] = [
+    ("chunks-one-city", None, 8),
+    ("single-256-callers-one-city", None, 8),
+    ("chunks-one-city", Some(400_000), 5),
+];
 /// More is a step back, and not what runs differ by.
 const LIMIT: f64 = 1.07;
 
 /// # Errors
 /// When a trade costs more than the limit allows, or a cluster fails.
 pub(crate) async fn run(out: &Path, released: &Path, size: &Size) -> anyhow::Result<()> {
-    let rounds = if size.smoke { 1 } else { ROUNDS };
-    let compared = || CASES.iter().filter(|case| COMPARED.contains(&case.name));
     let mut lines = table(["processor time of a trade", "released", "now", "ratio", "allowed"]);
     let mut worse = Vec::new();
-    for case in compared() {
+    for (name, firms, rounds) in COMPARED {
+        let case = CASES.iter().find(|case| case.name == name).context("no such case")?;
+        let (firms, rounds) = if size.smoke { (None, 1) } else { (firms, rounds) };
+        let size = &Size { firms: firms.unwrap_or(size.firms), ..size.clone() };
+        let name = format!("{name}, {} accounts", size.firms);
         let (mut before, mut now) = (Vec::new(), Vec::new());
         for round in 1..=rounds {
-            say(&format!("{} {round} of {rounds} ...", case.name))?;
+            say(&format!("{name}: {round} of {rounds} ..."))?;
             before.push(cost(case, out, size, Some(released)).await?);
             now.push(cost(case, out, size, None).await?);
         }
@@ -37,19 +42,19 @@ pub(crate) async fn run(out: &Path, released: &Path, size: &Size) -> anyhow::Res
         let ratio = median(&mut ratios);
         let shown = |costs: &mut [f64]| format!("{:.2}", median(costs));
         lines.add_row([
-            case.name.to_owned(),
+            name.clone(),
             shown(&mut before),
             shown(&mut now),
             format!("{ratio:.3}"),
             format!("{LIMIT}"),
         ]);
         if ratio > LIMIT {
-            worse.push(case.name);
+            worse.push(name);
         }
     }
     right_from(&mut lines, 1);
     say(&format!("\n{lines}\nThe nodes' time for each second of the load generator's."))?;
-    ensure!(size.smoke || worse.is_empty(), "a trade costs too much: {}", worse.join(", "));
+    ensure!(size.smoke || worse.is_empty(), "a trade costs too much: {}", worse.join("; "));
     Ok(())
 }
 
