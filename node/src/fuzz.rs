@@ -7,15 +7,14 @@ use prost::bytes::Bytes;
 use registry_ledger::{Answer, Command, Ledger, RULES_KNOWN, Rejection, Request, Trade};
 use registry_proto::peer::SnapshotPart;
 use registry_proto::registry::{EpochStatement, SignedDocument};
-use registry_proto::storage::{LogBatch, LogCommand};
+use registry_proto::storage::LogCommand;
 use tokio::sync::mpsc;
 
 use crate::consensus_types::EntryContent;
 use crate::consensus_types::wire;
+use crate::raft::commands::Commands;
 use crate::raft::recovery::plan::decode_plan;
-use crate::raft::rules;
 use crate::raft::snapshots::receive::{self, Arrival};
-use crate::raft::state_machine::apply_commands;
 use crate::security::Principal;
 use crate::services::status;
 use crate::storage::epoch::Begun;
@@ -47,9 +46,7 @@ pub fn status_code(rejection: &Rejection) -> i32 {
 pub fn apply(ledger: &mut Ledger, entry: &[u8]) -> Option<Vec<Answer>> {
     let entry = decode_entry(entry).ok()?;
     let EntryContent::Normal(payload) = &entry.payload else { return None };
-    let batch = LogBatch::decode(Bytes::clone(&payload.0)).ok()?;
-    rules::check_entry(&entry.log_id, &payload.0, &batch).ok()?;
-    apply_commands(ledger, &entry.log_id, &batch, RULES_KNOWN).ok()
+    Commands::read(&entry.log_id, &payload.0).ok()?.apply(ledger, RULES_KNOWN).ok()
 }
 
 /// Kinds of [`peer_message`].

@@ -14,6 +14,8 @@ use registry_client::proto::{Consistency, GetDayRequest, SettleTradeRequest, Tra
 use registry_client::{ExchangeClient, RegistryClient};
 use tokio::task::JoinSet;
 
+use super::reason;
+
 const DATE: &str = "2021-12-16";
 const CALLERS: u64 = 64;
 const TRADES_EACH: u64 = 40;
@@ -137,5 +139,39 @@ async fn a_node_stops_at_once_though_an_idle_stream_of_trades_is_open() -> anyho
     }
     let get = GetDayRequest { date: DATE.to_owned(), ..Default::default() };
     assert_eq!(registry.reads().get_day(get).await?.day.expect("a day").delivered_count, 3);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn trades_that_arrive_together_each_get_their_own_answer() -> anyhow::Result<()> {
+    let (cluster, _, market) = start("settle-together").await?;
+    let exchange = cluster.exchange()?;
+    let mut trades = market.trades(DATE, 1, 3_000)?;
+    // Refused before the log, refused by it, and a price that is not written canonically.
+    for trade in &mut trades {
+        match trade.trade_number % 500 {
+            1 | 2 | 256 | 499 => trade.buyer_bank = 0,
+            3 | 300 => trade.buyer_account = CALLERS + 1,
+            400 => trade.price_yuan.insert(0, '0'),
+            _ => {}
+        }
+    }
+    let all =
+        || futures::future::join_all(trades.iter().map(|it| exchange.settle_trade(request(it))));
+    let (first, again) = (all().await, all().await);
+    for ((trade, first), again) in trades.iter().zip(first).zip(again) {
+        let refused = match trade.trade_number % 500 {
+            1 | 2 | 256 | 499 => "FIELD_MISSING",
+            3 | 300 => "UNKNOWN_ACCOUNT",
+            _ => {
+                let (first, again) = (first?, again?);
+                let result = first.result.as_ref().map(|it| (it.trade_number, it.status()));
+                assert_eq!(result, Some((trade.trade_number, TradeStatus::Delivered)));
+                assert_eq!(first.stamp.map(|it| it.log_index), again.stamp.map(|it| it.log_index));
+                continue;
+            }
+        };
+        assert_eq!([reason(first), reason(again)], [refused; 2], "{}", trade.trade_number);
+    }
     Ok(())
 }

@@ -5,23 +5,44 @@
 //! mean is the same, and a test compares the two readers on random messages.
 //! (Unknown groups may nest one level deeper here than there.)
 
-use registry_ledger::{Chunk, Reason, Rejection, TRADES_PER_CHUNK_LIMIT, Trade};
+use registry_ledger::{Chunk, Date, Reason, Rejection, TRADES_PER_CHUNK_LIMIT, Trade};
 
-use super::canonical;
 use super::fields;
-use super::trade::{self, TradeFields};
+use super::trade::{self, CanonicalTrades, TradeFields};
 use super::wire::{delimited, next_key, number, plain_bytes, plain_number, plain_text, skip, text};
 
 /// A chunk from the bytes that the exchange sent and the log keeps, and whether they
-/// are the canonical form of what they say.
+/// are known to be the canonical form of what they say.
 pub(crate) fn chunk(bytes: &[u8]) -> Result<(Chunk, bool), Rejection> {
+    match canonical_chunk(bytes) {
+        Some(chunk) => Ok((chunk, true)),
+        None => Ok((any_chunk(bytes)?, false)),
+    }
+}
+
+/// The quick way; none for most bytes that are not the canonical form, and all that are refused.
+fn canonical_chunk(mut bytes: &[u8]) -> Option<Chunk> {
+    /// No trade with all of its fields is shorter.
+    const TRADE_BYTES: usize = 30;
+    let bytes = &mut bytes;
+    let date = Date::parse(plain_text(1, bytes)?)?;
+    let number = u32::try_from(plain_number(2, bytes)?).ok()?;
+    let mut trades = Vec::with_capacity((bytes.len() / TRADE_BYTES).min(TRADES_PER_CHUNK_LIMIT));
+    let mut reader = CanonicalTrades::default();
+    while trades.len() < TRADES_PER_CHUNK_LIMIT {
+        trades.push(reader.read(plain_bytes(3, bytes)?)?);
+        if bytes.is_empty() {
+            return Some(Chunk { date, number, trades });
+        }
+    }
+    None
+}
+
+fn any_chunk(bytes: &[u8]) -> Result<Chunk, Rejection> {
     if bytes.is_empty() {
         return fields::missing("chunk");
     }
-    let canonical = RawChunk::read_canonical(bytes);
-    let is_canonical = canonical.is_some();
-    let read = canonical.map_or_else(|| RawChunk::read(bytes), Ok);
-    let chunk = read.map_err(|error| {
+    let chunk = RawChunk::read(bytes).map_err(|error| {
         let message = format!("chunk is not an encoded TradeChunk: {error}");
         Rejection::new(Reason::Malformed, "chunk", message)
     })?;
@@ -45,7 +66,7 @@ pub(crate) fn chunk(bytes: &[u8]) -> Result<(Chunk, bool), Rejection> {
             Rejection { message, ..refused }
         })?);
     }
-    Ok((Chunk { date, number: chunk.chunk_number, trades }, is_canonical))
+    Ok(Chunk { date, number: chunk.chunk_number, trades })
 }
 
 /// A `TradeChunk` whose texts lie in the message.
@@ -72,43 +93,12 @@ impl<'a> RawChunk<'a> {
         Ok(chunk)
     }
 
-    /// The same of bytes that are the canonical form; none for most others. It is the
-    /// quick way, and what nearly every client sends.
-    fn read_canonical(mut bytes: &'a [u8]) -> Option<Self> {
-        let bytes = &mut bytes;
-        let (date, chunk_number) = (plain_text(1, bytes)?, plain_number(2, bytes)?);
-        let chunk_number = u32::try_from(chunk_number).ok()?;
-        let mut chunk = Self { date, chunk_number, ..Self::default() };
-        while !bytes.is_empty() {
-            chunk.push(read_canonical_trade(plain_bytes(3, bytes)?)?);
-        }
-        Some(chunk)
-    }
-
     fn push(&mut self, trade: TradeFields<'a>) {
         self.trade_count += 1;
         if self.trade_count <= TRADES_PER_CHUNK_LIMIT {
             self.trades.push(trade);
         }
     }
-}
-
-/// A trade with every field in its place.
-fn read_canonical_trade(mut bytes: &[u8]) -> Option<TradeFields<'_>> {
-    let bytes = &mut bytes;
-    let trade = TradeFields {
-        trade_number: plain_number(1, bytes)?,
-        kind: i32::try_from(plain_number(2, bytes)?).ok()?,
-        instrument: plain_text(3, bytes)?,
-        buyer_account: plain_number(4, bytes)?,
-        seller_account: plain_number(5, bytes)?,
-        buyer_bank: u32::try_from(plain_number(6, bytes)?).ok()?,
-        seller_bank: u32::try_from(plain_number(7, bytes)?).ok()?,
-        quantity_tco2e: plain_number(8, bytes)?.cast_signed(),
-        price_yuan: plain_text(9, bytes)?,
-        traded_at_ms: plain_number(10, bytes)?.cast_signed(),
-    };
-    (bytes.is_empty() && canonical::is_canonical_yuan(trade.price_yuan)).then_some(trade)
 }
 
 /// Numbers are cut to the field's width, as Protocol Buffers prescribe.
@@ -139,8 +129,10 @@ mod tests {
     use registry_proto::registry;
 
     use super::*;
+    use crate::decode::canonical;
 
-    fn same(bytes: &[u8]) {
+    /// Says whether it was read the quick way too.
+    fn same(bytes: &[u8]) -> bool {
         let generated = registry::TradeChunk::decode(bytes);
         let own = RawChunk::read(bytes);
         match (&generated, &own) {
@@ -157,10 +149,10 @@ mod tests {
             (Err(_), Err(_)) => {}
             _ => panic!("{generated:?} but {own:?} for {bytes:02x?}"),
         }
-        if let Some(quick) = RawChunk::read_canonical(bytes) {
-            assert_eq!(Ok(quick), own, "{bytes:02x?}");
-            assert_eq!(canonical::chunk(bytes).as_deref(), Some(bytes));
-        }
+        let Some(quick) = canonical_chunk(bytes) else { return false };
+        assert_eq!(Ok(quick), any_chunk(bytes), "{bytes:02x?}");
+        assert_eq!(canonical::chunk(bytes).as_deref(), Some(bytes));
+        true
     }
 
     /// A small generator whose whole state is its seed.
@@ -215,13 +207,34 @@ mod tests {
             registry::TradeChunk { date: "2021-12-16".to_owned(), chunk_number: 1, trades }
         };
         let usual = chunk("43.10").encode_to_vec();
-        assert!(RawChunk::read_canonical(&usual).is_some());
+        assert!(same(&usual));
+        for (price, is_quick) in [
+            ("0.01", true),
+            ("999999999999.99", true),
+            ("92233720368547758.07", false),
+            ("92233720368547758.08", false),
+            ("0.00", false),
+            ("00.10", false),
+            (".10", false),
+            ("-1.00", false),
+        ] {
+            assert_eq!(same(&chunk(price).encode_to_vec()), is_quick, "{price}");
+        }
+        let mut two = chunk("43.10");
+        two.trades.push(registry::Trade { instrument: "CEA-2021".to_owned(), ..trade.clone() });
+        let two = two.encode_to_vec();
+        let changed = |at, byte| [&two[..at], &[byte], &two[at + 1..]].concat();
+        let all = (0..two.len()).flat_map(|at| (0..=u8::MAX).map(move |byte| (at, byte)));
+        assert!(all.filter(|(at, byte)| same(&changed(*at, *byte))).count() > 2_000);
+        let full = |count| registry::TradeChunk { trades: vec![trade.clone(); count], ..chunk("") };
+        assert!(same(&full(TRADES_PER_CHUNK_LIMIT).encode_to_vec()));
+        assert_eq!(canonical_chunk(&full(TRADES_PER_CHUNK_LIMIT + 1).encode_to_vec()), None);
         let mut number_twice = usual.clone();
         number_twice.extend([0x10, 1]);
         let unknown_field = [&[0x98, 0x06, 0x01][..], &usual].concat();
         let long_number = [&usual[..12], &[0x10, 0x81, 0x00], &usual[14..]].concat();
         for other in [chunk("43.1").encode_to_vec(), number_twice, unknown_field, long_number] {
-            assert!(RawChunk::read_canonical(&other).is_none(), "{other:02x?}");
+            assert!(canonical_chunk(&other).is_none(), "{other:02x?}");
             assert_eq!(canonical::chunk(&other).as_ref(), Some(&usual), "{other:02x?}");
         }
     }

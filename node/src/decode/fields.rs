@@ -24,7 +24,7 @@ pub(crate) fn request_id(id: &str) -> Result<String, Rejection> {
     if id.len() > REQUEST_ID_BYTES {
         return too_long(FIELD, id.len(), REQUEST_ID_BYTES, "bytes");
     }
-    if !id.bytes().all(|b| b.is_ascii_alphanumeric() || b"._:-".contains(&b)) {
+    if !registry_ledger::is_request_id(id) {
         let message = "request_id may only have A-Z, a-z, 0-9 and . _ : -";
         return Err(Rejection::new(Reason::BadCharacter, FIELD, message));
     }

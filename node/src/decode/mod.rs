@@ -20,11 +20,11 @@ pub(crate) mod repo;
 pub(crate) mod settlement;
 mod trade;
 pub(crate) mod trading;
-mod wire;
+pub(crate) mod wire;
 
 use registry_ledger::{Rejection, Trade};
 
-pub(crate) use trade::ChunkHead;
+pub(crate) use trade::{CanonicalTrades, ChunkHead};
 
 /// The trades of a chunk.
 ///

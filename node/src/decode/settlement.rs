@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     Command, DELIVERY_STEP_LIMIT, Date, Fen, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, Manifest, Quantity,
-    Reason, Rejection, TOPUP_WINDOW_LIMIT_MS, TradeNumber, amount,
+    Reason, Rejection, TOPUP_WINDOW_LIMIT_MS, Trade, TradeNumber, amount,
 };
 use registry_proto::registry::{
     AmendTradeRequest, ConfirmClearingRequest, DayRequest, HeldTradesRequest, OpenDayRequest,
@@ -11,7 +11,8 @@ use registry_proto::registry::{
 };
 use registry_proto::storage::DeliverTrades;
 
-use super::{fields, trade};
+use super::wire::{plain_bytes, plain_text};
+use super::{CanonicalTrades, fields, trade};
 
 /// Two hours, when the request leaves the window open.
 pub(crate) const DEFAULT_TOPUP_WINDOW_MS: i64 = 7_200_000;
@@ -184,6 +185,18 @@ pub(crate) fn settle_trade(message: &SettleTradeRequest) -> Result<Command, Reje
         date: fields::date(&message.date, "date")?,
         trade: trade::trade(&wire.into()).map_err(|r| fields::inside("trade", r))?,
     })
+}
+
+/// Request id, day and trade of an encoded `SettleTradeRequest`, if it is in its canonical
+/// form and [`settle_trade`] takes it.
+pub(crate) fn canonical_settle_trade<'a>(
+    mut request: &'a [u8],
+    trades: &mut CanonicalTrades<'a>,
+) -> Option<(&'a str, Date, Trade)> {
+    let bytes = &mut request;
+    let (request_id, date) = (plain_text(1, bytes)?, Date::parse(plain_text(2, bytes)?)?);
+    let trade = trades.read(plain_bytes(3, bytes)?)?;
+    bytes.is_empty().then_some((request_id, date, trade))
 }
 
 fn out_of_range<T>(field: &str, value: i64, most: i64) -> Result<T, Rejection> {

@@ -1,9 +1,12 @@
 //! One trade.
 
-use registry_ledger::{LedgerTime, Rejection, Trade, TradeKind, TradeNumber, amount};
+use registry_ledger::{
+    InstrumentCode, LedgerTime, Price, Rejection, Trade, TradeKind, TradeNumber, amount,
+};
 use registry_proto::registry;
 
 use super::fields;
+use super::wire::{plain_bytes, plain_number};
 
 /// What a chunk says of itself, read without its trades.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -68,6 +71,63 @@ pub(crate) fn trade(message: &TradeFields<'_>) -> Result<Trade, Rejection> {
         price,
         traded_at: LedgerTime(message.traded_at_ms),
     })
+}
+
+/// Reads trades in their canonical form, which nearly every client sends: what [`trade`] makes
+/// of them, without a stop in between.
+#[derive(Default)]
+pub(crate) struct CanonicalTrades<'a> {
+    /// Of the trade before, as it was written: the next one mostly has the same.
+    instrument: Option<(&'a [u8], InstrumentCode)>,
+}
+
+impl<'a> CanonicalTrades<'a> {
+    /// None for an encoded trade in any other form, and for one that is refused.
+    #[inline]
+    pub(super) fn read(&mut self, mut bytes: &'a [u8]) -> Option<Trade> {
+        let bytes = &mut bytes;
+        let bank = |id| fields::bank(u32::try_from(id).ok()?, "").ok();
+        let trade = Trade {
+            number: TradeNumber(plain_number(1, bytes)?),
+            kind: kind(i32::try_from(plain_number(2, bytes)?).ok()?).ok()?,
+            instrument: self.instrument(plain_bytes(3, bytes)?)?,
+            buyer: fields::account(plain_number(4, bytes)?, "").ok()?,
+            seller: fields::account(plain_number(5, bytes)?, "").ok()?,
+            buyer_bank: bank(plain_number(6, bytes)?)?,
+            seller_bank: bank(plain_number(7, bytes)?)?,
+            quantity: fields::quantity(plain_number(8, bytes)?.cast_signed(), "").ok()?,
+            price: canonical_price(plain_bytes(9, bytes)?)?,
+            traded_at: LedgerTime(plain_number(10, bytes)?.cast_signed()),
+        };
+        bytes.is_empty().then_some(trade)
+    }
+
+    #[inline]
+    fn instrument(&mut self, written: &'a [u8]) -> Option<InstrumentCode> {
+        if self.instrument.is_none_or(|(before, _)| before != written) {
+            let code = InstrumentCode::parse(std::str::from_utf8(written).ok()?)?;
+            self.instrument = Some((written, code));
+        }
+        self.instrument.map(|(_, code)| code)
+    }
+}
+
+/// A price above 0 with two decimals and no zero in front, if it is too short to overflow.
+#[inline]
+fn canonical_price(written: &[u8]) -> Option<Price> {
+    const MOST_DIGITS: usize = 12;
+    let [whole @ .., b'.', tens, ones] = written else { return None };
+    if whole.len() > MOST_DIGITS || !matches!(whole, [_] | [b'1'..=b'9', ..]) {
+        return None;
+    }
+    let mut fen = 0;
+    for digit in whole.iter().chain([tens, ones]) {
+        if !digit.is_ascii_digit() {
+            return None;
+        }
+        fen = fen * 10 + i64::from(digit - b'0');
+    }
+    (fen > 0).then_some(Price(fen))
 }
 
 fn kind(kind: i32) -> Result<TradeKind, Rejection> {

@@ -88,8 +88,13 @@ pub(crate) fn plain_text<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a str> {
 #[inline]
 pub(crate) fn plain_bytes<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     const DELIMITED: u8 = 2;
-    let rest = bytes.strip_prefix(&[tag << 3 | DELIMITED])?;
-    let (length, rest) = shortest(rest)?;
+    plain_bytes_behind(&[tag << 3 | DELIMITED], bytes)
+}
+
+/// The same of a field that begins with these bytes: fields above 15 have two.
+#[inline]
+pub(crate) fn plain_bytes_behind<'a>(key: &[u8], bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let (length, rest) = shortest(bytes.strip_prefix(key)?)?;
     let (taken, rest) = rest.split_at_checked(usize::try_from(length).ok()?)?;
     *bytes = rest;
     Some(taken)

@@ -10,10 +10,14 @@ mod control;
 mod request;
 mod rows;
 pub(crate) mod since;
+pub(crate) mod single_trades;
 mod table;
 
 use registry_ledger::{Command, Entry, LedgerTime, Reason, Rejection, Request};
+use registry_proto::storage::log_command::Command as Wire;
 use registry_proto::storage::{LogBatch, LogCommand};
+
+use crate::decode::{chunk, fields, settlement};
 
 pub(crate) use control::{Matter, content};
 pub(crate) use table::{account_named, caller, takes_long};
@@ -52,6 +56,25 @@ pub(crate) fn decode_command(
     match &command.command {
         Some(wire) => table::decode(wire),
         None => Err(Rejection::new(Reason::FieldMissing, "command", "the command is empty")),
+    }
+}
+
+/// The same before it is proposed, when no fingerprint is needed yet: that of trades would cost
+/// as much as all their checks.
+///
+/// # Errors
+/// As [`decode_command`].
+pub(crate) fn check_command(command: &LogCommand) -> Result<Command, Rejection> {
+    match &command.command {
+        Some(Wire::SettleTrade(message)) => {
+            fields::request_id(&message.request_id)?;
+            settlement::settle_trade(message)
+        }
+        Some(Wire::SubmitTrades(message)) => {
+            fields::request_id(&message.request_id)?;
+            chunk::chunk(&message.chunk).map(|(chunk, _)| Command::SubmitTrades(chunk))
+        }
+        _ => decode_command(command).map(|(_, decoded)| decoded),
     }
 }
 

@@ -26,7 +26,7 @@ pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Requ
 ///
 /// The tag keeps apart commands whose messages have the same type, such as clearing a day
 /// and making it final.
-fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {
+pub(super) fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {
     Sha256::new().chain_update(tag.to_be_bytes()).chain_update(content).finalize().into()
 }
 

@@ -8,14 +8,15 @@ use bytes::Bytes;
 use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
 use prost::Message as _;
+use prost::encoding;
 use registry_core::ids::random_bytes;
 use registry_ledger::Answer;
 use registry_proto::storage::{LogBatch, LogCommand};
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock, Semaphore, mpsc, oneshot};
 
 use super::clocks::clock::ComparedClock;
+use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use super::consensus::Unavailable;
-use super::state_machine::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::Payload;
 use crate::raft::Raft;
 
@@ -23,7 +24,7 @@ use crate::raft::Raft;
 const QUEUE: usize = 16_384;
 /// Their bytes: what is refused here costs the caller a retry, not the node its memory.
 const QUEUE_BYTES: usize = 128 << 20;
-/// Bounds of one entry; a single larger command still gets an entry of its own.
+/// Bounds of one entry; what a caller gives at once and is larger gets an entry of its own.
 const BATCH_COMMANDS: usize = 2_048;
 const BATCH_BYTES: usize = 256 << 10;
 /// An entry smaller than this takes as many places as keep few small ones in
@@ -32,14 +33,41 @@ const BATCH_BYTES: usize = 256 << 10;
 const SMALL_BYTES: usize = 32 << 10;
 const SMALL_PLACES: usize = 4;
 
-type Outcome = Result<Answer, Unavailable>;
+/// An answer for each command, in their order.
+type Outcome = Result<Vec<Answer>, Unavailable>;
+
+/// Commands as they will stand in a [`LogBatch`]. They are encoded by the task that has them,
+/// so that the batching task only joins bytes.
+#[derive(Debug, Default)]
+pub(super) struct Commands {
+    bytes: Vec<u8>,
+    count: usize,
+}
+
+impl Commands {
+    pub(super) fn push(&mut self, command: &LogCommand) {
+        const COMMANDS: u32 = 3;
+        encoding::message::encode(COMMANDS, command, &mut self.bytes);
+        self.count += 1;
+    }
+}
 
 struct Waiting {
-    command: LogCommand,
-    bytes: usize,
+    commands: Commands,
     answer: oneshot::Sender<Outcome>,
     _room: Room,
 }
+
+/// What goes into the next entry.
+#[derive(Default)]
+struct Batch {
+    waiting: Vec<Waiting>,
+    bytes: usize,
+    commands: usize,
+}
+
+/// Who waits for an entry, each for so many of its answers.
+struct Callers(Vec<(usize, oneshot::Sender<Outcome>)>);
 
 /// Bytes of the queue that a command takes while it waits.
 struct Room {
@@ -83,15 +111,20 @@ impl Batcher {
         Self { queue, taken: Arc::default(), proposals, under_way }
     }
 
-    /// Puts a command in line; the order of calls is the order in the log.
+    /// Puts commands in line; the order of calls is the order in the log.
     pub(super) fn submit(
         &self,
-        command: LogCommand,
+        commands: Commands,
     ) -> Result<oneshot::Receiver<Outcome>, Unavailable> {
         let (answer, receiver) = oneshot::channel();
-        let bytes = command.encoded_len();
+        if commands.count == 0 {
+            drop(answer.send(Ok(Vec::new())));
+            return Ok(receiver);
+        }
+        // Small ones count as a share of the queue, so that one bound holds for both.
+        let bytes = commands.bytes.len().max(commands.count * (QUEUE_BYTES / QUEUE));
         let room = Room::take(&self.taken, bytes).ok_or(Unavailable::Overloaded)?;
-        match self.queue.try_send(Waiting { command, bytes, answer, _room: room }) {
+        match self.queue.try_send(Waiting { commands, answer, _room: room }) {
             Ok(()) => Ok(receiver),
             Err(mpsc::error::TrySendError::Full(_)) => Err(Unavailable::Overloaded),
             Err(mpsc::error::TrySendError::Closed(_)) => Err(Unavailable::Stopped),
@@ -115,27 +148,62 @@ impl Batcher {
     }
 }
 
-fn refuse(answers: Vec<oneshot::Sender<Outcome>>, why: &Unavailable) {
-    for answer in answers {
-        drop(answer.send(Err(why.clone())));
+impl Batch {
+    fn add(&mut self, next: Waiting) {
+        self.bytes += next.commands.bytes.len();
+        self.commands += next.commands.count;
+        self.waiting.push(next);
+    }
+
+    /// Adds what waits as far as it fits; what does not fit is for the next entry.
+    fn gather(&mut self, waiting: &mut mpsc::Receiver<Waiting>) -> Option<Waiting> {
+        while self.commands < BATCH_COMMANDS && self.bytes < BATCH_BYTES {
+            let next = waiting.try_recv().ok()?;
+            if self.bytes + next.commands.bytes.len() > BATCH_BYTES
+                || self.commands + next.commands.count > BATCH_COMMANDS
+            {
+                return Some(next);
+            }
+            self.add(next);
+        }
+        None
+    }
+
+    /// The bytes that the generated code writes of a [`LogBatch`] with these commands.
+    fn encoded(&self, proposed_at_ms: i64, salt: &[u8]) -> Bytes {
+        let head = LogBatch { format: BATCH_FORMAT, proposed_at_ms, ..Default::default() };
+        let tail = LogBatch { salt: Bytes::copy_from_slice(salt), ..Default::default() };
+        let mut bytes = Vec::with_capacity(head.encoded_len() + self.bytes + tail.encoded_len());
+        head.encode_raw(&mut bytes);
+        self.waiting.iter().for_each(|next| bytes.extend_from_slice(&next.commands.bytes));
+        tail.encode_raw(&mut bytes);
+        bytes.into()
+    }
+
+    fn callers(self) -> Callers {
+        Callers(self.waiting.into_iter().map(|of| (of.commands.count, of.answer)).collect())
     }
 }
 
-/// Adds what waits as far as it fits; what does not fit is for the next entry.
-fn gather(
-    waiting: &mut mpsc::Receiver<Waiting>,
-    batch: &mut Vec<Waiting>,
-    bytes: &mut usize,
-) -> Option<Waiting> {
-    while batch.len() < BATCH_COMMANDS && *bytes < BATCH_BYTES {
-        let next = waiting.try_recv().ok()?;
-        if *bytes + next.bytes > BATCH_BYTES {
-            return Some(next);
+impl Callers {
+    /// A caller that gave up retries with the same request ids.
+    fn answer(mut self, answers: Vec<Answer>) {
+        if self.0.len() == 1
+            && let Some((_, only)) = self.0.pop()
+        {
+            return drop(only.send(Ok(answers)));
         }
-        *bytes += next.bytes;
-        batch.push(next);
+        let mut answers = answers.into_iter();
+        for (count, caller) in self.0 {
+            drop(caller.send(Ok(answers.by_ref().take(count).collect())));
+        }
     }
-    None
+
+    fn refuse(self, why: &Unavailable) {
+        for (_, caller) in self.0 {
+            drop(caller.send(Err(why.clone())));
+        }
+    }
 }
 
 async fn run(
@@ -157,15 +225,15 @@ async fn run(
                 None => return,
             },
         };
-        let mut bytes = first.bytes;
-        let mut batch = vec![first];
-        left_over = gather(&mut waiting, &mut batch, &mut bytes);
-        if bytes < SMALL_BYTES && max_in_flight >= SMALL_PLACES {
+        let mut batch = Batch::default();
+        batch.add(first);
+        left_over = batch.gather(&mut waiting);
+        if batch.bytes < SMALL_BYTES && max_in_flight >= SMALL_PLACES {
             let more = u32::try_from(SMALL_PLACES - 1).unwrap_or_default();
             let Ok(places) = in_flight.clone().acquire_many_owned(more).await else { return };
             place.merge(places);
             if left_over.is_none() {
-                left_over = gather(&mut waiting, &mut batch, &mut bytes);
+                left_over = batch.gather(&mut waiting);
             }
         }
         clock.first_compared().await;
@@ -173,32 +241,23 @@ async fn run(
         // The leader's clock; the ledger takes the greatest stamp it has seen. Without
         // chance nobody could be kept from guessing what an event says.
         let (Some(proposed_at_ms), Ok(salt)) = (clock.stamp(), random_bytes::<SALT_BYTES>()) else {
-            let answers = batch.into_iter().map(|waiting| waiting.answer).collect();
-            refuse(answers, &Unavailable::NotLeader { leader_id: None });
+            batch.callers().refuse(&Unavailable::NotLeader { leader_id: None });
             continue;
         };
         proposals.fetch_add(1, Ordering::Relaxed);
-        let (commands, answers): (Vec<_>, Vec<_>) =
-            batch.into_iter().map(|waiting| (waiting.command, waiting.answer)).unzip();
-        let salt = Bytes::copy_from_slice(&salt);
-        let entry = LogBatch { format: BATCH_FORMAT, proposed_at_ms, commands, salt };
-        let payload = Payload(Bytes::from(entry.encode_to_vec()));
+        let payload = Payload(batch.encoded(proposed_at_ms, &salt));
+        let callers = batch.callers();
         let (responder, completed) = ProgressResponder::complete_only();
         if raft.client_write_ff(payload, Some(responder)).await.is_err() {
-            refuse(answers, &Unavailable::Stopped);
+            callers.refuse(&Unavailable::Stopped);
             return;
         }
         tokio::spawn(async move {
             match completed.await {
-                Ok(Ok(reply)) => {
-                    for (answer, outcome) in answers.into_iter().zip(reply.data) {
-                        // A caller that gave up retries with the same request id.
-                        drop(answer.send(Ok(outcome)));
-                    }
-                }
+                Ok(Ok(reply)) => callers.answer(reply.data),
                 // The library says so only of what it did not append.
                 Ok(Err(ClientWriteError::ForwardToLeader(to))) => {
-                    refuse(answers, &Unavailable::NotLeader { leader_id: to.leader_id });
+                    callers.refuse(&Unavailable::NotLeader { leader_id: to.leader_id });
                 }
                 // What was appended and then lost here another node may hold
                 // and commit yet.
@@ -206,9 +265,9 @@ async fn run(
                 Ok(Err(_)) | Err(_)
                     if crate::planted::is(crate::planted::Bug::UnknownSaidNotDone) =>
                 {
-                    refuse(answers, &Unavailable::NotLeader { leader_id: None });
+                    callers.refuse(&Unavailable::NotLeader { leader_id: None });
                 }
-                Ok(Err(_)) | Err(_) => refuse(answers, &Unavailable::OutcomeUnknown),
+                Ok(Err(_)) | Err(_) => callers.refuse(&Unavailable::OutcomeUnknown),
             }
             drop((place, is_under_way));
         });
@@ -217,10 +276,53 @@ async fn run(
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-    use std::sync::atomic::{AtomicUsize, Ordering};
+    use registry_ledger::{LedgerTime, Receipt};
 
-    use super::{QUEUE_BYTES, Room};
+    use super::*;
+
+    fn command(number: usize) -> LogCommand {
+        LogCommand { actor: format!("firm/{number}"), command: None }
+    }
+
+    /// Callers with so many commands each, which are numbered through.
+    fn queued(counts: &[usize]) -> (mpsc::Receiver<Waiting>, Vec<oneshot::Receiver<Outcome>>) {
+        let ((queue, waiting), mut numbers) = (mpsc::channel(QUEUE), 0..);
+        let ask = |count: &usize| {
+            let (mut commands, (answer, answered)) = (Commands::default(), oneshot::channel());
+            numbers.by_ref().take(*count).for_each(|number| commands.push(&command(number)));
+            let room = Room::take(&Arc::default(), 0).expect("there is room");
+            assert!(queue.try_send(Waiting { commands, answer, _room: room }).is_ok());
+            answered
+        };
+        (waiting, counts.iter().map(ask).collect())
+    }
+
+    #[test]
+    fn an_entry_has_the_generated_bytes_and_each_caller_gets_its_own_answers() {
+        let (mut waiting, answered) = queued(&[2, 1, 3]);
+        let mut batch = Batch::default();
+        assert!(batch.gather(&mut waiting).is_none());
+        let (commands, salt) = ((0..6).map(command).collect(), vec![7; SALT_BYTES].into());
+        let expected = LogBatch { format: BATCH_FORMAT, proposed_at_ms: 9, commands, salt };
+        assert_eq!(batch.encoded(9, &[7; SALT_BYTES]), expected.encode_to_vec());
+
+        let (ledger_time, outcome) = (LedgerTime(9), Ok(Receipt::Done));
+        let answer = Answer { term: 0, log_index: 1, ledger_time, outcome };
+        batch.callers().answer((0..6).map(|term| Answer { term, ..answer.clone() }).collect());
+        let terms = answered.into_iter().map(|mut answered| {
+            let answers = answered.try_recv().expect("answered").expect("applied");
+            answers.iter().map(|answer| answer.term).collect::<Vec<_>>()
+        });
+        assert_eq!(terms.collect::<Vec<_>>(), [vec![0, 1], vec![2], vec![3, 4, 5]]);
+    }
+
+    #[test]
+    fn commands_that_came_together_and_do_not_fit_wait_for_the_next_entry() {
+        let (mut waiting, _answered) = queued(&[BATCH_COMMANDS - 1, 2, 1]);
+        let mut batch = Batch::default();
+        let left_over = batch.gather(&mut waiting).expect("the second caller's");
+        assert_eq!((batch.commands, left_over.commands.count), (BATCH_COMMANDS - 1, 2));
+    }
 
     #[test]
     fn commands_wait_within_a_bound_of_bytes() {

@@ -431,7 +431,9 @@ async fn a_command_that_another_node_must_take_is_known_not_to_apply() {
     let leader_id = cities.leader().await.inner.config.node.id;
     let follower = cities.nodes.values().find(|node| node.inner.config.node.id != leader_id);
     // As when the leadership moves between the question who leads and the proposal.
-    let queued = follower.expect("six nodes").inner.batcher.submit(open_bank(102));
+    let mut commands = super::batcher::Commands::default();
+    commands.push(&open_bank(102));
+    let queued = follower.expect("six nodes").inner.batcher.submit(commands);
     let answer = within(queued.expect("there is room")).await.expect("an answer");
     assert!(matches!(answer, Err(Unavailable::NotLeader { leader_id: Some(_) })), "{answer:?}");
 }

@@ -1,14 +1,13 @@
 //! The handle through which the node's services use the replicated log.
 
 use std::collections::BTreeSet;
-use std::future::Future;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{RaftMetrics, ServerState};
-use registry_ledger::{Answer, FIRST_RULES, Rejection};
+use registry_ledger::{Answer, FIRST_RULES};
 use registry_proto::registry::Counters;
 use registry_proto::storage::LogCommand;
 use registry_proto::storage::log_command::Command;
@@ -34,7 +33,6 @@ use super::state_machine::Applied;
 use super::view::LedgerView;
 use crate::config::Config;
 use crate::consensus_types::TypeConfig;
-use crate::operations::decode_command;
 use crate::raft::Raft;
 use crate::storage::{Journal, LogStore};
 
@@ -143,48 +141,6 @@ pub(crate) struct Consensus {
 }
 
 impl Consensus {
-    /// Queues the command now, in call order; the future resolves when it is applied
-    /// here or its outcome cannot be known in time. Nothing else puts commands into the
-    /// log, so that it holds none which a member could not read, or not yet.
-    ///
-    /// # Errors
-    /// At once, when the command is malformed, or the rules in force do not have it.
-    pub(crate) fn propose(
-        &self,
-        command: LogCommand,
-    ) -> Result<impl Future<Output = Result<Answer, Unavailable>> + Send + use<>, Rejection> {
-        let (_, decoded) = decode_command(&command)?;
-        let leader_id = self.current_leader();
-        let queued = if let Err(reason) = self.serves() {
-            Err(reason)
-        } else if leader_id != Some(self.inner.config.node.id) {
-            Err(Unavailable::NotLeader { leader_id })
-        } else if self.has_lost_quorum() {
-            Err(Unavailable::NoQuorum)
-        } else {
-            match rules::check_proposal(&command, &decoded, self.rules()) {
-                Ok(()) => self.inner.batcher.submit(command),
-                // What was decided before this node led may bring it.
-                Err(_) if !self.has_applied_own() => {
-                    Err(Unavailable::NotLeader { leader_id: None })
-                }
-                Err(rejection) => return Err(rejection),
-            }
-        };
-        let deadline = self.request_timeout();
-        Ok(async move {
-            match tokio::time::timeout(deadline, queued?).await {
-                Ok(Ok(answer)) => answer,
-                #[cfg(feature = "planted")]
-                Err(_) if crate::planted::is(crate::planted::Bug::UnknownSaidNotDone) => {
-                    Err(Unavailable::NoQuorum)
-                }
-                // The batcher dropped the question with the node.
-                Ok(Err(_)) | Err(_) => Err(Unavailable::OutcomeUnknown),
-            }
-        })
-    }
-
     /// Proposes what this node itself has to say as the leader, and waits for the answer.
     pub(super) async fn propose_own(&self, command: Command) -> anyhow::Result<Answer> {
         let actor = format!("node/{}", self.inner.config.node.id);
@@ -229,7 +185,9 @@ impl Consensus {
     /// node has applied all that was committed when this was called.
     pub(crate) async fn read_barrier(&self) -> Result<(), Unavailable> {
         self.serves()?;
-        let log_index = self.inner.read_gate.round().await?;
+        // Through both gates a leader's reader would wait for the pace of each.
+        let gate = &self.inner.read_gate;
+        let log_index = if self.leads() { gate.leader_round().await } else { gate.round().await }?;
         #[cfg(feature = "planted")]
         if crate::planted::is(crate::planted::Bug::ReadBeforeApplied) {
             return Ok(());
@@ -335,7 +293,7 @@ impl Consensus {
         &self.inner.read_gate
     }
 
-    fn request_timeout(&self) -> Duration {
+    pub(super) fn request_timeout(&self) -> Duration {
         Duration::from_millis(self.inner.config.limits.request_timeout_ms)
     }
 

@@ -32,6 +32,7 @@ mod batcher;
 pub(crate) mod clocks;
 #[cfg(test)]
 pub(crate) mod cluster_tests;
+pub(crate) mod commands;
 mod consensus;
 pub(crate) mod copies;
 mod due;
@@ -41,6 +42,7 @@ pub(crate) mod peers;
 #[cfg(feature = "planted")]
 mod planted_answers;
 pub(crate) mod progress;
+mod proposal;
 pub(crate) mod reads;
 pub(crate) mod recovery;
 mod replica;

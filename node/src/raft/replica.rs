@@ -1,18 +1,14 @@
 //! What answers clients: a member of the cluster, or a copy of one's data folder.
 
-use std::future::ready;
 use std::time::Duration;
 
-use futures::future::Either;
-use registry_ledger::{Answer, Rejection};
-use registry_proto::storage::LogCommand;
 use tokio::sync::{RwLock, RwLockReadGuard};
 
 use super::consensus::{Consensus, RaftStatus, Unavailable};
 use super::copies::served_copy::StoredCopy;
 use super::membership::directory::Directory;
+use super::proposal::Proposal;
 use super::view::LedgerView;
-use crate::operations::decode_command;
 use crate::storage::Journal;
 
 /// A node that has known of no quorum for so long is cut off: an election takes less.
@@ -28,20 +24,11 @@ pub(crate) enum Replica {
 }
 
 impl Replica {
-    /// As [`Consensus::propose`]; a copy takes nothing.
-    ///
-    /// # Errors
-    /// As there.
-    pub(crate) fn propose(
-        &self,
-        command: LogCommand,
-    ) -> Result<impl Future<Output = Result<Answer, Unavailable>> + Send + use<>, Rejection> {
+    /// As [`Consensus::proposal`]; a copy takes nothing.
+    pub(crate) fn proposal(&self) -> Proposal<'_> {
         match self {
-            Self::Member(consensus) => consensus.propose(command).map(Either::Left),
-            Self::Copy(_) => {
-                decode_command(&command)?;
-                Ok(Either::Right(ready(Err(Unavailable::ReadOnlyCopy))))
-            }
+            Self::Member(consensus) => consensus.proposal(),
+            Self::Copy(_) => Proposal::refused(Unavailable::ReadOnlyCopy),
         }
     }
 

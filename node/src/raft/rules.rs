@@ -9,7 +9,7 @@ use prost::bytes::Bytes;
 use registry_ledger::{Command, Ledger, Reason, Rejection};
 use registry_proto::storage::{LogBatch, LogCommand};
 
-use super::state_machine::{BATCH_FORMAT, SALT_BYTES};
+use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
 use crate::operations::since::{Unready, check_in_force, check_known};
 
@@ -169,7 +169,8 @@ mod tests {
 
     use super::*;
     use crate::consensus_types::{LeaderId, LogId};
-    use crate::raft::state_machine::{BATCH_FORMAT, StateMachine, apply_commands};
+    use crate::raft::commands::{BATCH_FORMAT, apply_commands};
+    use crate::raft::state_machine::StateMachine;
     use crate::storage::{LedgerStore, SnapshotStore, StorageThreads};
 
     const DAY_MS: i64 = 24 * 3_600_000;

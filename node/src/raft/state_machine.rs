@@ -12,12 +12,12 @@ use futures::executor::block_on;
 use futures::{Stream, TryStreamExt as _};
 use openraft::OptionalSend;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
-use prost::Message as _;
 use registry_ledger::{Answer, Genesis, Ledger, LedgerTime, RULES_KNOWN, Topology};
-use registry_proto::storage::{AppliedMark, LogBatch, LogCommand};
+use registry_proto::storage::AppliedMark;
 use tokio::sync::{RwLock, RwLockReadGuard, SetOnce, watch};
 use tokio::time::Instant;
 
+use super::commands::{Commands, Unread};
 use super::rules::{self, LaterRules, Met};
 use super::view::LedgerView;
 use crate::consensus_types::wire;
@@ -25,17 +25,12 @@ use crate::consensus_types::{
     EntryContent, LogId, Payload, SnapshotMeta, StoredMembership, TypeConfig,
 };
 use crate::env::{blocking, in_place, simulation, take_time};
-use crate::operations::{self, takes_long};
 use crate::raft::Snapshot;
 use crate::storage::{
     Journal, LedgerStore, LedgerWrite, OpenedLedger, SnapshotFolder, SnapshotStore, StorageError,
     Underway, mark_format,
 };
 
-/// Format of [`LogBatch`] that this version writes and reads.
-pub(crate) const BATCH_FORMAT: u32 = 1;
-/// Random bytes of an entry.
-pub(crate) const SALT_BYTES: usize = 32;
 /// Changed records are handed to the disk at this number or age, whichever
 /// comes first: a record that changes often is written once per flush.
 const FLUSH_RECORDS: usize = 1_000_000;
@@ -97,11 +92,6 @@ impl Applied {
             !same
         });
     }
-}
-
-/// Whether other tasks must not wait behind a command on this thread.
-fn is_long(command: &LogCommand) -> bool {
-    command.command.as_ref().is_some_and(takes_long)
 }
 
 /// The replicated ledger of this node.
@@ -166,15 +156,16 @@ impl StateMachine {
     }
 
     async fn apply_batch(&mut self, log_id: &LogId, payload: &Payload) -> io::Result<Vec<Answer>> {
-        let batch = LogBatch::decode(payload.0.clone())
-            .map_err(|e| io::Error::other(format!("log entry {log_id} does not decode: {e}")))?;
-        rules::check_entry(log_id, &payload.0, &batch).map_err(|later| self.stop(later))?;
+        let commands = Commands::read(log_id, &payload.0).map_err(|unread| match unread {
+            Unread::Later(later) => self.stop(later),
+            Unread::Undecodable { .. } => io::Error::other(unread),
+        })?;
         take_time().await;
         let mut view = self.applied.view.write().await;
         let (ledger, known) = (&mut view.ledger, self.rules_known);
         let applied = catch_unwind(AssertUnwindSafe(|| {
-            let mut apply = || (apply_commands(ledger, log_id, &batch, known), ledger.seal());
-            if batch.commands.iter().any(is_long) { in_place(apply) } else { apply() }
+            let mut apply = || (commands.apply(ledger, known), ledger.seal());
+            if commands.take_long() { in_place(apply) } else { apply() }
         }));
         let (answers, sealed) = applied.unwrap_or_else(|panic| {
             // Half of an entry may be applied, and readers wait for this lock.
@@ -277,43 +268,6 @@ pub(crate) struct BackupCheckpoint {
     pub(crate) made: Underway<()>,
     /// Where a snapshot may lie that has tables of it.
     pub(crate) snapshots: SnapshotStore,
-}
-
-/// Applies the commands of one log entry, as every node does; stops at a command that is
-/// not known, and behind one that put rules in force that are not. Then the ledger is of
-/// no use any more.
-pub(crate) fn apply_commands(
-    ledger: &mut Ledger,
-    log_id: &LogId,
-    batch: &LogBatch,
-    rules_known: u32,
-) -> Result<Vec<Answer>, LaterRules> {
-    let (term, log_index) = (log_id.leader_id.term, log_id.index);
-    let apply = |command: &LogCommand| match operations::log_entry(term, log_index, batch, command)
-    {
-        #[cfg(feature = "planted")]
-        Ok(entry) if crate::planted::is(crate::planted::Bug::ApplyReadsClock) => {
-            let proposed_at = LedgerTime(crate::env::now_ms());
-            Ok(ledger.apply(&registry_ledger::Entry { proposed_at, ..entry }))
-        }
-        Ok(entry) => {
-            let answer = ledger.apply(&entry);
-            // Only the ledger knows whether it took the command, or has answered it before.
-            rules::check(ledger, rules_known, Met::Entry { log_index })?;
-            Ok(answer)
-        }
-        // A leader that salts its entries proposes only what it can read: it was a later
-        // program. In earlier logs every node gives this answer.
-        Err(rejection) if !batch.salt.is_empty() => {
-            let what = format!("a command that cannot be read here ({rejection})");
-            Err(LaterRules::Entry { log_index, what })
-        }
-        Err(rejection) => {
-            let ledger_time = ledger.ledger_time();
-            Ok(Answer { term, log_index, ledger_time, outcome: Err(rejection) })
-        }
-    };
-    batch.commands.iter().map(apply).collect()
 }
 
 pub(super) fn position(last_applied: Option<&LogId>) -> (u64, u64) {

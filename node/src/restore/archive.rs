@@ -13,7 +13,7 @@ use registry_proto::storage::LogBatch;
 
 use super::folder::{RestoreError, damaged};
 use crate::consensus_types::{Entry, EntryContent, LogId};
-use crate::raft::state_machine::BATCH_FORMAT;
+use crate::raft::commands::BATCH_FORMAT;
 use crate::storage::io_error;
 use crate::storage::log_reader::decode_entry;
 

@@ -9,7 +9,7 @@ use registry_proto::registry::{BackupManifest, SignedDocument};
 use registry_proto::storage::AppliedMark;
 
 use super::folder::{RestoreError, damaged};
-use crate::raft::state_machine::BATCH_FORMAT;
+use crate::raft::commands::BATCH_FORMAT;
 use crate::storage::backup_store::BACKUP_MANIFEST;
 use crate::storage::ledger_records::{MARK_FORMAT, is_read};
 use crate::storage::snapshot::{FORMAT, MANIFEST, hash, read_manifest};

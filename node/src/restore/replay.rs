@@ -22,8 +22,8 @@ use super::folder::{RestoreError, RestorePlan, damaged};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, StoredMembership};
 use crate::raft::TERM_STEP;
+use crate::raft::commands::apply_commands;
 use crate::raft::rules::{self, Met};
-use crate::raft::state_machine::apply_commands;
 use crate::storage::ledger_records::{LedgerWrite, flush, load, mark_format, open_database, write};
 use crate::storage::{SnapshotStore, StorageError, io_error, sync_folder};
 

@@ -21,7 +21,8 @@ use super::*;
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, EntryContent, Payload};
 use crate::raft::TERM_STEP;
-use crate::raft::state_machine::{BATCH_FORMAT, StateMachine};
+use crate::raft::commands::BATCH_FORMAT;
+use crate::raft::state_machine::StateMachine;
 use crate::storage::ledger_records::{load, open_database};
 use crate::storage::tests::{log_id, open_machine};
 use crate::storage::{

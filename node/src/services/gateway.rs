@@ -44,12 +44,12 @@ impl Gateway {
     ) -> Result<impl Future<Output = Result<(Stamp, Receipt), Status>> + Send + 'static, Status>
     {
         let command = LogCommand { actor: caller.principal.actor(), command: Some(command) };
-        let proposed = self.replica.propose(command);
+        let proposed = self.replica.proposal().of_one(&command);
         let answer = proposed.map_err(|rejection| status::rejected(&rejection))?;
         let gateway = self.clone();
         Ok(async move {
             let answer = answer.await.map_err(|reason| gateway.unavailable(&reason))?;
-            gateway.answered(answer)
+            gateway.answered(answer, gateway.cluster_stamp())
         })
     }
 
@@ -87,13 +87,18 @@ impl Gateway {
         status::unavailable(reason, client_address)
     }
 
-    fn answered(&self, answer: Answer) -> Result<(Stamp, Receipt), Status> {
+    /// The receipt with its stamp, of which `cluster` is the [`Gateway::cluster_stamp`].
+    pub(super) fn answered(
+        &self,
+        answer: Answer,
+        cluster: Stamp,
+    ) -> Result<(Stamp, Receipt), Status> {
         let stamp = Stamp {
             term: answer.term,
             log_index: answer.log_index,
             ledger_time_ms: answer.ledger_time.0,
             served_by_node: self.config.node.id,
-            ..self.cluster_stamp()
+            ..cluster
         };
         match answer.outcome {
             Ok(receipt) => Ok((stamp, receipt)),

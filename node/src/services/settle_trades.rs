@@ -2,36 +2,41 @@
 //! call, not for thousands. Each trade is a request of its own, with its own
 //! answer, as if it had come by `SettleTrade`.
 
-use std::future::{Future, ready};
 use std::pin::Pin;
 
-use futures::future::Either;
-use futures::stream::FuturesOrdered;
+use futures::stream::{self, FuturesOrdered, ReadyChunks};
 use futures::{Stream, StreamExt as _};
-use registry_ledger::Receipt;
+use registry_ledger::{Answer, Receipt};
 use registry_proto::registry::Stamp;
 use registry_proto::registry::settle_trades_reply::Outcome;
 use registry_proto::registry::{SettleTradeReply, SettleTradeRequest, SettleTradesReply};
+use registry_proto::storage::LogCommand;
 use registry_proto::storage::log_command::Command;
 use tokio::sync::watch;
 use tonic::{Status, Streaming};
 
 use crate::decode::fields::REQUEST_ID_BYTES;
+use crate::raft::Unavailable;
 use crate::security::Caller;
-use crate::services::encode;
 use crate::services::gateway::{Gateway, unexpected};
+use crate::services::{encode, status};
 
 /// Trades proposed and not yet answered, per stream. Beyond it the stream is
 /// not read, so that its sender waits.
 const TRADES_IN_FLIGHT: usize = 2_048;
+/// Trades that have arrived are proposed together, up to so many.
+const TOGETHER: usize = 256;
 
-type Answer = Pin<Box<dyn Future<Output = SettleTradesReply> + Send>>;
+/// Of trades that were proposed together.
+type Replies = Pin<Box<dyn Future<Output = Vec<SettleTradesReply>> + Send>>;
 
 struct Trades {
     gateway: Gateway,
     caller: Caller,
-    requests: Streaming<SettleTradeRequest>,
-    in_flight: FuturesOrdered<Answer>,
+    requests: ReadyChunks<Streaming<SettleTradeRequest>>,
+    in_flight: FuturesOrdered<Replies>,
+    /// The trades of all these.
+    unanswered: usize,
     stopping: watch::Receiver<bool>,
     /// Why nothing more is read, to be told after the answers in flight.
     stopped: Option<Result<(), Status>>,
@@ -44,54 +49,104 @@ pub(super) fn answers(
     caller: Caller,
     requests: Streaming<SettleTradeRequest>,
 ) -> impl Stream<Item = Result<SettleTradesReply, Status>> + Send {
-    let stopping = gateway.stopping.clone();
-    let in_flight = FuturesOrdered::new();
-    let trades = Trades { gateway, caller, requests, in_flight, stopping, stopped: None };
-    futures::stream::unfold(Some(trades), |trades| async move {
+    let trades = Trades {
+        stopping: gateway.stopping.clone(),
+        gateway,
+        caller,
+        requests: requests.ready_chunks(TOGETHER),
+        in_flight: FuturesOrdered::new(),
+        unanswered: 0,
+        stopped: None,
+    };
+    // Boxed, for it is moved with every answer.
+    let replies = stream::unfold(Some(Box::new(trades)), |trades| async move {
         let mut trades = trades?;
-        match trades.next_answer().await? {
-            Ok(reply) => Some((Ok(reply), Some(trades))),
-            Err(status) => Some((Err(status), None)),
+        match trades.next_replies().await? {
+            Ok(replies) => Some(((replies, None), Some(trades))),
+            Err(status) => Some(((Vec::new(), Some(status)), None)),
         }
-    })
+    });
+    replies.flat_map(|(replies, end)| stream::iter(replies.into_iter().map(Ok).chain(end.map(Err))))
 }
 
 impl Trades {
-    async fn next_answer(&mut self) -> Option<Result<SettleTradesReply, Status>> {
+    async fn next_replies(&mut self) -> Option<Result<Vec<SettleTradesReply>, Status>> {
         loop {
-            let reading = self.stopped.is_none() && self.in_flight.len() < TRADES_IN_FLIGHT;
+            let reading = self.stopped.is_none() && self.unanswered + TOGETHER <= TRADES_IN_FLIGHT;
             tokio::select! {
                 biased;
                 () = told(&mut self.stopping), if self.stopped.is_none() => {
                     self.stopped = Some(Ok(()));
                 }
                 // Requests next: those that came together go into one entry.
-                request = self.requests.next(), if reading => self.take(request),
-                Some(answer) = self.in_flight.next() => return Some(Ok(answer)),
+                requests = self.requests.next(), if reading => match requests {
+                    Some(requests) => self.propose(requests),
+                    None => self.stopped = Some(Ok(())),
+                },
+                Some(replies) = self.in_flight.next() => {
+                    self.unanswered -= replies.len();
+                    return Some(Ok(replies));
+                }
                 // Nothing in flight and nothing more to read.
                 else => return self.stopped.take().and_then(Result::err).map(Err),
             }
         }
     }
 
-    /// Proposes the next trade, or notes why there is none.
-    fn take(&mut self, request: Option<Result<SettleTradeRequest, Status>>) {
-        let request = match request {
-            Some(Ok(request)) => request,
-            Some(Err(status)) => return self.stopped = Some(Err(status)),
-            None => return self.stopped = Some(Ok(())),
-        };
-        // What is no request id is not kept until it is told so.
-        let request_id = match request.request_id.len() {
-            ..=REQUEST_ID_BYTES => request.request_id.clone(),
-            _ => String::new(),
-        };
-        let proposed = self.gateway.propose(&self.caller, Command::SettleTrade(request));
-        let answer = match proposed {
-            Ok(answer) => Either::Left(answer),
-            Err(status) => Either::Right(ready(Err(status))),
-        };
-        self.in_flight.push_back(Box::pin(async move { reply(request_id, answer.await) }));
+    /// Proposes trades up to where the stream broke, if it did.
+    fn propose(&mut self, requests: Vec<Result<SettleTradeRequest, Status>>) {
+        let mut proposal = self.gateway.replica.proposal();
+        let mut command = LogCommand { actor: self.caller.principal.actor(), command: None };
+        // Without an outcome where the log is to give it.
+        let mut replies = Vec::with_capacity(requests.len());
+        for request in requests {
+            match request {
+                Ok(request) => command.command = Some(Command::SettleTrade(request)),
+                Err(status) => {
+                    self.stopped = Some(Err(status));
+                    break;
+                }
+            }
+            let refused = proposal.add(&command).err();
+            let outcome = refused.map(|rejection| outcome(Err(status::rejected(&rejection))));
+            replies.push(SettleTradesReply { request_id: take_id(&mut command), outcome });
+        }
+        self.unanswered += replies.len();
+        let (gateway, answers) = (self.gateway.clone(), proposal.send());
+        self.in_flight.push_back(Box::pin(async move {
+            fill_in(&gateway, &mut replies, answers.await);
+            replies
+        }));
+    }
+}
+
+/// What is no request id is not kept until it is told so.
+fn take_id(command: &mut LogCommand) -> String {
+    match &mut command.command {
+        Some(Command::SettleTrade(request)) if request.request_id.len() <= REQUEST_ID_BYTES => {
+            std::mem::take(&mut request.request_id)
+        }
+        _ => String::new(),
+    }
+}
+
+fn fill_in(
+    gateway: &Gateway,
+    replies: &mut [SettleTradesReply],
+    answers: Result<Vec<Answer>, Unavailable>,
+) {
+    let open = replies.iter_mut().filter(|reply| reply.outcome.is_none());
+    match answers {
+        Ok(answers) => {
+            let cluster = gateway.cluster_stamp();
+            for (reply, answer) in open.zip(answers) {
+                reply.outcome = Some(outcome(gateway.answered(answer, cluster)));
+            }
+        }
+        Err(reason) => {
+            let refused = outcome(Err(gateway.unavailable(&reason)));
+            open.for_each(|reply| reply.outcome = Some(refused.clone()));
+        }
     }
 }
 
@@ -100,16 +155,15 @@ async fn told(stopping: &mut watch::Receiver<bool>) {
     drop(stopping.wait_for(|stopping| *stopping).await);
 }
 
-fn reply(request_id: String, answer: Result<(Stamp, Receipt), Status>) -> SettleTradesReply {
+fn outcome(answer: Result<(Stamp, Receipt), Status>) -> Outcome {
     let settled = answer.and_then(|(stamp, receipt)| match receipt {
         Receipt::Trade(result) => {
             Ok(SettleTradeReply { stamp: Some(stamp), result: Some(encode::trade_result(&result)) })
         }
         other => Err(unexpected(&other)),
     });
-    let outcome = match settled {
+    match settled {
         Ok(settled) => Outcome::Settled(settled),
         Err(status) => Outcome::Refused(encode::refusal(&status)),
-    };
-    SettleTradesReply { request_id, outcome: Some(outcome) }
+    }
 }

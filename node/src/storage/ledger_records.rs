@@ -6,6 +6,7 @@
 //! Records are encoded for the store when they are flushed, not at every entry.
 
 use std::fs;
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -385,6 +386,8 @@ fn read_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
         Some(bytes) => AppliedMark::decode(&bytes[..]).map_err(|e| corrupt(e.to_string()))?,
     };
     check_format(&mark, "the ledger database")?;
+    let secret = RandomState::new();
+    let loader = loader.with_seed([0, 1].map(|half| secret.hash_one(half)));
     Ok(OpenedLedger { ledger: load_records(db, loader)?, mark })
 }
 

@@ -17,7 +17,7 @@ use tonic::Status;
 
 use super::failed;
 use crate::config::Config;
-use crate::raft::state_machine::BATCH_FORMAT;
+use crate::raft::commands::BATCH_FORMAT;
 use crate::raft::{BackupCopy, Consensus, ExportError};
 use crate::security::signed;
 use crate::services::status::{self, BackupRefusal};

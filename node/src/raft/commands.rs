@@ -1,0 +1,106 @@
+//! The commands of one log entry: read from its bytes and given to the ledger, alike on every
+//! node.
+
+use bytes::Bytes;
+use prost::Message as _;
+use registry_ledger::{Answer, Ledger, TradeRequests};
+use registry_proto::storage::{LogBatch, LogCommand};
+
+use super::rules::{self, LaterRules, Met};
+use crate::consensus_types::LogId;
+use crate::operations::{self, single_trades, takes_long};
+
+/// Format of [`LogBatch`] that this version writes and reads.
+pub(crate) const BATCH_FORMAT: u32 = 1;
+/// Random bytes of an entry.
+pub(crate) const SALT_BYTES: usize = 32;
+
+/// What an entry holds, all of it known to this program.
+pub(crate) enum Commands<'a> {
+    SingleTrades(TradeRequests<'a>),
+    Any(LogId, LogBatch),
+}
+
+/// Why nothing of an entry can be applied.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Unread {
+    #[error("log entry {log_id} does not decode: {why}")]
+    Undecodable { log_id: LogId, why: prost::DecodeError },
+    #[error(transparent)]
+    Later(LaterRules),
+}
+
+impl<'a> Commands<'a> {
+    pub(crate) fn read(log_id: &LogId, payload: &'a Bytes) -> Result<Self, Unread> {
+        let (log_id, term) = (*log_id, log_id.leader_id.term);
+        if let Some(trades) = single_trades::read(BATCH_FORMAT, term, log_id.index, payload) {
+            return Ok(Self::SingleTrades(trades));
+        }
+        let batch = LogBatch::decode(payload.clone());
+        let batch = batch.map_err(|why| Unread::Undecodable { log_id, why })?;
+        rules::check_entry(&log_id, payload, &batch).map_err(Unread::Later)?;
+        Ok(Self::Any(log_id, batch))
+    }
+
+    /// Whether other tasks must not wait behind them on this thread.
+    pub(crate) fn take_long(&self) -> bool {
+        let Self::Any(_, batch) = self else { return false };
+        batch.commands.iter().any(|command| command.command.as_ref().is_some_and(takes_long))
+    }
+
+    /// As [`apply_commands`]; no trade changes the rules.
+    pub(crate) fn apply(
+        &self,
+        ledger: &mut Ledger,
+        rules_known: u32,
+    ) -> Result<Vec<Answer>, LaterRules> {
+        match self {
+            #[cfg(feature = "planted")]
+            Self::SingleTrades(trades)
+                if crate::planted::is(crate::planted::Bug::ApplyReadsClock) =>
+            {
+                let proposed_at = registry_ledger::LedgerTime(crate::env::now_ms());
+                Ok(ledger.apply_trade_requests(&TradeRequests { proposed_at, ..trades.clone() }))
+            }
+            Self::SingleTrades(trades) => Ok(ledger.apply_trade_requests(trades)),
+            Self::Any(log_id, batch) => apply_commands(ledger, log_id, batch, rules_known),
+        }
+    }
+}
+
+/// Applies the commands of one log entry, as every node does; stops at a command that is
+/// not known, and behind one that put rules in force that are not. Then the ledger is of
+/// no use any more.
+pub(crate) fn apply_commands(
+    ledger: &mut Ledger,
+    log_id: &LogId,
+    batch: &LogBatch,
+    rules_known: u32,
+) -> Result<Vec<Answer>, LaterRules> {
+    let (term, log_index) = (log_id.leader_id.term, log_id.index);
+    let apply = |command: &LogCommand| match operations::log_entry(term, log_index, batch, command)
+    {
+        #[cfg(feature = "planted")]
+        Ok(entry) if crate::planted::is(crate::planted::Bug::ApplyReadsClock) => {
+            let proposed_at = registry_ledger::LedgerTime(crate::env::now_ms());
+            Ok(ledger.apply(&registry_ledger::Entry { proposed_at, ..entry }))
+        }
+        Ok(entry) => {
+            let answer = ledger.apply(&entry);
+            // Only the ledger knows whether it took the command, or has answered it before.
+            rules::check(ledger, rules_known, Met::Entry { log_index })?;
+            Ok(answer)
+        }
+        // A leader that salts its entries proposes only what it can read: it was a later
+        // program. In earlier logs every node gives this answer.
+        Err(rejection) if !batch.salt.is_empty() => {
+            let what = format!("a command that cannot be read here ({rejection})");
+            Err(LaterRules::Entry { log_index, what })
+        }
+        Err(rejection) => {
+            let ledger_time = ledger.ledger_time();
+            Ok(Answer { term, log_index, ledger_time, outcome: Err(rejection) })
+        }
+    };
+    batch.commands.iter().map(apply).collect()
+}
