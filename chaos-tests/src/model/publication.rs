@@ -103,7 +103,7 @@ impl Model {
     /// The first day, while something that it knew may have been traded before it uncounted.
     fn counted_from(&self) -> Option<Date> {
         let first = self.days.values().next()?;
-        for instrument in first.previous_closes.keys().copied() {
+        for instrument in first.instruments.iter().copied() {
             let is_old = vintage(instrument).is_some_and(|of| of < first.date.yyyymmdd() / 10_000);
             let mut entered = self.earlier_totals.keys().copied().map(published);
             if is_old && !entered.any(|code| code == published(instrument)) {
