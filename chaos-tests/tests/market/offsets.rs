@@ -202,7 +202,11 @@ async fn what_counts_here_is_cancelled_there_whatever_fails() -> anyhow::Result<
         // Each right behind an approval, which is on its way then.
         match number {
             10 => other.set_faults(Faults::DOWN),
-            20 => other.set_faults(faults),
+            20 => {
+                let was_met = || async { Ok((other.fault_counts().while_down > 0).then_some(())) };
+                eventually("a call during the outage", DEADLINE, was_met).await?;
+                other.set_faults(faults);
+            }
             25 => cluster.kill(cluster.leader().await?.node_id)?,
             35 | 50 => {
                 killed.kill().await?;
