@@ -33,8 +33,8 @@ const TEXTS: &[&str] = &[
     "text",
     "uscc",
 ];
-/// Spans and moments that a request must give.
-const MILLISECONDS: &[&str] = &["cure_period_ms", "traded_at_ms"];
+/// Spans and moments that have no default.
+const MILLISECONDS: &[&str] = &["cure_period_ms", "issued_at_ms", "traded_at_ms"];
 
 /// How an example is written.
 #[derive(Clone, Copy, PartialEq, Eq)]
