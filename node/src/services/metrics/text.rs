@@ -9,8 +9,8 @@ use crate::security::Certificates;
 use crate::services::alarms::{self, Alarm, Code};
 use crate::services::requests::{BOUNDS, Requests};
 
-/// Lines of one name and kind. A library's registry of metrics would keep a second copy of
-/// numbers that the node has anyway and tells when it is asked; the format is these lines.
+/// Lines of one name and kind. By hand: all of the format is these 17 lines, for which
+/// `prometheus-client` 0.26 would bring three more crates.
 struct Text(String);
 
 impl Text {
