@@ -2,19 +2,15 @@
 
 use std::convert::Infallible;
 
+use registry_client::sample::instrument_on_wire;
+
 use crate::date::narrow;
 
 /// What nodes call it. Whatever is no published code goes as it is, for the node to judge.
 pub(crate) fn on_wire(typed: &str) -> String {
-    let code: String = typed.trim().chars().map(narrow).collect();
-    match code.to_ascii_uppercase().strip_prefix("CEA") {
-        // The vintages 2019 and 2020 are published as one instrument.
-        Some("") => "CEA-2020".to_owned(),
-        Some(year) if year.len() == 2 && year.bytes().all(|byte| byte.is_ascii_digit()) => {
-            format!("CEA-20{year}")
-        }
-        _ => typed.to_owned(),
-    }
+    let code = typed.trim().chars().map(narrow).collect::<String>().to_ascii_uppercase();
+    let on_wire = instrument_on_wire(&code);
+    if on_wire == code { typed.to_owned() } else { on_wire }
 }
 
 /// The parser of every option that takes an instrument.

@@ -10,7 +10,7 @@ use super::cells::{SampleFileError, Values as _};
 use super::generate::DEFAULT_INSTRUMENT;
 use super::money::yuan;
 use super::rules::{self, volume_weighted_average_fen};
-use super::trade::{SampleTrade, TradeKind, is_instrument};
+use super::trade::{SampleTrade, TradeKind, instrument_on_wire, is_instrument};
 
 pub(super) const WITH_AUCTIONS: &[Column] = &[
     Column::needed("date", &["日期", "交易日期", "交易日"], Holds::Date),
@@ -180,12 +180,9 @@ pub(super) fn read_new_row(
 }
 
 fn read_instrument(row: &Row<'_>) -> Result<String, Fault> {
-    let text = row.text("instrument");
-    let instrument = match text.strip_prefix("CEA") {
-        // The exchange trades 2019 and 2020 as one instrument, without a year.
-        _ if matches!(text, "" | "CEA") => DEFAULT_INSTRUMENT.to_owned(),
-        Some(year) if year.len() == 2 => format!("CEA-20{year}"),
-        _ => text.to_owned(),
+    let instrument = match row.text("instrument") {
+        "" => DEFAULT_INSTRUMENT.to_owned(),
+        code => instrument_on_wire(code),
     };
     if !is_instrument(&instrument) {
         return Err(row.refuse("instrument", "write an instrument: CEA-2020 and the like, or CCER"));

@@ -167,14 +167,28 @@ fn read_as<T>(
     })
 }
 
+/// What nodes call an instrument that the exchange publishes as `CEA` or `CEA21`. Any other text
+/// stays as it is.
+#[must_use]
+pub fn instrument_on_wire(code: &str) -> String {
+    match code.strip_prefix("CEA") {
+        // The vintages 2019 and 2020 are published as one instrument.
+        Some("") => "CEA-2020".to_owned(),
+        Some(year) if year.len() == 2 && year.bytes().all(|byte| byte.is_ascii_digit()) => {
+            format!("CEA-20{year}")
+        }
+        _ => code.to_owned(),
+    }
+}
+
 fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
     let bank = |column| {
         let id = u32::try_from(row.id(column)?).ok();
         id.filter(|id| (100..=999).contains(id))
             .ok_or_else(|| row.refuse(column, "write the bank's code, 100 to 999"))
     };
-    let instrument = row.text("instrument");
-    if !is_instrument(instrument) {
+    let instrument = instrument_on_wire(row.text("instrument"));
+    if !is_instrument(&instrument) {
         return Err(row.refuse("instrument", "write an instrument: CEA-2020 and the like, or CCER"));
     }
     let quantity_tco2e = row.quantity_tco2e("quantity_tco2e")?;
@@ -192,7 +206,7 @@ fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
                 return Err(row.refuse("kind", remedy));
             }
         },
-        instrument: instrument.to_owned(),
+        instrument,
         buyer_account: row.id("buyer_account")?,
         seller_account: row.id("seller_account")?,
         buyer_bank: bank("buyer_bank")?,
@@ -366,6 +380,18 @@ mod tests {
     }
 
     #[test]
+    fn an_instrument_may_have_its_published_code() {
+        let header: Vec<_> = COLUMNS.iter().map(|column| column.name).collect();
+        let row = |(number, code)| {
+            format!("{number},listed,{code},1,2,102,103,5,43.06,2021-12-16 10:00:00\n")
+        };
+        let rows: String = (1..).zip(["CEA", "CEA24", "CEA-2019", "CCER"]).map(row).collect();
+        let trades = read_trades(format!("{}\n{rows}", header.join(",")).as_bytes()).unwrap();
+        let instruments: Vec<_> = trades.iter().map(|trade| trade.instrument.as_str()).collect();
+        assert_eq!(instruments, ["CEA-2020", "CEA-2024", "CEA-2019", "CCER"]);
+    }
+
+    #[test]
     fn every_bad_field_is_named() {
         let cases = [
             (0, "0", "write a whole number of at least 1"),
@@ -374,7 +400,7 @@ mod tests {
             (0, "9223372036854775808", "write a whole number of at least 1"),
             (1, "auction", "write listed"),
             (1, "22", "write listed"),
-            (2, "CEA", "write an instrument"),
+            (2, "COMCEA", "write an instrument"),
             (2, "CEA-20", "write an instrument"),
             (3, "0", "write a whole number of at least 1"),
             (4, "NaN", "write a whole number of at least 1"),

@@ -192,7 +192,7 @@ fn holding(row: &Row<'_>) -> Result<Option<OpeningHolding>, Fault> {
         let remedy = "write at least 1 t of the instrument, or leave the instrument empty";
         return Err(row.refuse("registered_tco2e", remedy));
     }
-    let instrument = instrument.to_owned();
+    let instrument = crate::instrument_arg::on_wire(instrument);
     Ok(Some(OpeningHolding { instrument, registered_tco2e, trading_tco2e }))
 }
 

@@ -25,6 +25,14 @@ fn refused(rows: &str) -> String {
 }
 
 #[test]
+fn an_instrument_is_the_same_under_its_published_code() {
+    let row = |code| format!("{A},Example Power,emitter,{code},300,700,,\n");
+    let read = books(&row("CEA21")).expect("good books");
+    assert_eq!(read.accounts[0].books.holdings[0].instrument, "CEA-2021");
+    assert!(refused(&(row("CEA") + &row("CEA-2020"))).contains("this one stands above"));
+}
+
+#[test]
 fn rows_of_one_code_are_one_account() {
     let Books { accounts, sums, .. } = books(&format!(
         "{A},Example Power,emitter,CEA-2020,300,700,102,21825.00\n\
