@@ -22,6 +22,8 @@ const ANSWERS: usize = 200;
 const OTHER_VERSION: i32 = 3;
 /// First byte of an event with a salt.
 const SALTED: u8 = 2;
+/// The version of the rules that brings it.
+const SALTED_SINCE: u32 = 5;
 
 /// Clients work until it is through.
 pub(super) async fn run(bed: &mut Bed, stage: &Stage, released: &Path) -> anyhow::Result<()> {
@@ -53,7 +55,8 @@ pub(super) async fn run(bed: &mut Bed, stage: &Stage, released: &Path) -> anyhow
 
     let (_, leader) = bed.leader().await?;
     let salted = salted_events(bed).await?;
-    ensure!(salted == 0, "{salted} events have a salt before the rules say so");
+    let may_be_salted = first.rules_known >= SALTED_SINCE;
+    ensure!(may_be_salted || salted == 0, "{salted} events have a salt before the rules say so");
     let registry = bed.cluster.registry()?;
     let brings = (first.rules_known + 1..=leader.rules_known).contains(&referenced::SINCE);
     if brings {
