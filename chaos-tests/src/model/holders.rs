@@ -1,4 +1,4 @@
-//! What two people decide about an account, and whether the ledger's records say the same.
+//! What maker and checker decide about an account, and whether the ledger's records say the same.
 
 use std::collections::BTreeSet;
 

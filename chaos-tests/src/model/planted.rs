@@ -109,7 +109,7 @@ pub enum Planted {
     EntrustedBesideApplications,
     /// A limit holds for each deed, not for all of a day together.
     LimitForEachDeed,
-    /// What two people ordered uses up what one may do alone.
+    /// What maker and checker ordered uses up what one may do alone.
     OrderCountsAgainstLimit,
     /// Under the eighth version of the rules, too, one officer cancels a firm's units.
     OfficerCancelsAlone,

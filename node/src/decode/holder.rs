@@ -1,4 +1,4 @@
-//! An account's restrictions, limits and end, and what two people order for it.
+//! An account's restrictions, limits and end, and what maker and checker order for it.
 
 use registry_ledger::{
     Allowance, Authority, Command, HolderCommand, Quantity, Reason, Rejection, Restricted, amount,

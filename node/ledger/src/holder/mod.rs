@@ -21,7 +21,7 @@ pub use restriction::RESTRICTIONS_LIMIT;
 pub(crate) use state::Holders;
 pub use state::{Allowance, Authority, Closure, Holder, Restricted, Restriction};
 
-/// What two people decide about an account; each needs a checker.
+/// What maker and checker decide about an account; each needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HolderCommand {
     /// Keeps the account from something (限制使用).

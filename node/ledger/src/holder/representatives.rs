@@ -100,7 +100,7 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// Two people have decided it: it counts against no limit.
+    /// Maker and checker have decided it: it counts against no limit.
     pub(super) fn carry_out_order(
         &mut self,
         entry: &Entry,

@@ -141,7 +141,7 @@ parameters! {
         |_| percent(15_000);
     /// Whether repos can be made.
     14 Repos "repos": Form::Switch, Never, ByToday, |_| Value::Switch(true);
-    /// Whether an account without limits of its own needs two people for every deed.
+    /// Whether an account without limits of its own needs a checker for every deed.
     15 SecondPerson "second-person": Form::Switch, Never, ByToday, |_| Value::Switch(false);
     /// Whether persons get accounts.
     16 Persons "persons": Form::Switch, Never, ByToday, |_| Value::Switch(false);

@@ -1,4 +1,4 @@
-//! Deeds that two people decide, and who counts as a firm's representative.
+//! Deeds under maker-checker, and who counts as a firm's representative.
 
 use registry_ledger::{Command, Fen, ProposalId, Quantity, Reason, Restricted};
 
