@@ -1,4 +1,5 @@
-//! Who puts a command into the log: one representative, or maker and checker, mostly the right ones.
+//! Who puts a command into the log: one representative, or maker and checker; mostly the right
+//! ones.
 
 use registry_ledger::{
     AccountId, Approval, Command, ComplianceCommand, HolderCommand, ProposalId, Succession,
