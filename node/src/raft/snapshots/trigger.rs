@@ -16,30 +16,36 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) {
     let mut tick = interval(LOOK_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut since = 0;
-    // Up to where a snapshot is to reach: all that was counted, also what is not applied
-    // yet. The library ignores the wish for one while it makes another.
-    let mut wanted = None;
+    let mut wish = Wish { every_bytes: snapshot_log_bytes, since_bytes: 0, up_to: None };
     loop {
         tick.tick().await;
-        let appended = consensus.inner.log.counters().appended_bytes.load(Ordering::Relaxed);
-        if appended - since >= snapshot_log_bytes {
-            since = appended;
-            wanted = Some(consensus.inner.log.last().last_index);
-        }
+        let log = &consensus.inner.log;
+        let appended_bytes = log.counters().appended_bytes.load(Ordering::Relaxed);
         let (newest, purged) = newest_and_purged(&consensus);
-        wanted = wanted.max(gap(newest, purged));
-        if wanted.is_none() || newest >= wanted {
-            wanted = None;
-            continue;
-        }
+        let wanted = wish.look(appended_bytes, log.last().last_index, newest);
         let applied = *consensus.inner.applied.index.borrow();
-        if Some(applied) < wanted {
-            continue;
-        }
-        if consensus.raft().trigger().snapshot().await.is_err() {
+        let is_due = wanted.into_iter().chain(gap(newest, purged)).any(|index| index <= applied);
+        if is_due && consensus.raft().trigger().snapshot().await.is_err() {
             return;
         }
+    }
+}
+
+/// Up to where a snapshot is to reach: all that was counted, also what is not applied yet. The
+/// library ignores the wish for one while it makes another.
+struct Wish {
+    every_bytes: u64,
+    since_bytes: u64,
+    up_to: Option<u64>,
+}
+
+impl Wish {
+    /// It stands until it is met. If it followed a busy log, what is applied would never reach it.
+    fn look(&mut self, appended_bytes: u64, last_index: u64, newest: Option<u64>) -> Option<u64> {
+        if newest >= self.up_to && appended_bytes - self.since_bytes >= self.every_bytes {
+            (self.since_bytes, self.up_to) = (appended_bytes, Some(last_index));
+        }
+        self.up_to.filter(|_| newest < self.up_to)
     }
 }
 
@@ -60,7 +66,18 @@ fn gap(newest: Option<u64>, purged: Option<u64>) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::gap;
+    use super::{Wish, gap};
+
+    #[test]
+    fn a_log_that_grows_at_every_look_gets_its_snapshots() {
+        let mut wish = Wish { every_bytes: 100, since_bytes: 0, up_to: None };
+        assert_eq!(wish.look(99, 9, None), None);
+        assert_eq!(wish.look(150, 15, None), Some(15));
+        assert_eq!(wish.look(300, 30, None), Some(15), "entry 15 is applied by now, 30 is not");
+        assert_eq!(wish.look(310, 31, Some(14)), Some(15), "that one was begun before");
+        assert_eq!(wish.look(320, 32, Some(28)), Some(32), "what came meanwhile was counted");
+        assert_eq!(wish.look(330, 33, Some(32)), None);
+    }
 
     #[test]
     fn a_snapshot_is_wanted_that_reaches_to_where_the_log_begins() {
