@@ -25,7 +25,7 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
 }
 
 /// Newest version of the ledger's rules that this audit knows.
-pub(crate) const RULES_KNOWN: u32 = 9;
+pub(crate) const RULES_KNOWN: u32 = 10;
 
 /// Since this version parameters are dated rows, a year takes the vintages that they name,
 /// a pre-allocation has a limit, and others surrender for a firm.

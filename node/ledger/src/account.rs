@@ -1,19 +1,15 @@
 //! Accounts: one per legal entity, with its holdings and its cash.
-//!
-//! Accounts, like trade numbers and dirty records, lie in lists by number. Balances keep their
-//! hash beside them, so the old state leaves the digest without being hashed again.
 
-use smallvec::SmallVec;
-
+use crate::balances::{Balances, Held};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
-use crate::receipt::{CashBalance, Holding, Receipt};
+use crate::receipt::{Holding, Receipt};
 use crate::records::{Marked, Opens, record};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::HOLDERS_CHANGE;
 use crate::segmented::Segmented;
 use crate::text;
-use crate::types::{AccountId, AccountKind, BankId, FreePosition, InstrumentCode, Quantity};
+use crate::types::{AccountId, AccountKind, FreePosition, InstrumentCode, Quantity};
 use crate::uscc;
 
 /// One holding account (登记账户).
@@ -24,63 +20,11 @@ pub(crate) struct Account {
     pub(crate) kind: AccountKind,
 }
 
-/// What an account holds. Most accounts hold one instrument and use one bank,
-/// which need no memory of their own: all of it is two lines of the cache.
-#[derive(Clone, Debug, Default)]
-#[repr(align(64))]
-pub(crate) struct Balances {
-    /// In order of instrument.
-    pub(crate) holdings: SmallVec<[(InstrumentCode, Holding); 1]>,
-    /// In order of bank.
-    pub(crate) cash: SmallVec<[(BankId, CashBalance); 1]>,
-    /// Its record's hash that is in the sums; zero while none is.
-    pub(crate) summed: [u8; 32],
-}
-
-const _: () = assert!(size_of::<Balances>() == 128);
-
 impl Account {
     /// The credit code as text.
     pub(crate) fn uscc_text(&self) -> String {
         self.uscc.iter().copied().map(char::from).collect()
     }
-}
-
-impl Balances {
-    pub(crate) fn holding(&self, instrument: InstrumentCode) -> Holding {
-        find(&self.holdings, instrument)
-    }
-
-    pub(crate) fn set_holding(&mut self, instrument: InstrumentCode, holding: Holding) {
-        set(&mut self.holdings, instrument, holding);
-    }
-
-    pub(crate) fn cash(&self, bank: BankId) -> CashBalance {
-        find(&self.cash, bank)
-    }
-
-    pub(crate) fn set_cash(&mut self, bank: BankId, balance: CashBalance) {
-        set(&mut self.cash, bank, balance);
-    }
-
-    /// Whether anything bought waits for the next day.
-    pub(crate) fn has_pending_in(&self) -> bool {
-        self.holdings.iter().any(|(_, holding)| holding.pending_in > Quantity(0))
-    }
-}
-
-// Few entries: a plain walk finds one sooner than a search.
-fn find<K: PartialEq + Copy, V: Copy + Default>(entries: &[(K, V)], key: K) -> V {
-    entries.iter().find(|(k, _)| *k == key).map(|(_, value)| *value).unwrap_or_default()
-}
-
-fn set<K: Ord + Copy, V>(entries: &mut SmallVec<[(K, V); 1]>, key: K, value: V) {
-    if let Some((_, place)) = entries.iter_mut().find(|(k, _)| *k == key) {
-        *place = value;
-        return;
-    }
-    let place = entries.partition_point(|(k, _)| *k < key);
-    entries.insert(place, (key, value));
 }
 
 impl Holding {
@@ -96,21 +40,6 @@ impl Holding {
 impl Ledger {
     pub(crate) fn account_at(&self, id: AccountId) -> Option<&Account> {
         self.accounts.get(place(id)?)
-    }
-
-    pub(crate) fn balances_at(&self, id: AccountId) -> Option<&Balances> {
-        self.balances.get(place(id)?)
-    }
-
-    /// Reads what these accounts hold before it is needed: reads that do not
-    /// wait for each other bring far apart accounts into the cache many at a
-    /// time. The sum keeps them from being left out as useless.
-    pub(crate) fn read_ahead(&self, accounts: impl Iterator<Item = AccountId>) {
-        let both_lines = |id| {
-            let balances = self.balances_at(id);
-            balances.map_or(0, |held| held.holdings.len() ^ usize::from(held.summed[31]))
-        };
-        std::hint::black_box(accounts.map(both_lines).fold(0, |all, one| all ^ one));
     }
 
     /// Writes what an account holds of an instrument.
@@ -131,7 +60,7 @@ impl Ledger {
             if let Posting::Goods { account, instrument, position, quantity } = *posting
                 && let Some(holder) = self.balances_mut(account)
             {
-                let mut held = holder.holding(instrument);
+                let mut held = holder.current().holding(instrument);
                 let part = held.position_mut(position);
                 // All positions together are what was issued.
                 *part = part.checked_add(quantity).unwrap_or_default();
@@ -141,20 +70,9 @@ impl Ledger {
         self.record(what, postings);
     }
 
-    /// What an account holds, to be changed. Marked by hand: every trade comes here twice
-    /// and changes them in place, without the copy that a `Table` may make.
-    pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
-        let marked = self.mark(record::Balances(id));
-        self.balances.open(&marked).get_mut(place(id)?)
-    }
-
     /// What an open account holds, or a rejection that names the field. Every rule comes
     /// through here, so none books to a closed one.
-    pub(crate) fn known_balances(
-        &self,
-        id: AccountId,
-        field: &str,
-    ) -> Result<&Balances, Rejection> {
+    pub(crate) fn known_balances(&self, id: AccountId, field: &str) -> Result<Held<'_>, Rejection> {
         self.require_open(id, field)?;
         self.balances_at(id).ok_or_else(|| unknown_account(id, field))
     }

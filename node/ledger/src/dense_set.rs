@@ -51,11 +51,6 @@ impl DenseSet {
         }
     }
 
-    /// As they came, or in order once they are sorted.
-    pub(crate) fn members(&self) -> &[u32] {
-        &self.members
-    }
-
     /// Empties the set; its members in the order they came, or sorted.
     pub(crate) fn take(&mut self) -> Vec<u32> {
         for number in &self.members {

@@ -6,7 +6,6 @@ use crate::cash::ControlAccounts;
 use crate::dense_set::DenseSet;
 use crate::freeze::FreezeTarget;
 use crate::ledger::Ledger;
-use crate::request_index::RequestKey;
 use crate::settlement::clearing::check_balance;
 use crate::settlement::day::{Day, Totals, state_name};
 use crate::settlement::price::PriceLine;
@@ -81,13 +80,13 @@ impl Ledger {
             format!("{} accounts, balances of {}", self.accounts.len(), self.balances.len())
         })?;
         let pending_in: DenseSet = self.pending_in.iter().map(|id| id.0).collect();
-        for (number, balances) in (1_u32..).zip(self.balances.iter()) {
+        for (number, stored) in (1_u32..).zip(self.balances.iter()) {
             count(&mut report.accounts);
-            let listed = pending_in.contains(number);
-            ensure(listed == balances.has_pending_in(), || {
+            ensure(pending_in.contains(number) || !stored.wait_for_opening(), || {
                 format!("pending_in of account {number} is not indexed")
             })?;
-            for (instrument, holding) in &balances.holdings {
+            let balances = stored.on(self.days_opened());
+            for (instrument, holding) in balances.holdings() {
                 count(&mut report.holdings);
                 let parts = [
                     holding.registered,
@@ -101,7 +100,7 @@ impl Ledger {
                 ensure(parts.iter().all(|part| part.0 >= 0) && total.is_some(), || {
                     format!("account {number} holds {instrument} {holding:?}")
                 })?;
-                let sum = held.entry(*instrument).or_default();
+                let sum = held.entry(instrument).or_default();
                 *sum = sum.saturating_add(i128::from(total.unwrap_or_default().0));
             }
         }
@@ -125,7 +124,7 @@ impl Ledger {
     /// The kept sums by position are those of all accounts.
     fn check_totals(&self) -> Result<(), BrokenInvariant> {
         let mut sums = PositionTotals::default();
-        self.balances.iter().for_each(|balances| sums.add(&balances.holdings));
+        self.all_balances().for_each(|(_, balances)| sums.add(balances));
         let same = self.instruments.keys().all(|code| sums.of(*code) == self.totals.of(*code));
         // What is dirty comes back into the sums when it is sealed.
         ensure(same || !self.is_sealed(), || {
@@ -137,12 +136,12 @@ impl Ledger {
     /// suspense + proceeds; interbank sums to zero.
     fn check_money(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
         let mut sums: BTreeMap<_, i128> = BTreeMap::new();
-        for (number, balances) in (1_u32..).zip(self.balances.iter()) {
-            for (bank, balance) in &balances.cash {
+        for (number, balances) in self.all_balances() {
+            for (bank, balance) in balances.all_cash() {
                 ensure(balance.available.0 >= 0 && balance.pending_out.0 >= 0, || {
                     format!("account {number} has {balance:?} at bank {}", bank.0)
                 })?;
-                let sum = sums.entry(*bank).or_default();
+                let sum = sums.entry(bank).or_default();
                 *sum = sum
                     .saturating_add(i128::from(balance.available.0))
                     .saturating_add(i128::from(balance.pending_out.0));
@@ -203,9 +202,9 @@ impl Ledger {
             let sum = asked.entry((withdrawal.account.0, withdrawal.bank)).or_default();
             *sum = sum.saturating_add(withdrawal.amount.0.into());
         }
-        for (number, balances) in (1_u32..).zip(self.balances.iter()) {
-            for (bank, balance) in &balances.cash {
-                let sum = asked.remove(&(number, *bank)).unwrap_or_default();
+        for (number, balances) in self.all_balances() {
+            for (bank, balance) in balances.all_cash() {
+                let sum = asked.remove(&(number, bank)).unwrap_or_default();
                 ensure(i128::from(balance.pending_out.0) == sum, || {
                     format!("account {number} has {balance:?}, its withdrawals ask {sum} fen")
                 })?;
@@ -257,9 +256,9 @@ impl Ledger {
             }
         }
         ensure(stays.is_empty(), || format!("freezes stay unknown pledges: {stays:?}"))?;
-        for (number, balances) in (1_u32..).zip(self.balances.iter()) {
-            for (instrument, holding) in &balances.holdings {
-                let key = (number, *instrument);
+        for (number, balances) in self.all_balances() {
+            for (instrument, holding) in balances.holdings() {
+                let key = (number, instrument);
                 let in_pledges = pledged.remove(&key).unwrap_or_default();
                 let in_freezes = frozen.remove(&key).unwrap_or_default();
                 ensure(i128::from(holding.pledged.0) == in_pledges, || {
@@ -286,21 +285,20 @@ impl Ledger {
     }
 
     fn check_answers(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
-        let indexed = self.answers.by_request.len();
-        ensure(indexed == self.answers.len(), || {
-            format!("{indexed} answers indexed, {} remembered", self.answers.len())
-        })?;
         for (ordinal, record) in self.answers.iter() {
-            count(&mut report.answers);
             let stored = crate::records::answer::StoredAnswer::decode(&record)
                 .map_err(|problem| BrokenInvariant(format!("answer {ordinal}: {problem}")))?;
-            let key = RequestKey::of(&stored.actor, &stored.request_id);
-            let found = self.answers.by_request.get(key);
-            ensure(found == Some(ordinal) && ordinal < self.answers.next_ordinal, || {
-                format!("answer {ordinal} is not found under its request id")
-            })?;
+            for stored in stored {
+                count(&mut report.answers);
+                ensure(self.answers.by_request.get(stored.key()) == Some(ordinal), || {
+                    format!("answer {ordinal} is not found under its request id")
+                })?;
+            }
         }
-        Ok(())
+        let indexed = self.answers.by_request.len();
+        ensure(u64::try_from(indexed) == Ok(report.answers), || {
+            format!("{indexed} answers indexed, {} remembered", report.answers)
+        })
     }
 }
 

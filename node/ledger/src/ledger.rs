@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::account::{Account, Balances};
+use crate::account::Account;
+use crate::balances::Balances;
 use crate::bank::Banks;
 use crate::cash::{OpenWithdrawals, Payments};
 use crate::cluster::{Restoration, Topology};
@@ -33,8 +34,8 @@ use crate::text;
 use crate::totals::PositionTotals;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Quantity};
 
-/// Accounts whose balances are read before the first of them is worked on:
-/// few enough to stay in the nearest cache.
+/// So many accounts ahead of the one that is worked on are being fetched: enough for the time
+/// that memory takes, few enough to stay in the nearest cache.
 pub(crate) const READ_AHEAD: usize = 32;
 
 /// The whole state of the registry.
@@ -93,7 +94,7 @@ pub struct Ledger {
 
     /// Index: who has the account of a legal entity.
     pub(crate) by_uscc: CodeIndex,
-    /// Index: accounts with something in `pending_in`, some of them repeatedly.
+    /// Index: accounts whose balances wait for the next opening, some of them repeatedly.
     pub(crate) pending_in: Vec<AccountId>,
     /// Index: what all accounts hold together.
     pub(crate) totals: PositionTotals,
@@ -122,7 +123,7 @@ impl Ledger {
         self.forget_expired_answers();
         let request = key.zip(entry.request.as_ref());
         let known = match request {
-            Some((key, request)) => self.remembered_answer(key, request),
+            Some((key, request)) => self.remembered_answer(key, &entry.actor, request),
             None => Ok(None),
         };
         match known {

@@ -23,6 +23,7 @@
 
 mod account;
 pub mod amount;
+mod balances;
 mod bank;
 pub mod calendar;
 mod candles;
@@ -145,7 +146,9 @@ pub use repo::{
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
-pub use rules::{ACCOUNTS_LIVE, FIRST_RULES, MARKET_RULES, REAL_MARKET, RULES_KNOWN};
+pub use rules::{
+    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FIRST_RULES, MARKET_RULES, REAL_MARKET, RULES_KNOWN,
+};
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::limits::{

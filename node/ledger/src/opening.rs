@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::account::{Account, Balances, overflow};
+use crate::account::{Account, overflow};
 use crate::amount::format_yuan;
+use crate::balances::{Balances, Held};
 use crate::bank::from_outside;
 use crate::entry::{OpeningBooks, OpeningHolding};
 use crate::instrument::from_issuance;
@@ -46,7 +47,7 @@ impl Ledger {
         let mut hasher = Sha256::new();
         for (number, (account, balances)) in (first.0..).zip(checked.accounts) {
             let id = AccountId(number);
-            opening_postings(id, &balances, &mut postings);
+            opening_postings(id, balances.current(), &mut postings);
             hasher.update(account.to_record());
             self.add_account(id, account, balances);
         }
@@ -126,7 +127,7 @@ impl Ledger {
             let code = held.instrument;
             self.known_instrument(code, &field("instrument"))?;
             self.require_issued_here(code, &field("instrument"))?;
-            if balances.holdings.iter().any(|(other, _)| *other == code) {
+            if balances.current().holdings().any(|(other, _)| other == code) {
                 let message = format!("{code} stands in this account twice");
                 return Err(Rejection::new(Reason::Malformed, field("instrument"), message));
             }
@@ -143,7 +144,7 @@ impl Ledger {
         for (at, (bank, amount)) in books.cash.iter().enumerate() {
             let field = |name: &str| format!("cash[{at}].{name}");
             self.known_bank(*bank, &field("bank_id"))?;
-            if balances.cash.iter().any(|(other, _)| other == bank) {
+            if balances.current().all_cash().any(|(other, _)| other == *bank) {
                 let message = format!("bank {} stands in this account twice", bank.0);
                 return Err(Rejection::new(Reason::Malformed, field("bank_id"), message));
             }
@@ -177,17 +178,17 @@ impl Ledger {
 }
 
 /// What an account has from the beginning.
-fn opening_postings(account: AccountId, balances: &Balances, postings: &mut Vec<Posting>) {
-    for (instrument, holding) in &balances.holdings {
+fn opening_postings(account: AccountId, balances: Held<'_>, postings: &mut Vec<Posting>) {
+    for (instrument, holding) in balances.holdings() {
         let parts =
             [(Position::Registered, holding.registered), (Position::Trading, holding.trading)];
         for (position, quantity) in parts.into_iter().filter(|(_, part)| part.0 > 0) {
-            postings.push(Posting::Goods { account, instrument: *instrument, position, quantity });
+            postings.push(Posting::Goods { account, instrument, position, quantity });
         }
     }
-    for (bank, balance) in &balances.cash {
+    for (bank, balance) in balances.all_cash() {
         let (position, amount) = (CashPosition::Available, balance.available);
-        postings.push(Posting::Cash { account, bank: *bank, position, amount });
+        postings.push(Posting::Cash { account, bank, position, amount });
     }
 }
 

@@ -20,8 +20,8 @@ impl Ledger {
             uscc: account.uscc_text(),
             name: account.name.to_string(),
             kind: account.kind,
-            holdings: balances.holdings.to_vec(),
-            cash: balances.cash.to_vec(),
+            holdings: balances.holdings().collect(),
+            cash: balances.all_cash().collect(),
         })
     }
 

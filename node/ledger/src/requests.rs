@@ -1,6 +1,6 @@
 //! Remembered answers: the same request id gets the same answer again.
 //!
-//! Answers carry an ordinal, so that they expire in the same order on a node
+//! Their records carry an ordinal, so that they expire in the same order on a node
 //! that lived through them and on one that loaded them.
 
 use std::borrow::Cow;
@@ -12,39 +12,47 @@ use crate::entry::Request;
 use crate::ledger::Ledger;
 use crate::packed::Bytes;
 use crate::receipt::Answer;
-use crate::records::answer::StoredAnswer;
-use crate::records::{Marked, Opens, record};
+use crate::records::answer::{SHARED_FORMAT, StoredAnswer, head};
+use crate::records::{FORMAT, Marked, Opens, record};
 use crate::rejection::{Reason, Rejection};
 use crate::request_index::{RequestIndex, RequestKey};
+use crate::rules::FEWER_RECORDS_CHANGE;
 use crate::types::LedgerTime;
 
 /// How long answers are remembered, in ledger time: 30 days.
 pub const ANSWER_RETENTION_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Answers forgotten per entry. One entry remembers at most one, so the
-/// backlog shrinks; the bound keeps an entry's work small after a long pause.
+/// Records of answers are forgotten until a command has forgotten so many answers. It remembers
+/// at most one, so the backlog shrinks; the bound keeps its work small after a long pause.
 const EXPIRED_PER_APPLY: usize = 4;
 /// Longest request id.
 const ID_LIMIT: usize = 64;
+/// An answer of fewer bytes shares a record.
+const SHORT_BYTES: usize = 256;
+/// A record of so many bytes takes no more: a retry reads all of it.
+const FULL_BYTES: usize = 4_096;
 
 /// The memory of answers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Answers {
     /// Encoded records in order; an answer is seldom read again.
     records: VecDeque<Bytes>,
+    /// The record behind these, in which there is room for more; empty when there is none.
+    newest: Writer,
     /// So many of the last ones were not looked at for packing yet.
     fresh: usize,
-    /// Ordinal of the next answer; never reused.
+    /// Ordinal of the next record; never reused.
     pub(crate) next_ordinal: u64,
     pub(crate) by_request: RequestIndex,
-    /// Room in which a record is written, before it gets as much as it needs.
+    /// Room in which an answer is written, before its length says where it goes.
     scratch: Writer,
 }
 
 impl Answers {
-    /// The record of an answer that is remembered.
+    /// A record that is remembered.
     pub(crate) fn record(&self, ordinal: u64) -> Option<Cow<'_, [u8]>> {
-        let at = ordinal.checked_sub(self.first_ordinal())?;
-        self.records.get(usize::try_from(at).ok()?).map(Bytes::unpacked)
+        let at = usize::try_from(ordinal.checked_sub(self.first_ordinal())?).ok()?;
+        let newest = || (at < self.len()).then(|| self.newest.as_slice().into());
+        self.records.get(at).map(Bytes::unpacked).or_else(newest)
     }
 
     /// What is remembered, in order.
@@ -54,43 +62,50 @@ impl Answers {
 
     /// The same with its records.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u64, Cow<'_, [u8]>)> {
-        self.ordinals().zip(self.records.iter().map(Bytes::unpacked))
+        self.ordinals().filter_map(|ordinal| Some((ordinal, self.record(ordinal)?)))
     }
 
-    /// Makes long answers short once they are written down: retries are few.
+    /// Makes long answers short once they are written down: retries are few. Shared records are
+    /// mostly ids and hashes, of which nothing can be taken out.
     pub(crate) fn pack(&mut self) {
-        let fresh = std::mem::take(&mut self.fresh);
-        self.records.iter_mut().rev().take(fresh).for_each(Bytes::pack);
+        let fresh = self.records.iter_mut().rev().take(std::mem::take(&mut self.fresh));
+        fresh.filter(|record| record.start().first() == Some(&FORMAT)).for_each(Bytes::pack);
     }
 
+    /// Records.
     pub(crate) fn len(&self) -> usize {
-        self.records.len()
+        self.records.len().saturating_add((!self.newest.as_slice().is_empty()).into())
     }
 
-    /// Ordinals have no gaps, because answers are forgotten in their order.
+    /// Ordinals have no gaps, because records are forgotten in their order.
     fn first_ordinal(&self) -> u64 {
-        self.next_ordinal.saturating_sub(u64::try_from(self.records.len()).unwrap_or(u64::MAX))
+        self.next_ordinal.saturating_sub(u64::try_from(self.len()).unwrap_or(u64::MAX))
     }
 
-    /// Adds the next answer and puts it into the index. The next ordinal is part of the
+    /// Adds the next record, which begins with these bytes. The next ordinal is part of the
     /// clock's record, hence its mark.
-    pub(crate) fn push(
-        &mut self,
-        _clock: &Marked<impl Opens<LedgerTime>>,
-        key: RequestKey,
-        record: Box<[u8]>,
-    ) {
-        let ordinal = self.next_ordinal;
-        self.next_ordinal = ordinal.saturating_add(1);
-        self.records.push_back(Bytes::Whole(record));
-        self.fresh = self.fresh.saturating_add(1);
-        self.by_request.insert(key, ordinal);
+    pub(crate) fn begin_record(&mut self, _clock: &Marked<impl Opens<LedgerTime>>, bytes: &[u8]) {
+        if !self.newest.as_slice().is_empty() {
+            self.records.push_back(Bytes::Whole(self.newest.as_slice().into()));
+            self.fresh = self.fresh.saturating_add(1);
+        }
+        self.newest.clear();
+        self.newest.raw(bytes);
+        self.next_ordinal = self.next_ordinal.saturating_add(1);
     }
 
-    /// Forgets the first answer, which is this one.
-    fn pop(&mut self, stored: &StoredAnswer) {
-        self.records.pop_front();
-        self.by_request.remove(RequestKey::of(&stored.actor, &stored.request_id));
+    /// When the answers of the first record were decided.
+    fn oldest_at(&self) -> Option<LedgerTime> {
+        let first = self.records.front().map_or(self.newest.as_slice(), Bytes::start);
+        if first.is_empty() { None } else { StoredAnswer::decided_at(first).ok() }
+    }
+
+    /// Forgets the first record, which has these answers.
+    fn pop(&mut self, stored: &[StoredAnswer]) {
+        if self.records.pop_front().is_none() {
+            self.newest.clear();
+        }
+        stored.iter().for_each(|stored| self.by_request.remove(stored.key()));
     }
 }
 
@@ -111,6 +126,7 @@ impl Ledger {
     pub(crate) fn remembered_answer(
         &self,
         key: RequestKey,
+        actor: &str,
         request: &Request,
     ) -> Result<Option<Answer>, Rejection> {
         check_id(&request.id)?;
@@ -121,9 +137,10 @@ impl Ledger {
         // Answers from before requests were known by their values are remembered by how
         // these were written.
         let known = [request.fingerprint, self.fingerprint_of(request)];
-        match StoredAnswer::decode(&record) {
-            Ok(stored) if known.contains(&stored.fingerprint) => Ok(Some(stored.answer)),
-            stored => Err(reused(&request.id, stored.ok().map(|stored| stored.answer))),
+        let mut all = StoredAnswer::decode(&record).into_iter().flatten();
+        match all.find(|stored| stored.request_id == request.id && stored.actor == actor) {
+            Some(stored) if known.contains(&stored.fingerprint) => Ok(Some(stored.answer)),
+            stored => Err(reused(&request.id, stored.map(|stored| stored.answer))),
         }
     }
 
@@ -135,21 +152,31 @@ impl Ledger {
         fingerprint: &[u8; 32],
         answer: &Answer,
     ) {
-        let ordinal = self.answers.next_ordinal;
-        let clock = self.mark(record::Clock());
+        let mut written = std::mem::take(&mut self.answers.open(&Marked::NOTHING).scratch);
+        written.clear();
+        StoredAnswer::write(&mut written, actor, id, fingerprint, answer);
+        let shares =
+            self.rules_version() >= FEWER_RECORDS_CHANGE && written.as_slice().len() < SHORT_BYTES;
+        let head = head(if shares { SHARED_FORMAT } else { FORMAT }, answer);
+        let newest = self.answers.newest.as_slice();
+        if !(shares && newest.len() < FULL_BYTES && newest.first_chunk() == Some(&head)) {
+            let clock = self.mark(record::Clock());
+            let marked = self.mark(record::Answer(self.answers.next_ordinal));
+            self.answers.open(&marked).begin_record(&clock, &head);
+        }
+        let ordinal = self.answers.next_ordinal.saturating_sub(1);
         let marked = self.mark(record::Answer(ordinal));
         let answers = self.answers.open(&marked);
-        answers.scratch.clear();
-        StoredAnswer::write(&mut answers.scratch, actor, id, fingerprint, answer);
-        let answered = answers.scratch.as_slice().into();
-        answers.push(&clock, key, answered);
+        answers.newest.raw(written.as_slice());
+        answers.by_request.insert(key, ordinal);
+        answers.scratch = written;
     }
 
     /// Forgets some of the answers that are past their time.
     pub(crate) fn forget_expired_answers(&mut self) {
-        for _ in 0..EXPIRED_PER_APPLY {
-            let Some(first) = self.answers.records.front() else { return };
-            let Ok(decided_at) = StoredAnswer::decided_at(first.start()) else { return };
+        let mut forgotten = 0;
+        while forgotten < EXPIRED_PER_APPLY {
+            let Some(decided_at) = self.answers.oldest_at() else { return };
             let retention = ANSWER_RETENTION_MS;
             #[cfg(feature = "planted")]
             let retention = match crate::planted::is(crate::planted::Bug::AnswersExpireSoon) {
@@ -159,9 +186,12 @@ impl Ledger {
             if self.now().0 <= decided_at.0.saturating_add(retention) {
                 return;
             }
-            let Ok(stored) = StoredAnswer::decode(&first.unpacked()) else { return };
-            let marked = self.mark(record::Answer(self.answers.first_ordinal()));
+            let ordinal = self.answers.first_ordinal();
+            let stored = self.answers.record(ordinal).map(|record| StoredAnswer::decode(&record));
+            let Some(Ok(stored)) = stored else { return };
+            let marked = self.mark(record::Answer(ordinal));
             self.answers.open(&marked).pop(&stored);
+            forgotten = forgotten.saturating_add(stored.len());
         }
     }
 }

@@ -40,7 +40,7 @@ use crate::types::InstrumentCode;
 
 /// Newest version of the rules that this program applies. A node that meets a
 /// later one stops: it would come to other answers than the others.
-pub const RULES_KNOWN: u32 = 9;
+pub const RULES_KNOWN: u32 = 10;
 
 /// What every registry begins with.
 pub const FIRST_RULES: u32 = 1;
@@ -116,6 +116,10 @@ pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
 /// locks and consents; the registry covers a default; and what decision 4 lists is decided for
 /// whoever would lose tonnes or money without a warning.
 pub const REAL_MARKET: u32 = 9;
+
+/// Since version 10 opening a day changes no account's record, and the short answers of an entry
+/// share records. Only digests tell.
+pub const FEWER_RECORDS_CHANGE: u32 = 10;
 
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.

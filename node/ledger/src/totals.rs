@@ -1,6 +1,7 @@
 //! What all accounts hold together, kept up to date so that nobody has to add
 //! up millions of accounts to be told.
 
+use crate::balances::Held;
 use crate::compliance::Retired;
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
@@ -15,12 +16,12 @@ pub(crate) struct PositionTotals {
 }
 
 impl PositionTotals {
-    pub(crate) fn add(&mut self, holdings: &[(InstrumentCode, Holding)]) {
-        self.change(holdings, i64::saturating_add);
+    pub(crate) fn add(&mut self, held: Held<'_>) {
+        self.change(held, i64::saturating_add);
     }
 
-    pub(crate) fn subtract(&mut self, holdings: &[(InstrumentCode, Holding)]) {
-        self.change(holdings, i64::saturating_sub);
+    pub(crate) fn subtract(&mut self, held: Held<'_>) {
+        self.change(held, i64::saturating_sub);
     }
 
     pub(crate) fn of(&self, instrument: InstrumentCode) -> Holding {
@@ -29,11 +30,16 @@ impl PositionTotals {
     }
 
     /// No sum is larger than what was issued.
-    fn change(&mut self, holdings: &[(InstrumentCode, Holding)], with: fn(i64, i64) -> i64) {
-        for (code, holding) in holdings {
-            let known = self.by_instrument.iter().position(|(of, _)| of == code);
+    /// What was bought may be sold from now on.
+    pub(crate) fn release(&mut self) {
+        self.by_instrument.iter_mut().for_each(|(_, total)| *total = total.released());
+    }
+
+    fn change(&mut self, held: Held<'_>, with: impl Fn(i64, i64) -> i64) {
+        for (code, holding) in held.holdings() {
+            let known = self.by_instrument.iter().position(|(of, _)| *of == code);
             let at = known.unwrap_or_else(|| {
-                self.by_instrument.push((*code, Holding::default()));
+                self.by_instrument.push((code, Holding::default()));
                 self.by_instrument.len().saturating_sub(1)
             });
             let Some((_, total)) = self.by_instrument.get_mut(at) else { continue };

@@ -90,8 +90,9 @@ impl Workload {
         let clock_ms = 1_626_397_200_000 + DAY_MS * rng.between(0, 1_000);
         let first_rules = match rng.below(10) {
             0..3 => 1,
-            3 => RULES_KNOWN - 2,
-            4 | 5 => RULES_KNOWN - 1,
+            3 => RULES_KNOWN - 3,
+            4 | 5 => RULES_KNOWN - 2,
+            6 => RULES_KNOWN - 1,
             _ => RULES_KNOWN,
         };
         Self {

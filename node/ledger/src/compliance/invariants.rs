@@ -35,9 +35,9 @@ impl Ledger {
             let sum = pending.entry((account.0, instrument)).or_default();
             *sum = sum.saturating_add(quantity.0.into());
         }
-        for (number, balances) in (1_u32..).zip(self.balances.iter()) {
-            for (instrument, holding) in &balances.holdings {
-                let asked = pending.remove(&(number, *instrument)).unwrap_or_default();
+        for (number, balances) in self.all_balances() {
+            for (instrument, holding) in balances.holdings() {
+                let asked = pending.remove(&(number, instrument)).unwrap_or_default();
                 ensure(i128::from(holding.pending_out.0) == asked, || {
                     format!("account {number} holds {holding:?}, its surrenders ask {asked} t")
                 })?;

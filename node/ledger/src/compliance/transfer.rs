@@ -77,8 +77,8 @@ impl Ledger {
         &self,
         account: AccountId,
     ) -> Result<Vec<(InstrumentCode, Quantity)>, Rejection> {
-        let held = self.known_balances(account, "from_account_id")?.holdings.iter();
-        let registered = held.map(|(instrument, holding)| (*instrument, holding.registered));
+        let held = self.known_balances(account, "from_account_id")?.holdings();
+        let registered = held.map(|(instrument, holding)| (instrument, holding.registered));
         let all: Vec<_> = registered.filter(|(_, quantity)| quantity.0 > 0).collect();
         if all.is_empty() {
             let message = format!("account {} has nothing registered", account.0);

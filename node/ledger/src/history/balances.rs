@@ -97,12 +97,9 @@ impl Ledger {
     /// What an account has now, without entries for nothing.
     fn account_balances(&self, account: AccountId) -> Option<AccountBalances> {
         let held = self.balances_at(account)?;
-        let holdings = held.holdings.iter().filter(|(_, held)| *held != Holding::default());
-        let cash = held.cash.iter().filter(|(_, held)| *held != CashBalance::default());
-        Some(AccountBalances {
-            holdings: holdings.copied().collect(),
-            cash: cash.copied().collect(),
-        })
+        let holdings = held.holdings().filter(|(_, held)| *held != Holding::default());
+        let cash = held.all_cash().filter(|(_, held)| *held != CashBalance::default());
+        Some(AccountBalances { holdings: holdings.collect(), cash: cash.collect() })
     }
 
     /// Trades that an account buys or sells in on a day, voided ones left out,

@@ -56,12 +56,11 @@ impl Ledger {
     /// withdrawals are in what it holds.
     pub(crate) fn what_keeps_open(&self, account: AccountId) -> Option<String> {
         let (id, balances) = (account.0, self.balances_at(account)?);
-        let mut holdings = balances.holdings.iter();
+        let mut holdings = balances.holdings();
         if let Some((code, _)) = holdings.find(|(_, held)| *held != Holding::default()) {
             return Some(format!("account {id} still holds {code}; transfer it first"));
         }
-        if let Some((bank, _)) = balances.cash.iter().find(|(_, it)| *it != CashBalance::default())
-        {
+        if let Some((bank, _)) = balances.all_cash().find(|(_, it)| *it != CashBalance::default()) {
             let bank = bank.0;
             return Some(format!("account {id} still has money at bank {bank}; pay it out first"));
         }

@@ -1,4 +1,6 @@
-//! Records of remembered answers.
+//! Records of remembered answers. Each begins with the time, term and index of an entry; then
+//! follow actor, request id, fingerprint and outcome of one answer, or in a shared record of
+//! several.
 
 use crate::codec::{Problem, Reader, Writer, known};
 use crate::inclusive::InclusiveReceipt;
@@ -21,7 +23,25 @@ pub(crate) struct StoredAnswer {
     pub(crate) answer: Answer,
 }
 
+/// Format of a record that short answers of one entry share.
+pub(crate) const SHARED_FORMAT: u8 = 2;
+
+/// How a record with this answer begins.
+pub(crate) fn head(format: u8, answer: &Answer) -> [u8; 25] {
+    let mut head = [format; 25];
+    // Time first, so that expiry need not read the rest.
+    let fields = [answer.ledger_time.0.cast_unsigned(), answer.term, answer.log_index];
+    head[1..].copy_from_slice(fields.map(u64::to_be_bytes).as_flattened());
+    head
+}
+
+fn reader_of(value: &[u8]) -> Result<Reader<'_>, Problem> {
+    let is_shared = value.first() == Some(&SHARED_FORMAT);
+    Reader::record(value, if is_shared { SHARED_FORMAT } else { FORMAT })
+}
+
 impl StoredAnswer {
+    /// What stands behind the [`head`].
     pub(crate) fn write(
         writer: &mut Writer,
         actor: &str,
@@ -29,11 +49,6 @@ impl StoredAnswer {
         fingerprint: &[u8; 32],
         answer: &Answer,
     ) {
-        writer.u8(FORMAT);
-        // First, so that expiry need not read the rest.
-        writer.i64(answer.ledger_time.0);
-        writer.u64(answer.term);
-        writer.u64(answer.log_index);
         writer.text(actor);
         writer.text(request_id);
         writer.raw(fingerprint);
@@ -48,31 +63,42 @@ impl StoredAnswer {
         }
     }
 
-    pub(crate) fn decode(value: &[u8]) -> Result<Self, Problem> {
-        let mut reader = Reader::record(value, FORMAT)?;
-        let ledger_time = LedgerTime(reader.i64()?);
-        let term = reader.u64()?;
-        let log_index = reader.u64()?;
-        let actor = reader.text()?;
-        let request_id = reader.text()?;
-        let fingerprint = reader.array()?;
-        let outcome = match reader.u8()? {
-            0 => Err(Rejection {
-                reason: known(Reason::from_number(reader.u16()?), "reason")?,
-                field: reader.text()?,
-                message: reader.text()?,
-            }),
-            tag => Ok(read_receipt(&mut reader, tag)?),
-        };
-        reader.finish()?;
-        let answer = Answer { term, log_index, ledger_time, outcome };
-        Ok(Self { actor, request_id, fingerprint, answer })
+    /// All answers of a record.
+    pub(crate) fn decode(value: &[u8]) -> Result<Vec<Self>, Problem> {
+        let mut reader = reader_of(value)?;
+        let (ledger_time, term, log_index) =
+            (LedgerTime(reader.i64()?), reader.u64()?, reader.u64()?);
+        let mut all = Vec::new();
+        loop {
+            let (actor, request_id) = (reader.text()?, reader.text()?);
+            let (fingerprint, outcome) = (reader.array()?, read_outcome(&mut reader)?);
+            let answer = Answer { term, log_index, ledger_time, outcome };
+            all.push(Self { actor, request_id, fingerprint, answer });
+            if reader.is_empty() || value.first() != Some(&SHARED_FORMAT) {
+                return reader.finish().map(|()| all);
+            }
+        }
     }
 
-    /// When the answer was decided, without reading the rest.
+    /// When the answers of a record were decided, without reading the rest.
     pub(crate) fn decided_at(value: &[u8]) -> Result<LedgerTime, Problem> {
-        Reader::record(value, FORMAT)?.i64().map(LedgerTime)
+        reader_of(value)?.i64().map(LedgerTime)
     }
+
+    pub(crate) fn key(&self) -> RequestKey {
+        RequestKey::of(&self.actor, &self.request_id)
+    }
+}
+
+fn read_outcome(reader: &mut Reader<'_>) -> Result<Result<Receipt, Rejection>, Problem> {
+    Ok(match reader.u8()? {
+        0 => Err(Rejection {
+            reason: known(Reason::from_number(reader.u16()?), "reason")?,
+            field: reader.text()?,
+            message: reader.text()?,
+        }),
+        tag => Ok(read_receipt(reader, tag)?),
+    })
 }
 
 fn write_receipt(writer: &mut Writer, receipt: &Receipt) {
@@ -328,11 +354,8 @@ impl Record for record::Answer {
         } else if answers.next_ordinal != self.0 {
             return Err(format!("follows answer {}", answers.next_ordinal));
         }
-        answers.push(
-            &Marked::NOTHING,
-            RequestKey::of(&stored.actor, &stored.request_id),
-            value.into(),
-        );
+        answers.begin_record(&Marked::NOTHING, value);
+        stored.iter().for_each(|stored| answers.by_request.insert(stored.key(), self.0));
         Ok(())
     }
 

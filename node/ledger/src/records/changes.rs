@@ -1,8 +1,10 @@
 //! What changed since it was last asked, as bytes for a store.
 
-use super::kinds::RecordKey;
+use super::dirty::Sorted;
+use super::kinds::{RecordKey, record};
 use crate::codec::Writer;
 use crate::ledger::{Ledger, READ_AHEAD};
+use crate::types::AccountId;
 
 /// Changed records in the order of their keys, in one piece of memory.
 #[derive(Clone, Debug, Default)]
@@ -13,8 +15,8 @@ pub struct Changes {
 
 #[derive(Clone, Copy, Debug)]
 struct Item {
-    key_end: usize,
-    value_end: usize,
+    value_bytes: u32,
+    key_bytes: u16,
     deleted: bool,
 }
 
@@ -39,12 +41,10 @@ impl Changes {
 
     /// Canonical key and value of each record; no value says that it is gone.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
-        let bytes = self.bytes.as_slice();
-        let mut start = 0;
+        let mut rest = self.bytes.as_slice();
         self.items.iter().filter_map(move |item| {
-            let key = bytes.get(start..item.key_end)?;
-            let value = bytes.get(item.key_end..item.value_end)?;
-            start = item.value_end;
+            let key = rest.split_off(..usize::from(item.key_bytes))?;
+            let value = rest.split_off(..usize::try_from(item.value_bytes).ok()?)?;
             Some((key, (!item.deleted).then_some(value)))
         })
     }
@@ -52,22 +52,38 @@ impl Changes {
 
 impl Changes {
     /// These records as they are now.
-    pub(super) fn of(ledger: &Ledger, records: &[RecordKey]) -> Self {
+    pub(super) fn of(ledger: &Ledger, records: &Sorted) -> Self {
+        let (before, behind) = records.others();
+        let accounts = || records.balances.iter().copied().map(AccountId);
+        let balances = || accounts().map(|id| RecordKey::from(record::Balances(id)));
         let mut changes = Self::default();
         // Growing would copy all of it again and again.
-        let bytes = records.iter().map(|record| record.expected_bytes(ledger));
-        changes.bytes.reserve(bytes.fold(0, usize::saturating_add));
-        changes.items.reserve(records.len());
-        for few in records.chunks(READ_AHEAD) {
-            ledger.read_ahead(few.iter().filter_map(|record| record.balances_of()));
-            for record in few {
-                record.write(&mut changes.bytes);
-                let key_end = changes.size_bytes();
-                let deleted = record.write_value(ledger, &mut changes.bytes).is_none();
-                let value_end = changes.size_bytes();
-                changes.items.push(Item { key_end, value_end, deleted });
-            }
-        }
+        let all = before.iter().chain(behind).copied().chain(balances());
+        changes.items.reserve(all.size_hint().0);
         changes
+            .bytes
+            .reserve(all.map(|it| it.expected_bytes(ledger)).fold(0, usize::saturating_add));
+        before.iter().for_each(|record| changes.push(ledger, *record));
+        let mut ahead = accounts().skip(READ_AHEAD);
+        for record in balances() {
+            if let Some(next) = ahead.next() {
+                ledger.read_ahead(next);
+            }
+            changes.push(ledger, record);
+        }
+        behind.iter().for_each(|record| changes.push(ledger, *record));
+        changes
+    }
+
+    /// Keys are some tens of bytes, and values are bounded far below u32.
+    fn push(&mut self, ledger: &Ledger, record: RecordKey) {
+        let start = self.size_bytes();
+        record.write(&mut self.bytes);
+        let key_end = self.size_bytes();
+        let deleted = record.write_value(ledger, &mut self.bytes).is_none();
+        let key_bytes = u16::try_from(key_end.saturating_sub(start)).unwrap_or(u16::MAX);
+        let value_bytes = self.size_bytes().saturating_sub(key_end);
+        let value_bytes = u32::try_from(value_bytes).unwrap_or(u32::MAX);
+        self.items.push(Item { value_bytes, key_bytes, deleted });
     }
 }

@@ -8,16 +8,10 @@ use crate::dense_set::DenseSet;
 use crate::inclusive::InclusiveAccountId;
 use crate::types::{AccountId, BankId, Date};
 
-/// So many balances are kept without looking for repeated ones.
-const FEW_BALANCES: usize = 1 << 16;
-
 /// A set of records.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DirtySet {
-    /// Some of them repeatedly: at most about twice as many as are distinct, or few.
-    balances: Vec<AccountId>,
-    /// Balances when repeated ones were last dropped.
-    distinct: usize,
+    balances: DenseSet,
     banks: DenseSet,
     /// Pages of the day that changed first; other days' go into the tree.
     statuses: DenseSet,
@@ -30,14 +24,10 @@ pub(crate) struct DirtySet {
 }
 
 impl DirtySet {
-    /// Adds a record; says whether it is new, which balances know themselves.
+    /// Adds a record; says whether it is new.
     pub(crate) fn insert(&mut self, record: RecordKey) -> bool {
         if let RecordKey::Balances(record::Balances(id)) = record {
-            self.balances.push(id);
-            if self.balances.len() >= FEW_BALANCES.max(self.distinct.saturating_mul(2)) {
-                self.drop_repeated();
-            }
-            return true;
+            return self.balances.insert(id.0);
         }
         if let RecordKey::Bank(record::Bank(id)) = record {
             return self.banks.insert(id.0.into());
@@ -61,15 +51,6 @@ impl DirtySet {
         self.others.insert(record)
     }
 
-    /// Brings the balances in order, each once.
-    fn drop_repeated(&mut self) {
-        let mut distinct: DenseSet = self.balances.drain(..).map(|id| id.0).collect();
-        distinct.sort();
-        self.balances.extend(distinct.members().iter().copied().map(AccountId));
-        self.distinct = self.balances.len();
-    }
-
-    /// Records in the set, some of the balances repeatedly.
     pub(crate) fn len(&self) -> usize {
         [
             self.balances.len(),
@@ -83,17 +64,6 @@ impl DirtySet {
         .fold(0, usize::saturating_add)
     }
 
-    /// Balances in the set, some of them repeatedly.
-    pub(crate) fn balances(&self) -> usize {
-        self.balances.len()
-    }
-
-    /// Takes the balances out.
-    pub(crate) fn take_balances(&mut self) -> Vec<AccountId> {
-        self.distinct = 0;
-        std::mem::take(&mut self.balances)
-    }
-
     /// Empties the set; its members, kind by kind.
     pub(crate) fn take(&mut self) -> impl Iterator<Item = RecordKey> + use<> {
         let statuses_of = self.statuses_of.take();
@@ -101,7 +71,9 @@ impl DirtySet {
         std::mem::take(&mut self.others)
             .into_iter()
             .chain(self.banks.take().into_iter().filter_map(bank))
-            .chain(self.take_balances().into_iter().map(|id| record::Balances(id).into()))
+            .chain(
+                self.balances.take().into_iter().map(|id| record::Balances(AccountId(id)).into()),
+            )
             .chain(self.statuses.take().into_iter().filter_map(move |page| {
                 statuses_of.map(|date| record::Statuses(date, page).into())
             }))
@@ -116,16 +88,33 @@ impl DirtySet {
             )
     }
 
-    /// Empties the set; its members in order, each once.
-    pub(crate) fn take_sorted(&mut self) -> Vec<RecordKey> {
-        self.drop_repeated();
+    /// Empties the set; its members in order.
+    pub(crate) fn take_sorted(&mut self) -> Sorted {
+        self.balances.sort();
         self.banks.sort();
         self.statuses.sort();
         self.inclusive.sort();
-        let mut records: Vec<RecordKey> = self.take().collect();
+        let balances = self.balances.take();
+        let mut others: Vec<RecordKey> = self.take().collect();
         // Several runs that are in order already, which this sort makes use of.
-        records.sort();
-        records
+        others.sort();
+        Sorted { balances, others }
+    }
+}
+
+/// Records in the order of their keys. Of balances there may be millions, which are not worth a
+/// key each.
+pub(crate) struct Sorted {
+    /// By the accounts' numbers.
+    pub(crate) balances: Vec<u32>,
+    others: Vec<RecordKey>,
+}
+
+impl Sorted {
+    /// The other records that stand before all balances, and those behind.
+    pub(crate) fn others(&self) -> (&[RecordKey], &[RecordKey]) {
+        let balances = RecordKey::from(record::Balances(AccountId(0)));
+        self.others.split_at(self.others.partition_point(|record| *record < balances))
     }
 }
 
@@ -133,20 +122,11 @@ impl DirtySet {
 mod tests {
     use super::*;
 
-    #[test]
-    fn accounts_that_change_again_and_again_are_not_counted_as_many() {
-        let mut dirty = DirtySet::default();
-        for change in 0..3_000_000_u32 {
-            dirty.insert(record::Balances(AccountId(change % 1_000)).into());
-            assert!(dirty.len() <= FEW_BALANCES);
-        }
-        assert_eq!(dirty.take_sorted().len(), 1_000);
-        let many = 2 * u32::try_from(FEW_BALANCES).unwrap();
-        for change in 0..10 * many {
-            dirty.insert(record::Balances(AccountId(change % many)).into());
-            assert!(dirty.len() <= 4 * FEW_BALANCES);
-        }
-        assert_eq!(dirty.take_sorted().len(), 2 * FEW_BALANCES);
+    fn take_sorted(dirty: &mut DirtySet) -> Vec<RecordKey> {
+        let sorted = dirty.take_sorted();
+        let (before, behind) = sorted.others();
+        let balances = sorted.balances.iter().map(|id| record::Balances(AccountId(*id)).into());
+        before.iter().copied().chain(balances).chain(behind.iter().copied()).collect()
     }
 
     #[test]
@@ -167,14 +147,12 @@ mod tests {
         let mut dirty = DirtySet::default();
         for _ in 0..2 {
             assert!(records.iter().all(|record| dirty.insert(*record)));
-            let known = records.iter().filter(|record| !dirty.insert(**record)).count();
-            // Balances are not looked up.
-            assert_eq!(known, records.len() - 1);
-            assert_eq!((dirty.len(), dirty.balances()), (records.len() + 1, 2));
+            assert!(!records.iter().any(|record| dirty.insert(*record)));
+            assert_eq!(dirty.len(), records.len());
             let mut expected = records;
             expected.sort_unstable();
-            assert_eq!(dirty.take_sorted(), expected);
-            assert_eq!((dirty.len(), dirty.balances()), (0, 0));
+            assert_eq!(take_sorted(&mut dirty), expected);
+            assert_eq!(dirty.len(), 0);
         }
     }
 }

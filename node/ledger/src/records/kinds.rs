@@ -4,7 +4,8 @@
 //! A key is the row's number (u8), then its parts, each of fixed length and big-endian, so keys
 //! sort as bytes. A value is its format number (u8), then what `Stored` or `Record` of its type
 //! writes: `stored_struct!` lists the fields in their order, `stored_numbers!` the codes. The
-//! format is 1, and 2 for balances, a day and a batch; a reader refuses any other.
+//! format is 1, and 2 for a day and a batch; balances have 2 and 3, answers 1 and 2. A reader
+//! refuses any other.
 //!
 //! These bytes are in digests and on disks for good, and golden bytes in `tests/ledger` pin them.
 //! Outsiders hash the value of an account's record (event 2 in `docs/formats.md`).
@@ -19,6 +20,7 @@ use super::days::Days;
 use super::rows::{Part, records};
 use super::table::{Kept, Key, Marked, Opens, Record, Recorded, Table};
 use crate::account;
+use crate::balances;
 use crate::bank::Banks;
 use crate::cash::{OpenWithdrawals, PaymentKey, Payments};
 use crate::cluster::{self, Restoration};
@@ -69,7 +71,7 @@ records! {
     12 Clearing(date: Date) in days: Days;
     /// By account and the number of its objection.
     13 Objection(date: Date, account: AccountId, number: u32) in days: Days;
-    /// A remembered answer, by its ordinal.
+    /// Remembered answers, by the ordinal of their record.
     14 Answer(number: u64), by hand;
     /// The tree over all events.
     15 Journal(), by hand;
@@ -152,7 +154,7 @@ changed_by_hand! {
     // Lists in which a new account is added to both at once. Balances change in place, twice
     // for every trade, and keep their own hash.
     Account opens Segmented<account::Account>;
-    Balances opens Segmented<account::Balances>;
+    Balances opens Segmented<balances::Balances>;
     // A queue of encoded answers, and a tree that only grows.
     Answer opens Answers;
     Journal opens Tree;
@@ -184,10 +186,5 @@ impl RecordKey {
     /// Whether the record counts in the digest of answers, not of state.
     pub(crate) fn is_of_answers(self) -> bool {
         matches!(self, Self::Clock(_) | Self::Answer(_))
-    }
-
-    /// The account whose balances it holds.
-    pub(crate) fn balances_of(self) -> Option<AccountId> {
-        if let Self::Balances(record::Balances(id)) = self { Some(id) } else { None }
     }
 }

@@ -138,13 +138,14 @@ impl Ledger {
     }
 
     fn rebuild_indexes(&mut self) {
+        let days = self.days_opened();
         for (number, balances) in (1..).zip(self.balances.iter()) {
             #[cfg(feature = "planted")]
             if crate::planted::is(crate::planted::Bug::TotalsForgotten) {
-                self.totals.subtract(&balances.holdings);
+                self.totals.subtract(balances.on(days));
             }
-            self.totals.add(&balances.holdings);
-            if balances.has_pending_in() {
+            self.totals.add(balances.on(days));
+            if balances.wait_for_opening() {
                 self.pending_in.push(AccountId(number));
             }
         }

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
-use smallvec::SmallVec;
 
-use crate::account::{Account, Balances, place};
+use crate::account::Account;
+use crate::balances::Balances;
 use crate::bank::BankBooks;
 use crate::cluster::Topology;
 use crate::codec::{Problem, Reader, Writer};
@@ -19,10 +19,7 @@ use crate::receipt::{CashBalance, Holding};
 use crate::records::table::{Kept as _, Marked, Record, Table as _, USUAL_BYTES};
 use crate::records::{FORMAT, record};
 use crate::stored::Stored;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity};
-
-/// Format of a balances record.
-const BALANCES_FORMAT: u8 = 2;
+use crate::types::{AccountId, Date, Fen, LedgerTime, Price, Quantity};
 
 /// All of a record's value; nothing may be left over.
 fn read<T>(
@@ -238,65 +235,8 @@ impl Record for record::Account {
     }
 }
 
-/// Short, because it is the record that changes most: one account with one
-/// instrument and one bank is hashed as one block.
-impl Record for record::Balances {
-    fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-        let balances = ledger.balances_at(self.0)?;
-        writer.u8(BALANCES_FORMAT);
-        writer.short_count(balances.holdings.len());
-        for (instrument, holding) in &balances.holdings {
-            writer.raw(&instrument.to_bytes());
-            writer.shorts(positions(holding).map(|position| position.0));
-        }
-        writer.short_count(balances.cash.len());
-        for (bank, balance) in &balances.cash {
-            writer.u16(bank.0);
-            writer.shorts([balance.available.0, balance.pending_out.0]);
-        }
-        Some(())
-    }
-
-    fn load(self, ledger: &mut Ledger, value: &[u8], hash: &[u8; 32]) -> Result<(), Problem> {
-        let all = ledger.balances.open(&Marked::NOTHING);
-        let balances = place(self.0).and_then(|at| all.get_mut(at));
-        let balances = balances.ok_or("its account is missing")?;
-        *balances = Balances { summed: *hash, ..read_balances(value)? };
-        Ok(())
-    }
-
-    fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
-        (1..=ledger.account_count()).map(|number| Self(AccountId(number)))
-    }
-
-    fn expected_bytes(self, _: &Ledger) -> usize {
-        USUAL_BYTES / 2
-    }
-}
-
-fn read_balances(value: &[u8]) -> Result<Balances, Problem> {
-    let mut reader = Reader::record(value, BALANCES_FORMAT)?;
-    let mut holdings: SmallVec<[_; 1]> = SmallVec::new();
-    for _ in 0..reader.short()?.cast_unsigned() {
-        holdings.push((reader.instrument()?, holding_of(Reader::short, &mut reader)?));
-    }
-    let mut cash: SmallVec<[_; 1]> = SmallVec::new();
-    for _ in 0..reader.short()?.cast_unsigned() {
-        let bank = BankId(reader.u16()?);
-        let (available, pending_out) = (Fen(reader.short()?), Fen(reader.short()?));
-        cash.push((bank, CashBalance { available, pending_out }));
-    }
-    reader.finish()?;
-    let ascending = holdings.is_sorted_by(|a: &(InstrumentCode, _), b| a.0 < b.0)
-        && cash.is_sorted_by(|a: &(BankId, _), b| a.0 < b.0);
-    if !ascending {
-        return Err("balances are out of order".to_owned());
-    }
-    Ok(Balances { holdings, cash, summed: [0; 32] })
-}
-
 /// In the order in which they are written.
-fn positions(holding: &Holding) -> [Quantity; 6] {
+pub(crate) fn positions(holding: &Holding) -> [Quantity; 6] {
     let Holding { registered, trading, pending_in, pledged, frozen, pending_out } = *holding;
     [registered, trading, pending_in, pledged, frozen, pending_out]
 }
@@ -309,7 +249,7 @@ pub(super) fn read_holding(reader: &mut Reader<'_>) -> Result<Holding, Problem> 
     holding_of(Reader::i64, reader)
 }
 
-fn holding_of<'a>(
+pub(crate) fn holding_of<'a>(
     number: impl Fn(&mut Reader<'a>) -> Result<i64, Problem>,
     reader: &mut Reader<'a>,
 ) -> Result<Holding, Problem> {

@@ -22,6 +22,7 @@ pub use kinds::is_dense;
 pub(crate) use kinds::{RecordKey, record};
 pub use load::Loader;
 pub(crate) use load::corrupt_day;
+pub(crate) use master_data::{holding_of, positions};
 pub(crate) use rows::Part;
 pub(crate) use seal::Digests;
 pub use seal::Sealed;

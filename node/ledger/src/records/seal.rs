@@ -16,6 +16,8 @@ use crate::types::AccountId;
 pub(crate) struct Digests {
     /// Records changed since the last seal; their old hashes are out of the sums.
     dirty: DirtySet,
+    /// The same of balances, which know themselves whether they are.
+    dirty_balances: Vec<AccountId>,
     /// Records sealed since changes were last taken.
     changed: DirtySet,
     /// Room for one record's bytes.
@@ -51,10 +53,15 @@ impl RecordKey {
     /// The hash that the record has in a digest, computed in `scratch`.
     fn hash_with(self, ledger: &Ledger, scratch: &mut Writer) -> Option<[u8; 32]> {
         scratch.clear();
-        scratch.u32(self.length());
-        self.write(scratch);
-        self.write_value(ledger, scratch)?;
+        self.write_hashed(ledger, scratch)?;
         Some(hash_of(scratch.as_slice()))
+    }
+
+    /// Appends what its hash is made of.
+    fn write_hashed(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
+        writer.u32(self.length());
+        self.write(writer);
+        self.write_value(ledger, writer)
     }
 }
 
@@ -76,8 +83,7 @@ impl Ledger {
         Sealed { state_digest: self.state_digest(), answers_digest: self.answers_digest() }
     }
 
-    /// Records sealed since changes were last taken; among more than 65,536, up
-    /// to twice as many as there are.
+    /// Records sealed since changes were last taken.
     #[must_use]
     pub fn changed_records(&self) -> usize {
         self.digests.changed.len()
@@ -145,49 +151,69 @@ impl Ledger {
 
     /// Balances know their own hash: they are the records that change most.
     fn mark_balances_dirty(&mut self, id: AccountId) {
+        let days = self.days_opened();
         let all = self.balances.open(&Marked::NOTHING);
         if let Some(balances) = place(id).and_then(|at| all.get_mut(at)) {
             if balances.summed == [0; 32] {
                 return;
             }
             let old = std::mem::take(&mut balances.summed);
-            self.totals.subtract(&balances.holdings);
+            self.totals.subtract(balances.on(days));
             self.digests.sums.state.subtract(&old);
         }
-        self.digests.dirty.insert(record::Balances(id).into());
+        self.digests.dirty_balances.push(id);
     }
 
     /// Whether all balances are in the sums.
     pub(crate) fn is_sealed(&self) -> bool {
-        self.digests.dirty.balances() == 0
+        self.digests.dirty_balances.is_empty()
     }
 
-    /// Brings balances into the sums before so many of them are dirty that
-    /// the first ones have left the cache. Nobody can tell.
+    /// Brings balances into the sums before the first ones have left the cache. Among few
+    /// accounts that can wait, and spares the hashes of those that change again. Nobody can tell.
     pub(crate) fn seal_many_balances(&mut self) {
-        const MANY: usize = 4_096;
-        if self.digests.dirty.balances() >= MANY {
+        const FEW_ACCOUNTS: usize = 32_768;
+        let many = if self.balances.len() <= FEW_ACCOUNTS { 4_096 } else { 2 * READ_AHEAD };
+        if self.digests.dirty_balances.len() >= many {
             self.seal_balances();
         }
     }
 
     fn seal_balances(&mut self) {
-        let dirty = self.digests.dirty.take_balances();
+        let mut dirty = std::mem::take(&mut self.digests.dirty_balances);
         // The last ones first: they are still near.
+        let mut ahead = dirty.rchunks(READ_AHEAD).skip(1);
         for few in dirty.rchunks(READ_AHEAD) {
-            self.read_ahead(few.iter().copied());
-            for id in few {
-                let record = record::Balances(*id).into();
-                let Some(hash) = self.hash(record) else { continue };
-                self.digests.sums.state.add(&hash);
-                let all = self.balances.open(&Marked::NOTHING);
-                if let Some(balances) = place(*id).and_then(|at| all.get_mut(at)) {
-                    balances.summed = hash;
-                    self.totals.add(&balances.holdings);
-                }
-                self.digests.changed.insert(record);
-            }
+            ahead.next().into_iter().flatten().for_each(|id| self.read_ahead(*id));
+            self.seal_few_balances(few);
         }
+        dirty.clear();
+        dirty.shrink_to(4_096);
+        self.digests.dirty_balances = dirty;
+    }
+
+    /// All are written before the first is hashed: the processor then works on several at once.
+    fn seal_few_balances(&mut self, few: &[AccountId]) {
+        let mut scratch = std::mem::take(&mut self.digests.scratch);
+        scratch.clear();
+        let mut places = [None; READ_AHEAD];
+        for (id, bytes) in few.iter().zip(&mut places) {
+            let start = scratch.as_slice().len();
+            let written = RecordKey::from(record::Balances(*id)).write_hashed(self, &mut scratch);
+            *bytes = written.map(|()| (start, scratch.as_slice().len()));
+        }
+        let days = self.days_opened();
+        let all = self.balances.open(&Marked::NOTHING);
+        for (id, bytes) in few.iter().zip(places) {
+            let bytes = bytes.and_then(|(start, end)| scratch.as_slice().get(start..end));
+            let balances = place(*id).and_then(|at| all.get_mut(at));
+            let Some((balances, bytes)) = balances.zip(bytes) else { continue };
+            balances.summed = hash_of(bytes);
+            self.digests.sums.state.add(&balances.summed);
+            self.totals.add(balances.on(days));
+            self.digests.changed.insert(record::Balances(*id).into());
+        }
+        self.digests.scratch = scratch;
     }
 
     fn hash(&mut self, record: RecordKey) -> Option<[u8; 32]> {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use prefetch_index::prefetch_index;
+
 use crate::account::place;
 use crate::amount::format_yuan;
 use crate::formats::{CashLine, ClearingHasher, GoodsLine};
@@ -100,18 +102,20 @@ impl NetsByAccount {
             more_goods: BTreeMap::new(),
             more_cash: BTreeMap::new(),
         };
-        for first in (0..day.trades.slots.len()).step_by(READ_AHEAD / 2) {
-            let few = day.counted_trades_in(first..first.saturating_add(READ_AHEAD / 2));
-            nets.read_ahead(few.clone().flat_map(|trade| [trade.buyer, trade.seller]));
-            few.for_each(|trade| nets.add_trade(trade));
+        let mut ahead = day.counted_trades().skip(READ_AHEAD / 2);
+        for (_, trade) in day.counted_trades() {
+            if let Some((_, next)) = ahead.next() {
+                nets.read_ahead(next.buyer);
+                nets.read_ahead(next.seller);
+            }
+            nets.add_trade(trade);
         }
         nets
     }
 
     /// As [`Ledger::read_ahead`].
-    fn read_ahead(&self, accounts: impl Iterator<Item = AccountId>) {
-        let goods = |id| place(id).and_then(|at| self.first.get(at)).map_or(0, |nets| nets.goods);
-        std::hint::black_box(accounts.map(goods).fold(0, |all, one| all ^ one));
+    fn read_ahead(&self, account: AccountId) {
+        prefetch_index(&self.first, place(account).unwrap_or_default());
     }
 
     fn add_trade(&mut self, trade: &Trade) {

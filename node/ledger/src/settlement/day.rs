@@ -1,7 +1,7 @@
 //! What the ledger knows of one settlement day.
 
 use std::collections::BTreeMap;
-use std::ops::{Deref, Range};
+use std::ops::Deref;
 
 use crate::digest::HashSum;
 use crate::ledger::Ledger;
@@ -204,15 +204,6 @@ impl Day {
             .enumerate()
             .filter(|(_, slot)| slot.status != TradeStatus::Voided)
             .map(|(place, slot)| (place_number(place), &slot.trade))
-    }
-
-    /// Those of them that have these places.
-    pub(crate) fn counted_trades_in(
-        &self,
-        places: Range<usize>,
-    ) -> impl Iterator<Item = &Trade> + Clone {
-        let slots = self.trades.slots.range(places);
-        slots.filter(|slot| slot.status != TradeStatus::Voided).map(|slot| &slot.trade)
     }
 
     pub(crate) fn record_at(&self, place: u32) -> Option<TradeRecord> {

@@ -84,25 +84,23 @@ impl Ledger {
         let mut slots = std::mem::take(&mut trades.slots);
         let (mut delivered_now, mut held_now) = (0_u64, 0_u64);
         let mut results = Vec::with_capacity(places.len());
-        for first in places.clone().step_by(READ_AHEAD / 2) {
-            let few = first..first.saturating_add(READ_AHEAD / 2).min(places.end);
-            let parties = |slot: &Slot| [slot.trade.seller, slot.trade.buyer];
-            self.read_ahead(slots.range(few.clone()).flat_map(parties));
-            for place in few {
-                let Some(slot) = slots.get_mut(place) else { break };
-                #[cfg(feature = "planted")]
-                if crate::planted::is(crate::planted::Bug::DeliveredTwice) && place == places.start
-                {
-                    slot.status = TradeStatus::Accepted;
-                }
-                if slot.status == TradeStatus::Accepted {
-                    slot.status = self.try_delivery(&slot.trade);
-                    let delivered = slot.status == TradeStatus::Delivered;
-                    let counter = if delivered { &mut delivered_now } else { &mut held_now };
-                    *counter = counter.saturating_add(1);
-                }
-                results.push(TradeResult { number: slot.trade.number, status: slot.status });
+        for place in places.clone() {
+            if let Some(Slot { trade, .. }) = slots.get(place.saturating_add(READ_AHEAD / 2)) {
+                self.read_ahead(trade.seller);
+                self.read_ahead(trade.buyer);
             }
+            let Some(slot) = slots.get_mut(place) else { break };
+            #[cfg(feature = "planted")]
+            if crate::planted::is(crate::planted::Bug::DeliveredTwice) && place == places.start {
+                slot.status = TradeStatus::Accepted;
+            }
+            if slot.status == TradeStatus::Accepted {
+                slot.status = self.try_delivery(&slot.trade);
+                let delivered = slot.status == TradeStatus::Delivered;
+                let counter = if delivered { &mut delivered_now } else { &mut held_now };
+                *counter = counter.saturating_add(1);
+            }
+            results.push(TradeResult { number: slot.trade.number, status: slot.status });
             self.seal_many_balances();
         }
         if let Some(trades) = self.trades_mut(date, None, 0..0) {
@@ -239,7 +237,7 @@ impl Ledger {
             buyer.set_cash(trade.buyer_bank, legs.buyer_cash);
         }
         if legs.first_pending_in {
-            self.pending_in.push(trade.buyer);
+            self.note_pending_in(trade.buyer);
         }
         if let Some((paying, receiving)) = legs.interbank {
             for (bank, interbank) in [(trade.buyer_bank, paying), (trade.seller_bank, receiving)] {

@@ -11,7 +11,7 @@ use crate::settlement::day::{DayHead, state_name};
 use crate::settlement::limits::{HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS};
 use crate::settlement::price::PriceLine;
 use crate::span;
-use crate::types::{Date, DayState, Price, Quantity};
+use crate::types::{Date, DayState, Price};
 
 impl Ledger {
     pub(crate) fn set_holidays(&mut self, dates: &[Date]) -> Result<Receipt, Rejection> {
@@ -95,19 +95,5 @@ impl Ledger {
         let numbers = first.yyyymmdd()..=to.yyyymmdd();
         let mut dates = numbers.filter_map(Date::from_yyyymmdd);
         dates.find(|date| self.is_trading_day(*date) && !self.days.contains_key(date))
-    }
-
-    /// What was bought on an earlier day may be sold from now on.
-    fn release_pending_in(&mut self) {
-        for id in std::mem::take(&mut self.pending_in) {
-            let Some(balances) = self.balances_mut(id) else { continue };
-            for (_, holding) in &mut balances.holdings {
-                // Cannot overflow: all positions together are at most what was issued.
-                let Some(trading) = holding.trading.checked_add(holding.pending_in) else {
-                    continue;
-                };
-                (holding.trading, holding.pending_in) = (trading, Quantity(0));
-            }
-        }
     }
 }

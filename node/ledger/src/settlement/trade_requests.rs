@@ -45,11 +45,12 @@ impl Ledger {
         for few in all.requests.chunks(TOGETHER) {
             let mut keys = [RequestKey::default(); TOGETHER];
             for (key, asked) in keys.iter_mut().zip(few) {
+                self.read_ahead(asked.trade.seller);
+                self.read_ahead(asked.trade.buyer);
                 *key = RequestKey::of(asked.actor, asked.request_id);
             }
             let known = keys.iter().take(few.len()).map(|key| self.answers.by_request.get(*key));
             std::hint::black_box(known.flatten().count());
-            self.read_ahead(few.iter().flat_map(|asked| [asked.trade.seller, asked.trade.buyer]));
             for (key, asked) in keys.into_iter().zip(few) {
                 asked.write_into(&mut entry);
                 answers.push(self.apply_keyed(&entry, Some(key)));

@@ -3,6 +3,7 @@
 
 mod accounts;
 mod cities;
+mod fewer_records;
 mod market;
 mod money;
 mod real_market;
