@@ -1,7 +1,8 @@
 //! One trade.
 
 use registry_ledger::{
-    InstrumentCode, LedgerTime, Price, Rejection, Trade, TradeKind, TradeNumber, amount,
+    AccountId, BankId, InstrumentCode, LedgerTime, Price, Quantity, Rejection, Trade, TradeKind,
+    TradeNumber, amount,
 };
 use registry_proto::registry;
 
@@ -86,16 +87,18 @@ impl<'a> CanonicalTrades<'a> {
     #[inline]
     pub(super) fn read(&mut self, mut bytes: &'a [u8]) -> Option<Trade> {
         let bytes = &mut bytes;
-        let bank = |id| fields::bank(u32::try_from(id).ok()?, "").ok();
+        // A plain number is above 0.
+        let account = |id| u32::try_from(id).ok().map(AccountId);
+        let bank = |id| u16::try_from(id).ok().map(BankId);
         let trade = Trade {
             number: TradeNumber(plain_number(1, bytes)?),
             kind: kind(i32::try_from(plain_number(2, bytes)?).ok()?).ok()?,
             instrument: self.instrument(plain_bytes(3, bytes)?)?,
-            buyer: fields::account(plain_number(4, bytes)?, "").ok()?,
-            seller: fields::account(plain_number(5, bytes)?, "").ok()?,
+            buyer: account(plain_number(4, bytes)?)?,
+            seller: account(plain_number(5, bytes)?)?,
             buyer_bank: bank(plain_number(6, bytes)?)?,
             seller_bank: bank(plain_number(7, bytes)?)?,
-            quantity: fields::quantity(plain_number(8, bytes)?.cast_signed(), "").ok()?,
+            quantity: Quantity(plain_number(8, bytes)?.cast_signed()),
             price: canonical_price(plain_bytes(9, bytes)?)?,
             traded_at: LedgerTime(plain_number(10, bytes)?.cast_signed()),
         };

@@ -69,11 +69,10 @@ fn shown(error: impl Display) -> String {
 
 /// The number of the field that comes next, if it stands there as encoders write it:
 /// not 0, which is left out, and as short as it can be.
-#[inline]
+#[inline(always)]
 pub(crate) fn plain_number(tag: u8, bytes: &mut &[u8]) -> Option<u64> {
     const VARINT: u8 = 0;
-    let rest = bytes.strip_prefix(&[tag << 3 | VARINT])?;
-    let (number, rest) = shortest(rest)?;
+    let (number, rest) = shortest(behind(&[tag << 3 | VARINT], bytes)?)?;
     *bytes = rest;
     Some(number)
 }
@@ -85,23 +84,34 @@ pub(crate) fn plain_text<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a str> {
 }
 
 /// The same of bytes or a message, with something in it.
-#[inline]
+#[inline(always)]
 pub(crate) fn plain_bytes<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     const DELIMITED: u8 = 2;
     plain_bytes_behind(&[tag << 3 | DELIMITED], bytes)
 }
 
 /// The same of a field that begins with these bytes: fields above 15 have two.
-#[inline]
-pub(crate) fn plain_bytes_behind<'a>(key: &[u8], bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
-    let (length, rest) = shortest(bytes.strip_prefix(key)?)?;
+#[inline(always)]
+pub(crate) fn plain_bytes_behind<'a, const N: usize>(
+    key: &[u8; N],
+    bytes: &mut &'a [u8],
+) -> Option<&'a [u8]> {
+    let (length, rest) = shortest(behind(key, bytes)?)?;
     let (taken, rest) = rest.split_at_checked(usize::try_from(length).ok()?)?;
     *bytes = rest;
     Some(taken)
 }
 
-/// A number above 0 and below 2^63 off the front, in the fewest bytes.
-#[inline]
+/// Without the call that comparing slices is.
+#[inline(always)]
+fn behind<'a, const N: usize>(key: &[u8; N], bytes: &'a [u8]) -> Option<&'a [u8]> {
+    let (first, rest) = bytes.split_first_chunk()?;
+    (first == key).then_some(rest)
+}
+
+/// A number above 0 and below 2^63 off the front, in the fewest bytes. Where it stands in each
+/// caller, the processor learns how long each field is.
+#[inline(always)]
 fn shortest(bytes: &[u8]) -> Option<(u64, &[u8])> {
     const MOST: usize = 9;
     // Most of them.

@@ -39,6 +39,11 @@ pub(super) fn steps(
     let (mut page, mut next_page) = (Vec::new(), Vec::new());
     let mut slots = Vec::new();
     for (key, value) in changes.iter() {
+        // Nearly all of a large write.
+        if let Some(value) = value.filter(|_| lies_in(key, &page)) {
+            push_slot(&mut slots, key, value)?;
+            continue;
+        }
         let dense = is_dense(key);
         set_page_key(&mut next_page, if dense { key } else { &[] });
         if next_page != page {
@@ -133,6 +138,15 @@ fn push_slot(slots: &mut Vec<u8>, key: &[u8], value: &[u8]) -> Result<(), Storag
     slots.extend_from_slice(&length.to_be_bytes());
     slots.extend_from_slice(value);
     Ok(())
+}
+
+/// Whether a record belongs to the page with this key.
+fn lies_in(key: &[u8], page: &[u8]) -> bool {
+    let both = key.split_last_chunk().zip(page.split_last_chunk());
+    both.is_some_and(|((prefix, number), (of_page, page))| {
+        u32::from_be_bytes(*number) / SLOTS == u32::from_be_bytes(*page)
+            && prefix.iter().eq(of_page)
+    })
 }
 
 /// Key of the page that a dense record lies in; nothing for no record.
