@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
+use registry_proto::registry::SettleTradeRequest;
 use rustls::client::Resumption;
 use tonic::codegen::http::Uri;
 use tonic::metadata::{Ascii, MetadataValue};
@@ -12,7 +13,8 @@ use tonic::transport::{Channel, Endpoint};
 use crate::error::ClientError;
 use crate::hedge::Hanging;
 use crate::identity::{Credentials, Identity};
-use crate::settle::TradeStreams;
+use crate::shared_stream::SharedStreams;
+use crate::verify::Verifications;
 use registry_core::dial::{Dialler, NodeConnector};
 
 /// Name that every node's certificate on the client port carries.
@@ -119,7 +121,8 @@ struct Shared {
     hanging: Hanging,
     leader: AtomicUsize,
     reader: AtomicUsize,
-    trade_streams: TradeStreams,
+    trade_streams: SharedStreams<SettleTradeRequest>,
+    verifications: Verifications,
     /// Latest recovery epoch that an answer named.
     recovery_epoch: AtomicU64,
     /// Given, or as the first answer named it.
@@ -157,7 +160,8 @@ impl Connector {
             nodes: RwLock::new(Vec::new()),
             hanging: Hanging::default(),
             leader: AtomicUsize::new(0),
-            trade_streams: TradeStreams::default(),
+            trade_streams: SharedStreams::default(),
+            verifications: Verifications::default(),
             reader: AtomicUsize::new(0),
             recovery_epoch: AtomicU64::new(0),
             cluster_id: OnceLock::new(),
@@ -233,6 +237,7 @@ impl Connector {
             node.channel = self.shared.open(&node.address)?.channel;
         }
         self.shared.trade_streams.forget();
+        self.shared.verifications.streams.forget();
         Ok(())
     }
 
@@ -298,8 +303,12 @@ impl Connector {
         &self.shared.hanging
     }
 
-    pub(crate) fn trade_streams(&self) -> &TradeStreams {
+    pub(crate) fn trade_streams(&self) -> &SharedStreams<SettleTradeRequest> {
         &self.shared.trade_streams
+    }
+
+    pub(crate) fn verifications(&self) -> &Verifications {
+        &self.shared.verifications
     }
 
     pub(crate) fn call_timeout(&self) -> Duration {

@@ -94,6 +94,7 @@ pub mod sealed_override;
 mod settle;
 #[cfg(test)]
 mod settle_tests;
+mod shared_stream;
 #[cfg(test)]
 mod silent;
 mod statement;

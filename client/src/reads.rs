@@ -96,8 +96,6 @@ impl ReadClient {
     }
 
     read_calls! { PledgeServiceClient:
-        /// What a pledge is and is worth now.
-        verify_pledge(VerifyPledgeRequest) -> VerifyPledgeReply;
         /// One page of pledges.
         list_pledges(ListPledgesRequest) -> ListPledgesReply;
         /// One page of the pledges with a filing reference.
@@ -196,6 +194,17 @@ impl ReadClient {
     ) -> Result<WatchReport, ClientError> {
         let watched = Watched::Events(filter);
         Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
+    }
+
+    /// What a pledge is and is worth now. Many calls that are under way together share a stream.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] but `Unknown`.
+    pub fn verify_pledge(
+        &self,
+        request: VerifyPledgeRequest,
+    ) -> futures::future::BoxFuture<'_, Result<VerifyPledgeReply, ClientError>> {
+        Box::pin(verify::verify_pledge(&self.connector, request))
     }
 
     /// Verifies many pledges over one stream: one outcome per number, in their

@@ -1,14 +1,70 @@
-//! Many verifications over one stream: pipelined, answered in the order in which
+//! Verifications of pledges. Many go over one stream: pipelined, answered in the order in which
 //! they were asked, and retried at another node when the stream breaks.
 
+use futures::future::BoxFuture;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::verify_pledges_reply::Outcome;
-use registry_proto::registry::{Consistency, VerifyPledgeRequest, VerifyPledgesReply};
-use tonic::Status;
+use registry_proto::registry::{
+    Consistency, VerifyPledgeReply, VerifyPledgeRequest, VerifyPledgesReply,
+};
+use tokio::sync::Semaphore;
+use tonic::{Request, Status};
 
 use crate::connect::{Connector, Route};
 use crate::error::ClientError;
 use crate::leader::{Attempt, Attempts, Call};
+use crate::shared_stream::{Opened, Question, Requests, SharedStreams, empty, refused};
+use crate::ticket::Way;
+
+/// Verifications of one connector that are calls of their own at a time; further ones share a
+/// stream, where each costs a tenth.
+const CALLS: usize = 4;
+
+/// How the single verifications of a connector travel.
+#[derive(Debug)]
+pub(crate) struct Verifications {
+    calls: Semaphore,
+    pub(crate) streams: SharedStreams<VerifyPledgeRequest>,
+}
+
+impl Default for Verifications {
+    fn default() -> Self {
+        Self { calls: Semaphore::new(CALLS), streams: SharedStreams::default() }
+    }
+}
+
+pub(crate) async fn verify_pledge(
+    connector: &Connector,
+    request: VerifyPledgeRequest,
+) -> Result<VerifyPledgeReply, ClientError> {
+    let Verifications { calls, streams } = connector.verifications();
+    let (call, place) = (Call::read("verify_pledge"), calls.try_acquire());
+    // Who accepts an old answer must not stand behind those who wait for a quorum.
+    if place.is_err() && request.consistency() != Consistency::StaleOk {
+        return connector.call(call, Route::Any, |attempt| streams.ask(attempt, request)).await;
+    }
+    let send = |attempt: Attempt| {
+        let message = attempt.message(request);
+        async move { PledgeServiceClient::new(attempt.channel).verify_pledge(message).await }
+    };
+    connector.call(call, Route::Any, send).await
+}
+
+impl Question for VerifyPledgeRequest {
+    type Item = VerifyPledgesReply;
+    type Reply = VerifyPledgeReply;
+
+    fn open(way: Way, requests: Request<Requests<Self>>) -> BoxFuture<'static, Opened<Self>> {
+        Box::pin(async { PledgeServiceClient::new(way).verify_pledges(requests).await })
+    }
+
+    fn reply(item: VerifyPledgesReply) -> Result<VerifyPledgeReply, Status> {
+        match item.outcome.ok_or_else(empty)? {
+            Outcome::Verified(verified) => Ok(verified),
+            Outcome::Refused(refusal) => Err(refused(refusal)),
+        }
+    }
+}
 
 /// Verifies pledges; one outcome per number, in their order.
 pub(crate) async fn verify_pledges(

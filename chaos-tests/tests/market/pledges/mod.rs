@@ -2,6 +2,7 @@
 //! races for the same tonnes, streams that miss nothing, and a city cut off that
 //! says so.
 
+mod crowd;
 mod executed;
 mod paid;
 mod refused;
