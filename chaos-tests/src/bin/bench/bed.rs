@@ -14,7 +14,7 @@ use registry_chaos_tests::cluster::{
 use registry_chaos_tests::wait::eventually;
 use registry_client::{ExchangeClient, RegistryClient, TwoOfficers};
 
-use crate::measure::{Mark, Used};
+use crate::measure::{Mark, Used, rounded};
 
 /// Clearing a day of millions of trades takes longer than an ordinary call.
 const CALL_TIMEOUT: Duration = Duration::from_secs(180);
@@ -23,6 +23,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// At rest all nodes together take less than this between two looks: their
 /// heartbeats alone.
 const REST_US: u64 = 100_000;
+/// By then a node has noticed that it is at rest, and given back what it does not need.
+const GIVEN_BACK: Duration = Duration::from_secs(15);
 const REST_LOOK: Duration = Duration::from_millis(500);
 const REST_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -144,6 +146,17 @@ impl Bed {
         });
         // A node that never rests shows in the figures.
         let _ = resting.await;
+    }
+
+    /// Resident set of each node once it has given back what work took.
+    pub(crate) async fn rss_at_rest_mib(&self) -> Vec<f64> {
+        self.rest().await;
+        tokio::time::sleep(GIVEN_BACK).await;
+        self.rss_mib()
+    }
+
+    pub(crate) fn rss_mib(&self) -> Vec<f64> {
+        self.cluster.usage().values().map(|usage| rounded(usage.rss_kib as f64 / 1024.0)).collect()
     }
 
     /// Greatest resident set of each node so far, by name.

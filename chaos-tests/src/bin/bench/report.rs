@@ -271,6 +271,12 @@ fn day(national: &National) -> Table {
             [&restart.target.target, restart.target.met_in_words()],
         );
     }
+    let (open_ms, target) = (national.next_day_open_ms, &national.next_day_target);
+    let met = [&target.target, target.met_in_words()];
+    row("the next day opened", open_ms / 1e3, 0.0, format!("{open_ms:.1} ms"), met);
+    if let Some(mib) = national.mib_per_million_accounts {
+        table.add_row(["a million accounts, MiB", "", "", &format!("{mib:.0}")]);
+    }
     let memory = &national.memory_target;
     let nodes: Vec<String> =
         national.peak_rss_mib.iter().map(|(node, mib)| format!("{node} {mib:.0}")).collect();

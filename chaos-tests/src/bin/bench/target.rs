@@ -7,7 +7,8 @@ use serde::Serialize;
 use crate::bed::Place;
 
 /// A cost that grows less than this with a thousand times the work is flat.
-const GROWTH: f64 = 1.5;
+const GROWTH: f64 = 1.4;
+const OPENING_MS: f64 = 20.0;
 const NATIONAL_DAY_S: f64 = 180.0;
 const NODE_MIB: f64 = 2_048.0;
 const RESTART_S: f64 = 15.0;
@@ -107,6 +108,11 @@ pub(crate) fn national_memory(greatest_mib: f64) -> Target {
     Target::new("<= 2,048 MiB", greatest_mib <= NODE_MIB)
 }
 
+/// Of opening the day after it.
+pub(crate) fn opening(ms: f64) -> Target {
+    Target::new("< 20 ms", ms < OPENING_MS)
+}
+
 /// Of the memory that a year of days takes beyond that of one.
 pub(crate) fn year(more_mib: f64) -> Target {
     Target::new("< 50 MiB", more_mib < YEAR_MIB)
@@ -134,5 +140,5 @@ pub(crate) fn restart(ready_s: f64) -> Target {
 
 /// Of a cost that should not depend on how much there is already.
 pub(crate) fn growth(ratio: f64) -> Target {
-    Target::new("< 1.5x", ratio < GROWTH)
+    Target::new("<= 1.4x", ratio <= GROWTH)
 }

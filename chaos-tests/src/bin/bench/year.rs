@@ -5,7 +5,7 @@
 //! Smaller buffers made chunks 10 % slower, single trades 13 %.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use anyhow::Context as _;
 use comfy_table::Table;
@@ -28,9 +28,6 @@ const DAY_TRADES: u64 = 20_000;
 const FIRMS: u64 = 4_000;
 /// The first is a Thursday.
 const FROM: u32 = 20_211_216;
-/// By then a node has noticed that it is at rest, and given back what it does not need.
-const GIVEN_BACK: Duration = Duration::from_secs(15);
-const MIB: f64 = 1024.0;
 
 /// What a year left.
 #[derive(Clone, Debug, Serialize)]
@@ -113,11 +110,7 @@ fn trading_days() -> impl Iterator<Item = Date> {
 }
 
 async fn look(bed: &Bed, after: &str) -> anyhow::Result<Look> {
-    bed.rest().await;
-    tokio::time::sleep(GIVEN_BACK).await;
-    let usage = bed.cluster.usage();
-    let rss_mib: Vec<f64> =
-        usage.values().map(|usage| rounded(usage.rss_kib as f64 / MIB)).collect();
+    let rss_mib = bed.rss_at_rest_mib().await;
     say(&format!("  after {after}: {} MiB", listed(&rss_mib)))?;
     Ok(Look { after: after.to_owned(), rss_mib })
 }

@@ -20,13 +20,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use anyhow::Context as _;
 use registry_chaos_tests::day::DaySums;
-use registry_chaos_tests::market::Market;
+use registry_chaos_tests::market::{Market, open_day};
 use serde::Serialize;
 
 use crate::bed::{Bed, NO_DISTANCE};
 use crate::day::{self, DATE, Part, SettledDay};
-use crate::measure::{Taken, each_us, percentile_ms, rounded};
+use crate::measure::{Taken, each_us, median, percentile_ms, rounded};
 use crate::report::{grouped, say};
 use crate::size::{CASH_FEN_EACH, TONNES_EACH};
 use crate::stream::CHUNK_TRADES;
@@ -35,6 +36,7 @@ use crate::target::{self, Target};
 pub(crate) use growth::Growth;
 pub(crate) use restart::Restart;
 
+const NEXT_DATE: &str = "2021-12-17";
 const ACCOUNTS: f64 = 3_800_000.0;
 const TRADES: f64 = 5_200_000.0;
 /// Accounts of the market that growth is measured from.
@@ -57,6 +59,8 @@ pub(crate) struct National {
     pub(crate) load_s: f64,
     pub(crate) accounts_per_s: f64,
     pub(crate) load_cpu_us_per_account: f64,
+    /// What they add to the memory of a node at rest; not measured in a run too small to tell.
+    pub(crate) mib_per_million_accounts: Option<f64>,
     /// The exchange's own sums and hashes; no part of the day.
     pub(crate) exchange_sums_s: f64,
     pub(crate) steps: Vec<Step>,
@@ -81,6 +85,9 @@ pub(crate) struct National {
     /// Elections since the cluster was formed; 0 when no load was too much.
     pub(crate) elections: u64,
     pub(crate) restarts: Vec<Restart>,
+    /// From asking to the answer; what was bought may be sold then.
+    pub(crate) next_day_open_ms: f64,
+    pub(crate) next_day_target: Target,
 }
 
 /// One step of the day.
@@ -107,9 +114,20 @@ pub(crate) async fn run(
     small.bed.stop().await?;
 
     let mut national = Day::begin(out, "national-day", accounts).await?;
+    let mib_per_million_accounts =
+        if smoke { None } else { Some(national.mib_per_million_accounts().await) };
     let (day, exchange_sums) = Box::pin(national.settle(trades, part_trades)).await?;
-    let mut report = national.report(scale, &day, exchange_sums).await?;
-    report.restarts = Box::pin(restart::both(&mut national.bed)).await?;
+    let report = national.report(scale, &day, exchange_sums).await?;
+    let restarts = Box::pin(restart::both(&mut national.bed)).await?;
+    let next_day_open_ms = national.open_next_day_ms().await?;
+    let next_day_target = target::opening(next_day_open_ms);
+    let mut report = National {
+        mib_per_million_accounts,
+        restarts,
+        next_day_open_ms,
+        next_day_target,
+        ..report
+    };
     national.bed.stop().await?;
 
     let mut growth = growth::lines(&day, &between_few, few, accounts);
@@ -127,6 +145,8 @@ struct Day {
     bed: Bed,
     market: Market,
     loading: Taken,
+    /// Of a node before the books.
+    empty_mib: f64,
     /// When the cluster was formed.
     term: u64,
 }
@@ -135,6 +155,7 @@ impl Day {
     async fn begin(out: &Path, name: &str, accounts: u64) -> anyhow::Result<Self> {
         let bed = Bed::start(out, name, NO_DISTANCE).await?;
         let term = bed.cluster.leader().await?.term;
+        let empty_mib = median(&mut bed.rss_mib());
         let began = bed.mark();
         let officers = bed.officers()?;
         let loading = Market::take_over(&officers, accounts, TONNES_EACH, CASH_FEN_EACH);
@@ -148,7 +169,19 @@ impl Day {
         bed.cluster.agreed_state(AGREEMENT_TIMEOUT).await?;
         // What is still written behind the answers is no cost of the day.
         bed.rest().await;
-        Ok(Self { bed, market, loading, term })
+        Ok(Self { bed, market, loading, empty_mib, term })
+    }
+
+    async fn mib_per_million_accounts(&self) -> f64 {
+        let more_mib = median(&mut self.bed.rss_at_rest_mib().await) - self.empty_mib;
+        rounded(more_mib * 1e6 / self.market.firms() as f64)
+    }
+
+    async fn open_next_day_ms(&self) -> anyhow::Result<f64> {
+        self.bed.rest().await;
+        let began = Instant::now();
+        self.bed.registry.open_day(open_day(NEXT_DATE)).await.context("opening the next day")?;
+        Ok(rounded(began.elapsed().as_secs_f64() * 1e3))
     }
 
     /// Answers the day and the time of the exchange's own sums before it.
@@ -195,6 +228,7 @@ impl Day {
             load_s: rounded(self.loading.elapsed.as_secs_f64()),
             accounts_per_s: self.loading.per_second(accounts),
             load_cpu_us_per_account: each_us(self.loading.used.nodes_us, accounts),
+            mib_per_million_accounts: None,
             exchange_sums_s: rounded(exchange_sums.as_secs_f64()),
             steps: steps.to_vec(),
             stream_cpu_us_by_part: day.stream_parts.iter().map(Part::cpu_us).collect(),
@@ -213,6 +247,8 @@ impl Day {
             memory_target: target::national_memory(self.bed.greatest_rss_mib()),
             elections: term - self.term,
             restarts: Vec::new(),
+            next_day_open_ms: 0.0,
+            next_day_target: Target::default(),
         })
     }
 }
@@ -220,7 +256,11 @@ impl Day {
 impl National {
     fn judge_nothing(&mut self) {
         let restarts = self.restarts.iter_mut().map(|restart| &mut restart.target);
-        for target in restarts.chain([&mut self.day_target, &mut self.memory_target]) {
+        for target in restarts.chain([
+            &mut self.day_target,
+            &mut self.memory_target,
+            &mut self.next_day_target,
+        ]) {
             target.met = None;
         }
     }
