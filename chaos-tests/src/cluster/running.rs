@@ -17,6 +17,7 @@ use super::plan::{ClusterPlan, PlannedNode};
 use super::process::{Managed, TAIL_HEADING, find_binary, tail};
 use super::procfs::ProcessUsage;
 use super::states::Watcher;
+use crate::beijing;
 use crate::link::{LinkEmulator, routes_between};
 use crate::wait::eventually;
 
@@ -173,6 +174,23 @@ impl Cluster {
             })
         });
         futures::future::try_join_all(stopping).await?;
+        Ok(())
+    }
+
+    /// Stops all nodes and starts them with clocks that show this time. All get one offset, so
+    /// none finds its clock wrong. Certificates go by the machine's own clock, and stay good.
+    ///
+    /// # Errors
+    /// When one does not end, or does not answer in time.
+    pub async fn restart_at(&mut self, time_ms: i64) -> anyhow::Result<()> {
+        self.stop_all().await?;
+        let offset = format!("--clock-offset-ms={}", time_ms - beijing::now().0);
+        for id in self.node_ids() {
+            self.launch_with(id, &[&offset])?;
+        }
+        for id in self.node_ids() {
+            self.answering(id, START_TIMEOUT).await?;
+        }
         Ok(())
     }
 

@@ -9,8 +9,8 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{INSTRUMENT, Market, REFERENCE_PRICE_YUAN, bank_of, opening_ms};
+use registry_chaos_tests::scratch;
 use registry_chaos_tests::year::YearEnd;
-use registry_chaos_tests::{beijing, scratch};
 use registry_client::FirmClient;
 use registry_client::proto::{
     ApplyCarryOverRequest, MoveHoldingRequest, Position, Trade, TradeKind,
@@ -28,7 +28,6 @@ const TRADING_TCO2E: i64 = 25_001;
 /// Firms that never trade: one more than an order takes.
 const MANY: RangeInclusive<u64> = 4..=504;
 const HOUR_MS: i64 = 3_600_000;
-const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn firms_carry_over_what_the_journal_says_they_held_however_many_they_are()
@@ -36,7 +35,7 @@ async fn firms_carry_over_what_the_journal_says_they_held_however_many_they_are(
     let plan = scratch::plan("carry-over", Layout::DualCity, |_| {})?;
     let mut cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
     // Ledger time never goes back, and nothing is stamped before the bootstrap.
-    restart_at(&mut cluster, opening_ms(CUT_OFF)? + 7 * HOUR_MS).await?;
+    cluster.restart_at(opening_ms(CUT_OFF)? + 7 * HOUR_MS).await?;
     cluster.bootstrap().await?;
     Market::take_over(&cluster.officers()?, *MANY.end(), TRADING_TCO2E, 1_000_000_000).await?;
     let mut scene = Scene { year: YearEnd::new(&cluster, 2024, &[HUBEI])?, cluster };
@@ -48,7 +47,7 @@ async fn firms_carry_over_what_the_journal_says_they_held_however_many_they_are(
     traded(&scene).await?;
     let too_early = held_at_the_cut_off(&scene, &file).await?;
     // Within the day for which a proposal lives.
-    restart_at(&mut scene.cluster, opening_ms(DAY_AFTER)?).await?;
+    scene.cluster.restart_at(opening_ms(DAY_AFTER)?).await?;
     scene.cluster.leader().await?;
     limits_fixed(&scene, &file, &too_early).await?;
     carried_over(&scene).await?;
@@ -56,19 +55,6 @@ async fn firms_carry_over_what_the_journal_says_they_held_however_many_they_are(
     limits_of_many_fixed(&scene, &file).await?;
     many_carried_over(&scene).await?;
     scene.audit().await
-}
-
-/// All nodes get one offset, so none finds its clock wrong.
-async fn restart_at(cluster: &mut Cluster, time_ms: i64) -> anyhow::Result<()> {
-    cluster.stop_all().await?;
-    let offset = format!("--clock-offset-ms={}", time_ms - beijing::now().0);
-    for id in cluster.node_ids() {
-        cluster.launch_with(id, &[&offset])?;
-    }
-    for id in cluster.node_ids() {
-        cluster.answering(id, START_TIMEOUT).await?;
-    }
-    Ok(())
 }
 
 fn fix_limits(file: &Path) -> String {

@@ -21,6 +21,7 @@ use registry_chaos_tests::market::Market;
 use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
+use registry_client::RegistryClient;
 use registry_client::probe::Probe;
 use registry_client::proto::{Consistency, GetAccountRequest};
 
@@ -72,6 +73,35 @@ fn lose(cluster: &mut Cluster, city: &str) -> anyhow::Result<Vec<u64>> {
     Ok(nodes)
 }
 
+/// By a node that epoch 1 has left behind.
+async fn even_a_stale_read_is_refused(cluster: &Cluster, id: u64) -> anyhow::Result<()> {
+    let near = RegistryClient::new(cluster.connect_to("registry-officer-1", &[id])?);
+    let stale = GetAccountRequest { account_id: 1, consistency: Consistency::StaleOk.into() };
+    let refused = near.with_timeout(Duration::from_secs(2)).reads().get_account(stale).await;
+    let refused = refused.expect_err("what it knows may be wrong").to_string();
+    assert!(refused.contains("went on in recovery epoch 1 without this node"), "{refused}");
+    Ok(())
+}
+
+/// Verifies the file with one text after the other replaced, and leaves it as it was.
+async fn each_change_is_refused(
+    cluster: &Cluster,
+    verify: [&str; 7],
+    file: &str,
+    changes: &[(&str, &str)],
+    reason: &str,
+) -> anyhow::Result<()> {
+    let before = std::fs::read_to_string(file)?;
+    for (was, now) in changes {
+        let changed = before.replace(was, now);
+        assert_ne!(changed, before, "{was} is not there");
+        std::fs::write(file, changed)?;
+        let refused = cluster.registryctl("operator-1", verify).await.expect_err("it was changed");
+        assert!(refused.to_string().contains(reason), "{was}: {refused}");
+    }
+    Ok(std::fs::write(file, before)?)
+}
+
 /// Anybody can check it; a file that says something else than was signed is refused.
 async fn the_report_is_what_the_survivors_signed(
     cluster: &Cluster,
@@ -83,26 +113,18 @@ async fn the_report_is_what_the_survivors_signed(
     let told: serde_json::Value = serde_json::from_str(&told)?;
     assert_eq!(told["signed_by_nodes"], "21, 22, 23", "{told}");
     assert_eq!(told["approved_by"], "operator/1, operator/2", "{told}");
-    let before = std::fs::read_to_string(report)?;
-    let content: serde_json::Value = serde_json::from_str(&before)?;
+    let content: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(report)?)?;
     let one = content["signed"][0].as_str().unwrap_or_default().to_owned();
     let flipped = match one.ends_with('0') {
         true => format!("{}1", &one[..one.len() - 1]),
         false => format!("{}0", &one[..one.len() - 1]),
     };
-    for (was, now) in [
+    let changes = [
         ("\"lost_city\": \"shanghai\"", "\"lost_city\": \"wuhan\""),
         ("\"recovery_epoch\": 1", "\"recovery_epoch\": 2"),
         (&*one, &*flipped),
-    ] {
-        let changed = before.replace(was, now);
-        assert_ne!(changed, before, "{was} is not there");
-        std::fs::write(report, changed)?;
-        let refused = cluster.registryctl("operator-1", verify).await.expect_err("it was changed");
-        assert!(refused.to_string().contains("REPORT_BROKEN"), "{was}: {refused}");
-    }
-    std::fs::write(report, before)?;
-    Ok(())
+    ];
+    each_change_is_refused(cluster, verify, report, &changes, "REPORT_BROKEN").await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -162,12 +184,7 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
     })
     .await?;
     assert!(status.alarms.iter().any(|alarm| alarm.contains("wipe it")), "{:?}", status.alarms);
-    let near =
-        registry_client::RegistryClient::new(cluster.connect_to("registry-officer-1", &[old])?);
-    let stale = GetAccountRequest { account_id: 1, consistency: Consistency::StaleOk.into() };
-    let refused = near.with_timeout(Duration::from_secs(2)).reads().get_account(stale).await;
-    let refused = refused.expect_err("what it knows may be wrong").to_string();
-    assert!(refused.contains("went on in recovery epoch 1 without this node"), "{refused}");
+    even_a_stale_read_is_refused(&cluster, old).await?;
     let name = cluster.config(old)?.node.name.clone();
     let wipe = async |node: &str, endpoint: &str| {
         let typed = ["failover", "wipe", "--node", node, "--endpoints", endpoint];
@@ -213,20 +230,15 @@ async fn an_override_is_sealed_in_both_cities(cluster: &Cluster, file: &str) -> 
     let told: serde_json::Value = serde_json::from_str(&told)?;
     assert_eq!(told["signed_in"], "shanghai, wuhan", "{told}");
     assert_eq!(told["signed_by_nodes"], "11, 12, 13, 21, 22, 23", "{told}");
-    let before = std::fs::read_to_string(file)?;
-    let content: serde_json::Value = serde_json::from_str(&before)?;
+    let content: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(file)?)?;
     let secret = content["secret"].as_str().unwrap_or_default().to_owned();
-    for (was, now) in [
+    let zeros = "0".repeat(64);
+    let changes = [
         ("\"city\": \"shanghai\"", "\"city\": \"wuhan\""),
         ("\"recovery_epoch\": 0", "\"recovery_epoch\": 1"),
-        (&*secret, &*"0".repeat(64)),
-    ] {
-        std::fs::write(file, before.replace(was, now))?;
-        let refused = cluster.registryctl("operator-1", verify).await.expect_err("changed");
-        assert!(refused.to_string().contains("OVERRIDE_BROKEN"), "{was}: {refused}");
-    }
-    std::fs::write(file, before)?;
-    Ok(())
+        (&*secret, &*zeros),
+    ];
+    each_change_is_refused(cluster, verify, file, &changes, "OVERRIDE_BROKEN").await
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,13 +1,10 @@
 //! Whoever was left behind falls silent and tells the others; a number in a file
 //! supersedes nobody.
 
-use std::time::Duration;
-
 use registry_chaos_tests::link::Command;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::{Consistency, GetAccountRequest};
 
-use super::{DEADLINE, lose, recover, start};
+use super::{DEADLINE, even_a_stale_read_is_refused, lose, recover, start};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_superseded_leader_falls_silent_and_its_followers_learn_why() -> anyhow::Result<()> {
@@ -37,12 +34,7 @@ async fn a_superseded_leader_falls_silent_and_its_followers_learn_why() -> anyho
             Ok(is_superseded.then_some(()))
         });
         cluster.with_logs(noticed.await)?;
-        let near =
-            registry_client::RegistryClient::new(cluster.connect_to("registry-officer-1", &[id])?);
-        let stale = GetAccountRequest { account_id: 1, consistency: Consistency::StaleOk.into() };
-        let refused = near.with_timeout(Duration::from_secs(2)).reads().get_account(stale).await;
-        let refused = refused.expect_err("an abandoned branch").to_string();
-        assert!(refused.contains("in recovery epoch 1 without this node"), "{refused}");
+        even_a_stale_read_is_refused(&cluster, id).await?;
     }
     // Also after a restart, before anybody has told it again.
     let id = followers[0];

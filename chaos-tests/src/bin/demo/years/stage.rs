@@ -5,7 +5,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{bail, ensure};
-use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_root};
 use registry_chaos_tests::market::{credit_code, opening_ms};
 use registry_chaos_tests::year::YearEnd;
@@ -38,7 +37,6 @@ const AUTHORITY: u64 = 7;
 const PLAN_TCO2E: i64 = 5_000_000;
 /// From the market's opening to 16:00: a day's trades are made, and its midnight is far.
 const AFTERNOON_MS: i64 = 390 * 60_000;
-const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) struct Stage {
     pub(super) cluster: Cluster,
@@ -51,7 +49,7 @@ impl Stage {
         let plan = ClusterPlan::variant(&repository_root(), folder, Layout::SingleCity, |_| {})?;
         let mut cluster = Cluster::start(plan, Duration::ZERO).await?;
         // Nothing is stamped before the bootstrap.
-        restart_on(&mut cluster, date).await?;
+        cluster.restart_at(opening_ms(date)? + AFTERNOON_MS).await?;
         cluster.bootstrap().await?;
         let stage = Self { year: YearEnd::new(&cluster, 2023, &[HUBEI])?, cluster };
         stage.cluster.with_logs(stage.open_accounts().await)?;
@@ -83,7 +81,7 @@ impl Stage {
 
     /// Ledger time follows with the next write.
     pub(super) async fn move_to(&mut self, date: &str) -> anyhow::Result<()> {
-        restart_on(&mut self.cluster, date).await?;
+        self.cluster.restart_at(opening_ms(date)? + AFTERNOON_MS).await?;
         self.cluster.leader().await.map(drop)
     }
 
@@ -107,20 +105,6 @@ impl Stage {
         self.year.officers().freeze_step("", Command::FreezeLifting(lifting)).await?;
         Ok(())
     }
-}
-
-/// All nodes get one offset, so none finds its clock wrong. Certificates go by the machine's
-/// own clock, and stay good.
-async fn restart_on(cluster: &mut Cluster, date: &str) -> anyhow::Result<()> {
-    cluster.stop_all().await?;
-    let offset_ms = opening_ms(date)? + AFTERNOON_MS - beijing::now().0;
-    for id in cluster.node_ids() {
-        cluster.launch_with(id, &[&format!("--clock-offset-ms={offset_ms}")])?;
-    }
-    for id in cluster.node_ids() {
-        cluster.answering(id, START_TIMEOUT).await?;
-    }
-    Ok(())
 }
 
 /// The reason with which the nodes refused, which must be this one.
