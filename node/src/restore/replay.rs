@@ -8,12 +8,11 @@ use std::{fs, io};
 
 use openraft::impls::EmptyNode;
 use openraft::vote::RaftLeaderId as _;
-use prost::Message as _;
 use prost::bytes::Bytes;
 use registry_core::ids::random_bytes;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{CutOff, Ledger, RULES_KNOWN, Restoration};
-use registry_proto::storage::{AppliedMark, LogBatch};
+use registry_proto::storage::AppliedMark;
 use rocksdb::DB;
 use rocksdb::checkpoint::Checkpoint;
 
@@ -22,7 +21,7 @@ use super::folder::{RestoreError, RestorePlan, damaged};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, StoredMembership};
 use crate::raft::TERM_STEP;
-use crate::raft::commands::apply_commands;
+use crate::raft::commands::{Commands, Unread};
 use crate::raft::rules::{self, Met};
 use crate::storage::ledger_records::{LedgerWrite, flush, load, mark_format, open_database, write};
 use crate::storage::{SnapshotStore, StorageError, io_error, sync_folder};
@@ -86,13 +85,9 @@ impl Replay {
     /// Applies one entry as every node did.
     pub(super) fn apply(&mut self, entry: &Entry) -> Result<(), RestoreError> {
         if let EntryContent::Normal(payload) = &entry.payload {
-            let batch = LogBatch::decode(Bytes::clone(&payload.0)).map_err(|e| {
-                let what = format!("log entry {}", entry.log_id);
-                StorageError::Corrupt { what, why: e.to_string() }
-            })?;
-            rules::check_entry(&entry.log_id, &payload.0, &batch)?;
+            let commands = Commands::read(&entry.log_id, &payload.0).map_err(not_replayed)?;
             // Answers are in the ledger; whoever retries gets them there.
-            apply_commands(&mut self.ledger, &entry.log_id, &batch, RULES_KNOWN)?;
+            commands.apply(&mut self.ledger, RULES_KNOWN)?;
             self.seal();
         }
         self.last_applied = entry.log_id;
@@ -159,6 +154,16 @@ impl Replay {
         drop(self.db);
         sync_files(&self.folder)?;
         Ok(Cut { restoration, begins, state_digest })
+    }
+}
+
+fn not_replayed(unread: Unread) -> RestoreError {
+    match unread {
+        Unread::Later(later) => later.into(),
+        Unread::Undecodable { log_id, why } => {
+            StorageError::Corrupt { what: format!("log entry {log_id}"), why: why.to_string() }
+                .into()
+        }
     }
 }
 
