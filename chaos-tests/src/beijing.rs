@@ -4,6 +4,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use registry_ledger::{Date, LedgerTime, calendar};
 
+use crate::pledging::DAY_MS;
+
 /// The date in so many days.
 #[must_use]
 pub fn date_in(days: i64) -> Date {
@@ -19,14 +21,9 @@ pub fn today() -> (Date, i64) {
     (date, now.0 - calendar::beijing_midnight(date).0)
 }
 
-fn date_after(now: LedgerTime, days: i64) -> Date {
-    let wanted = calendar::beijing_day_number(now) + days;
-    let dates = (2020..2200).flat_map(|year| {
-        let days = (1..=12).flat_map(|month| (1..=31).map(move |day| (month, day)));
-        days.filter_map(move |(month, day)| Date::from_ymd(year, month, day))
-    });
-    let mut found = dates.skip_while(|date| calendar::day_number(*date) < wanted);
-    found.next().unwrap_or_else(|| panic!("no date in {days} days"))
+pub(crate) fn date_after(now: LedgerTime, days: i64) -> Date {
+    let then = LedgerTime(now.0 + days * DAY_MS);
+    calendar::beijing_date(then).unwrap_or_else(|| panic!("no date in {days} days"))
 }
 
 /// This machine's clock.

@@ -1,8 +1,6 @@
 //! Loans against allowances, for tests, benchmarks and the demonstration:
 //! settled closes of recent days, and offers that keep to their contracts.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use anyhow::Context as _;
 use registry_client::amount::format_fen;
 use registry_client::proto::controlled_command::Command;
@@ -10,8 +8,9 @@ use registry_client::proto::{
     PledgeActivation, PledgeRequest, PledgeStep, PledgeTerms, Position, ProposePledgeRequest, Trade,
 };
 use registry_client::{BankClient, ExchangeClient, FirmClient, RegistryClient, TwoOfficers};
-use registry_ledger::{Date, LedgerTime, calendar};
+use registry_ledger::calendar;
 
+use crate::beijing;
 use crate::day::ExchangeDay;
 use crate::market::{INSTRUMENT, opening_ms};
 
@@ -30,23 +29,12 @@ pub struct Close {
 /// of these days is fresh enough for a contract.
 ///
 /// # Errors
-/// When the clock stands before 1970.
+/// When the last 30 days have fewer.
 pub fn recent_trading_days(count: usize) -> anyhow::Result<Vec<String>> {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the clock")?;
-    let now = LedgerTime(i64::try_from(now.as_millis()).context("the clock")?);
-    let today = calendar::beijing_day_number(now);
-    let before_today = |date: &Date| {
-        let number = calendar::day_number(*date);
-        (today - 30..today).contains(&number) && !calendar::is_weekend(*date)
-    };
-    let all = (2024..=2199).flat_map(|year| {
-        (1..=12).flat_map(move |month| (1..=31).map(move |day| (year, month, day)))
-    });
-    let days: Vec<_> = all
-        .filter_map(|(year, month, day)| Date::from_ymd(year, month, day))
-        .filter(before_today)
-        .map(|date| date.to_string())
-        .collect();
+    let now = beijing::now();
+    let dates = (-30..0).map(|days| beijing::date_after(now, days));
+    let days: Vec<_> =
+        dates.filter(|date| !calendar::is_weekend(*date)).map(|date| date.to_string()).collect();
     let skipped = days.len().checked_sub(count).context("so many trading days")?;
     Ok(days[skipped..].to_vec())
 }

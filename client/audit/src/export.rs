@@ -1,5 +1,6 @@
 //! The journal and the trades it names as one file; `docs/formats.md` has
-//! its format. It is encoded by hand: the bytes are released, and a reader needs no library.
+//! its format. Its bytes are released, so a library would have to be told each field: `binrw` 0.15
+//! would bring four more crates for the 5 lines that frame a record.
 
 use std::io::{self, Write};
 use std::sync::Arc;

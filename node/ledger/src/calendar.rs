@@ -1,35 +1,34 @@
-//! Days by integer arithmetic: weekdays, and the date in Beijing of a ledger time. By hand,
-//! because the auditor counts the same days with a library: a mistake of either shows.
+//! Weekdays, and the date in Beijing of a ledger time.
+
+use time::Weekday::{Saturday, Sunday};
 
 use crate::types::{Date, LedgerTime};
 
 /// Beijing is eight hours ahead of UTC all year.
 const BEIJING_OFFSET_MS: i64 = 8 * 3_600 * 1_000;
 const DAY_MS: i64 = 24 * 3_600 * 1_000;
+/// Julian day of 1970-01-01.
+const EPOCH_JULIAN_DAY: i64 = 2_440_588;
 
 /// Days since 1970-01-01.
 #[must_use]
 pub fn day_number(date: Date) -> i64 {
-    let number = i64::from(date.yyyymmdd());
-    let (year, month, day) = (number / 10_000, number / 100 % 100, number % 100);
-    // Years begin in March, so that a leap day is the last of its year.
-    let year = if month <= 2 { year.saturating_sub(1) } else { year };
-    let month = month.saturating_add(9) % 12;
-    // Dates are of 1990 to 2199: nothing here comes near saturation.
-    let leap_days = (year / 4).saturating_sub(year / 100).saturating_add(year / 400);
-    let of_year = month.saturating_mul(153).saturating_add(2) / 5;
-    year.saturating_mul(365)
-        .saturating_add(leap_days)
-        .saturating_add(of_year)
-        .saturating_add(day)
-        .saturating_sub(719_469)
+    // Every `Date` is in the calendar.
+    let julian_day = in_calendar(date).map_or(0, time::Date::to_julian_day);
+    i64::from(julian_day).saturating_sub(EPOCH_JULIAN_DAY)
+}
+
+fn in_calendar(date: Date) -> Option<time::Date> {
+    let number = date.yyyymmdd();
+    let year = i32::try_from(number / 10_000).ok()?;
+    let month = time::Month::try_from(u8::try_from(number / 100 % 100).ok()?).ok()?;
+    time::Date::from_calendar_date(year, month, u8::try_from(number % 100).ok()?).ok()
 }
 
 /// Whether the day is a Saturday or a Sunday.
 #[must_use]
 pub fn is_weekend(date: Date) -> bool {
-    // 1970-01-01 was a Thursday.
-    matches!(day_number(date).saturating_add(3).rem_euclid(7), 5 | 6)
+    in_calendar(date).is_some_and(|date| matches!(date.weekday(), Saturday | Sunday))
 }
 
 /// Day number of the date in Beijing at that time.
@@ -46,19 +45,10 @@ pub(crate) fn beijing_ms_of_day(time: LedgerTime) -> i64 {
 /// The date in Beijing at that time; none beyond the years that dates have.
 #[must_use]
 pub fn beijing_date(time: LedgerTime) -> Option<Date> {
-    let wanted = beijing_day_number(time);
-    // With 366 days a year it would be this one; in truth it is this one or the next.
-    let year = u32::try_from(wanted / 366).ok()?.saturating_add(1_970);
-    let months = [year.saturating_add(1), year]
-        .into_iter()
-        .flat_map(|year| (1..=12).rev().map(move |month| (year, month)));
-    let (year, month, first) = months
-        .filter_map(|(year, month)| {
-            Some((year, month, day_number(Date::from_ymd(year, month, 1)?)))
-        })
-        .find(|(_, _, first)| *first <= wanted)?;
-    let day = u32::try_from(wanted.saturating_sub(first)).ok()?.saturating_add(1);
-    Date::from_ymd(year, month, day)
+    let julian_day =
+        i32::try_from(beijing_day_number(time).saturating_add(EPOCH_JULIAN_DAY)).ok()?;
+    let (year, month, day) = time::Date::from_julian_day(julian_day).ok()?.to_calendar_date();
+    Date::from_ymd(u32::try_from(year).ok()?, u8::from(month).into(), day.into())
 }
 
 /// The next date; of the last that there is, that one.
@@ -123,10 +113,15 @@ mod tests {
         assert_eq!(midnight, LedgerTime(1_639_584_000_000)); // 2021-12-15T16:00:00Z
         assert_eq!(beijing_day_number(midnight), day_number(day));
         assert_eq!(beijing_day_number(LedgerTime(midnight.0 - 1)), day_number(day) - 1);
-        assert_eq!(
-            beijing_day_number(LedgerTime(i64::MIN)),
-            beijing_day_number(LedgerTime(i64::MIN))
-        );
+    }
+
+    #[test]
+    fn times_beyond_the_years_of_dates_have_no_date() {
+        let before = beijing_midnight(date("1990-01-01")).0 - 1;
+        let after = beijing_day_end(date("2199-12-31")).0;
+        for ms in [i64::MIN, -(1 << 50), 0, before, after, 1 << 50, i64::MAX] {
+            assert_eq!(beijing_date(LedgerTime(ms)), None, "{ms}");
+        }
     }
 
     #[test]

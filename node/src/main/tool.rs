@@ -109,8 +109,8 @@ fn reached_at(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-/// HTTP by hand: one fixed request to the node's own server, of whose answer the status line
-/// alone counts. Hyper's client would need a runtime and a connection task for it.
+/// HTTP by hand: one fixed request to the node's own server is these 6 lines, for which `ureq` 3.6
+/// would bring three more crates. Hyper's client would need a runtime and a connection task.
 fn ask(address: SocketAddr) -> io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
     stream.set_read_timeout(Some(PATIENCE))?;

@@ -1,11 +1,12 @@
 //! Faults above the latency of the same time, as one SVG drawing. It follows the reader's
-//! choice of light or dark; libraries for charts do neither that nor rows of spans.
+//! choice of light or dark.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::time::Duration;
 
 use registry_chaos_tests::latency::percentile_ms;
+use svg::node::element::{Path, Rectangle, Style, Text};
+use svg::{Document, Node as _};
 
 /// What happened when, since the beginning.
 #[derive(Clone, Debug, Default)]
@@ -52,7 +53,7 @@ svg { font-family: Helvetica, Arial, sans-serif; font-size: 12px; }
 ";
 
 impl Timeline {
-    /// The text of an SVG file; empty when nothing happened. Writing to a String cannot fail.
+    /// The text of an SVG file; empty when nothing happened.
     #[must_use]
     pub fn draw(&self) -> String {
         if self.spans.is_empty() && self.answers.is_empty() {
@@ -68,12 +69,14 @@ impl Timeline {
         }
         let plot_top = TOP + ROW * kinds.len() as f64 + 40.0;
         let bottom = plot_top + PLOT;
-        let mut out = format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {}\" role=\"img\" \
-             aria-label=\"Faults and latency over time\">\n<style>{STYLE}</style>\n\
-             <rect class=\"ground\" width=\"100%\" height=\"100%\"/>\n",
-            bottom + 50.0
-        );
+        let mut out = Document::new()
+            .set("viewBox", (0, 0, WIDTH, bottom + 50.0))
+            .set("role", "img")
+            .set("aria-label", "Faults and latency over time")
+            .add(Style::new(STYLE))
+            .add(
+                Rectangle::new().set("class", "ground").set("width", "100%").set("height", "100%"),
+            );
         text(&mut out, (20.0, 30.0), "title ink", "start", "Faults, and how long answers took");
         for (row, (kind, spans)) in kinds.iter().enumerate() {
             let y = TOP + ROW * row as f64;
@@ -81,12 +84,9 @@ impl Timeline {
             for span in spans {
                 let (from, to) = (x(span.from), x(span.to));
                 let class = if span.bit { "fault" } else { "unfelt" };
-                let _ = writeln!(
-                    out,
-                    "<rect class=\"{class}\" x=\"{from:.1}\" y=\"{y:.1}\" width=\"{:.1}\" \
-                     height=\"10\"/>",
-                    (to - from).max(1.0)
-                );
+                let bar = Rectangle::new().set("class", class).set("y", y).set("height", 10);
+                let width = format!("{:.1}", (to - from).max(1.0));
+                out.append(bar.set("x", format!("{from:.1}")).set("width", width));
             }
         }
         let y = |ms: f64| {
@@ -96,8 +96,7 @@ impl Timeline {
         };
         for power in POWERS.0..=POWERS.1 {
             let ms = 10_f64.powi(power);
-            let _ =
-                writeln!(out, "<path class=\"grid\" d=\"M{LEFT} {0:.1} L{RIGHT} {0:.1}\"/>", y(ms));
+            line(&mut out, "grid", &[(LEFT, y(ms)), (RIGHT, y(ms))]);
             text(&mut out, (LEFT - 10.0, y(ms) + 4.0), "soft", "end", &format!("{ms} ms"));
         }
         for tenth in 0..=10 {
@@ -108,19 +107,14 @@ impl Timeline {
         for (class, share) in [("p99", 0.99), ("p50", 0.5)] {
             let points = by_second.iter().map(|(second, took)| {
                 let at = Duration::from_secs(*second) + Duration::from_millis(500);
-                format!("{:.1} {:.1}", x(at), y(percentile_ms(&mut took.clone(), share)))
+                (x(at), y(percentile_ms(&mut took.clone(), share)))
             });
-            let points: Vec<String> = points.collect();
-            if !points.is_empty() {
-                let _ =
-                    writeln!(out, "<path class=\"line {class}\" d=\"M{}\"/>", points.join(" L"));
-            }
+            line(&mut out, &format!("line {class}"), &Vec::from_iter(points));
         }
         let legend =
             "a hollow fault was not felt; p50 green, p99 blue, of the answers of each second";
         text(&mut out, (RIGHT, bottom + 40.0), "soft", "end", legend);
-        out.push_str("</svg>\n");
-        out
+        format!("{out}\n")
     }
 
     fn by_second(&self) -> BTreeMap<u64, Vec<Duration>> {
@@ -136,9 +130,14 @@ fn clock(at: Duration) -> String {
     format!("{}:{:02}", at.as_secs() / 60, at.as_secs() % 60)
 }
 
-fn text(out: &mut String, (x, y): (f64, f64), class: &str, anchor: &str, text: &str) {
-    let _ = writeln!(
-        out,
-        "<text x=\"{x:.1}\" y=\"{y:.1}\" class=\"{class}\" text-anchor=\"{anchor}\">{text}</text>"
-    );
+fn line(out: &mut Document, class: &str, points: &[(f64, f64)]) {
+    let points: Vec<String> = points.iter().map(|(x, y)| format!("{x:.1} {y:.1}")).collect();
+    if !points.is_empty() {
+        out.append(Path::new().set("class", class).set("d", format!("M{}", points.join(" L"))));
+    }
+}
+
+fn text(out: &mut Document, (x, y): (f64, f64), class: &str, anchor: &str, text: &str) {
+    let text = Text::new(text).set("class", class).set("text-anchor", anchor);
+    out.append(text.set("x", format!("{x:.1}")).set("y", format!("{y:.1}")));
 }

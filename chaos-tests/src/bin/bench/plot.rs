@@ -2,7 +2,8 @@
 //! on the left, single trades on the right. It follows the reader's choice of
 //! light or dark, which `plotters` cannot: it writes a colour into every element.
 
-use std::fmt::Write as _;
+use svg::node::element::{Circle, Path, Rectangle, Style, Text};
+use svg::{Document, Node as _};
 
 use crate::report::grouped;
 use crate::sweep::{self, Kind, Point};
@@ -81,7 +82,7 @@ pub(crate) fn load(points: &[Point]) -> String {
             out.line(&time, &line(|point| point.p50_ms), index, false);
         }
     }
-    out.finish()
+    format!("{}\n", out.0)
 }
 
 /// One pair of axes.
@@ -154,44 +155,34 @@ impl Scale {
     }
 }
 
-/// The text of an SVG file under way. Writing to a String cannot fail.
-struct Drawing(String);
+struct Drawing(Document);
 
 impl Drawing {
     fn new() -> Self {
-        let mut out = Self(String::new());
-        let _ = writeln!(
-            out.0,
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {HEIGHT}\" \
-             role=\"img\" aria-label=\"Throughput and latency against load\">\n\
-             <style>{STYLE}</style>\n\
-             <rect class=\"ground\" width=\"{WIDTH}\" height=\"{HEIGHT}\"/>"
-        );
-        out.text(28.0, 34.0, "title ink", "start", "Throughput and latency against load");
+        let title = "Throughput and latency against load";
+        let ground =
+            Rectangle::new().set("class", "ground").set("width", WIDTH).set("height", HEIGHT);
+        let document = Document::new().set("viewBox", (0, 0, WIDTH, HEIGHT));
+        let document = document.set("role", "img").set("aria-label", title);
+        let mut out = Self(document.add(Style::new(STYLE)).add(ground));
+        out.text(28.0, 34.0, "title ink", "start", title);
         out
     }
 
-    fn finish(mut self) -> String {
-        self.0.push_str("</svg>\n");
-        self.0
-    }
-
     fn text(&mut self, x: f64, y: f64, class: &str, anchor: &str, text: &str) {
-        let _ = writeln!(
-            self.0,
-            "<text x=\"{x:.1}\" y=\"{y:.1}\" class=\"{class}\" text-anchor=\"{anchor}\">{text}</text>"
-        );
+        let text = Text::new(text).set("class", class).set("text-anchor", anchor);
+        self.0.append(text.set("x", rounded(x)).set("y", rounded(y)));
     }
 
-    fn stroke(&mut self, class: &str, [x1, y1]: [f64; 2], [x2, y2]: [f64; 2]) {
-        let _ =
-            writeln!(self.0, "<path class=\"{class}\" d=\"M{x1:.1} {y1:.1} L{x2:.1} {y2:.1}\"/>");
+    fn stroke(&mut self, class: &str, points: &[[f64; 2]]) {
+        let points: Vec<String> = points.iter().map(|[x, y]| format!("{x:.1} {y:.1}")).collect();
+        self.0.append(Path::new().set("class", class).set("d", format!("M{}", points.join(" L"))));
     }
 
     fn legend(&mut self) {
         let mut x = 30.0;
         for (index, name) in LEGEND.into_iter().enumerate() {
-            self.stroke(&format!("line {}", CLASSES[index]), [x, 58.0], [x + 30.0, 58.0]);
+            self.stroke(&format!("line {}", CLASSES[index]), &[[x, 58.0], [x + 30.0, 58.0]]);
             self.mark(x + 15.0, 58.0, index, false);
             self.text(x + 38.0, 62.0, "ink", "start", name);
             x += 72.0 + name.len() as f64 * 6.3;
@@ -203,31 +194,25 @@ impl Drawing {
         let (right, bottom) = (panel.left + PANEL_WIDTH, panel.top + PANEL_HEIGHT);
         for tick in &panel.scale.ticks {
             let y = panel.y(*tick);
-            self.stroke("grid", [panel.left, y], [right, y]);
+            self.stroke("grid", &[[panel.left, y], [right, y]]);
             self.text(panel.left - 8.0, y + 4.0, "soft", "end", &label(*tick));
         }
         for load in panel.loads {
             let x = panel.x(*load);
-            self.stroke("axis", [x, bottom], [x, bottom + 5.0]);
+            self.stroke("axis", &[[x, bottom], [x, bottom + 5.0]]);
             self.text(x, bottom + 19.0, "soft", "middle", &grouped(*load as u64));
         }
-        self.stroke("axis", [panel.left, bottom], [right, bottom]);
+        self.stroke("axis", &[[panel.left, bottom], [right, bottom]]);
         self.text(panel.left, panel.top - 12.0, "soft", "start", y_label);
         self.text(panel.left + PANEL_WIDTH / 2.0, bottom + 38.0, "soft", "middle", x_label);
     }
 
     fn line(&mut self, panel: &Panel, points: &[(usize, f64)], index: usize, rare: bool) {
-        let at: Vec<(f64, f64)> =
-            points.iter().map(|(load, value)| (panel.x(*load), panel.y(*value))).collect();
-        let path: Vec<String> = at.iter().map(|(x, y)| format!("{x:.1} {y:.1}")).collect();
+        let at: Vec<[f64; 2]> =
+            points.iter().map(|(load, value)| [panel.x(*load), panel.y(*value)]).collect();
         let class = if rare { "line rare" } else { "line" };
-        let _ = writeln!(
-            self.0,
-            "<path class=\"{class} {}\" d=\"M{}\"/>",
-            CLASSES[index],
-            path.join(" L")
-        );
-        for (x, y) in at {
+        self.stroke(&format!("{class} {}", CLASSES[index]), &at);
+        for [x, y] in at {
             self.mark(x, y, index, rare);
         }
     }
@@ -235,24 +220,26 @@ impl Drawing {
     /// A circle, square or triangle by the index of the place.
     fn mark(&mut self, x: f64, y: f64, index: usize, hollow: bool) {
         let class = format!("{} {}", CLASSES[index], if hollow { "hollow" } else { "full" });
-        let _ = match index {
-            0 => writeln!(
-                self.0,
-                "<circle class=\"{class}\" cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3.6\"/>"
-            ),
-            1 => writeln!(
-                self.0,
-                "<rect class=\"{class}\" x=\"{:.1}\" y=\"{:.1}\" width=\"6.6\" height=\"6.6\"/>",
-                x - 3.3,
-                y - 3.3
-            ),
-            _ => writeln!(
-                self.0,
-                "<path class=\"{class}\" d=\"M{x:.1} {:.1} l4.4 7.8 h-8.8 z\"/>",
-                y - 4.8
-            ),
-        };
+        match index {
+            0 => {
+                let circle = Circle::new().set("class", class).set("r", 3.6);
+                self.0.append(circle.set("cx", rounded(x)).set("cy", rounded(y)));
+            }
+            1 => {
+                let square =
+                    Rectangle::new().set("class", class).set("width", 6.6).set("height", 6.6);
+                self.0.append(square.set("x", rounded(x - 3.3)).set("y", rounded(y - 3.3)));
+            }
+            _ => {
+                let triangle = format!("M{x:.1} {:.1} l4.4 7.8 h-8.8 z", y - 4.8);
+                self.0.append(Path::new().set("class", class).set("d", triangle));
+            }
+        }
     }
+}
+
+fn rounded(length: f64) -> String {
+    format!("{length:.1}")
 }
 
 /// A tick's value: whole numbers grouped, small ones as they are.

@@ -1,4 +1,6 @@
-//! One file of an archive: a head, then records. Encoded by hand: the bytes are released.
+//! One file of an archive: a head, then records. Its bytes are released, so a library would have
+//! to be told each field: `binrw` 0.15 would bring four more crates for the 12 lines that write
+//! both, and reading must still tell a cut file from a changed one.
 
 use std::fs;
 use std::io::{self, Read};

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::report::{DrillReport, Measure};
 use super::session::Session;
-use super::svg::{escaped, timeline};
+use super::svg::timeline;
 
 const STYLE: &str = "
 body { font: 15px/1.45 system-ui, sans-serif; margin: 2rem auto; max-width: 84rem; padding: 0 1rem;
@@ -66,6 +66,10 @@ pub(super) fn page(report: &DrillReport) -> String {
 
 fn put(out: &mut String, text: &str) {
     out.push_str(text);
+}
+
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 fn failures(out: &mut String, report: &DrillReport) {

@@ -1,7 +1,8 @@
 //! The chart of a session: what each node was, what was answered and what was done,
-//! over one time axis. By hand: libraries for charts have no rows of spans and steps.
+//! over one time axis.
 
-use std::fmt::Write as _;
+use svg::node::element::{Circle, Line, Rectangle, Text, Title};
+use svg::{Document, Node as _};
 
 use super::session::{BUCKET_MS, ContestLine, NodeLine, ProbeLine, Session};
 
@@ -15,7 +16,7 @@ const TOP: f64 = 38.0;
 const FULL: f64 = 40.0;
 
 struct Chart {
-    out: String,
+    out: Document,
     lasted_ms: f64,
     y: f64,
 }
@@ -25,7 +26,8 @@ pub(super) fn timeline(session: &Session) -> String {
     let rows = session.nodes.len() + session.probes.len() + session.contest.sides.len();
     let height = TOP + ROW * (rows as f64 + 2.0);
     let lasted_ms = (session.lasted_ms.max(1)) as f64;
-    let mut chart = Chart { out: String::new(), lasted_ms, y: TOP };
+    let out = Document::new().set("viewBox", (0, 0, WIDTH + LABEL + 10.0, height));
+    let mut chart = Chart { out, lasted_ms, y: TOP };
     chart.measured(session, height);
     for node in &session.nodes {
         chart.node(node);
@@ -36,50 +38,34 @@ pub(super) fn timeline(session: &Session) -> String {
     chart.contest(&session.contest);
     chart.steps(session, height);
     chart.axis(height);
-    format!(
-        "<svg viewBox=\"0 0 {} {height:.0}\" role=\"img\" aria-label=\"timeline\">{}</svg>",
-        WIDTH + LABEL + 10.0,
-        chart.out
-    )
+    chart.out.set("role", "img").set("aria-label", "timeline").to_string()
 }
 
 impl Chart {
     fn x(&self, at_ms: u64) -> f64 {
-        LABEL + WIDTH * (at_ms as f64 / self.lasted_ms).min(1.0)
+        rounded(LABEL + WIDTH * (at_ms as f64 / self.lasted_ms).min(1.0))
     }
 
-    fn add(&mut self, element: std::fmt::Arguments<'_>) {
-        // Writing to a String cannot fail.
-        let _ = self.out.write_fmt(element);
+    fn span(&self, class: &str, from_ms: u64, until_ms: u64, title: &str) -> Rectangle {
+        let x = self.x(from_ms);
+        rectangle(class, x, self.x(until_ms) - x).add(Title::new(title))
     }
 
     fn bar(&mut self, class: &str, from_ms: u64, until_ms: u64, title: &str) {
-        let (x, y) = (self.x(from_ms), self.y);
-        let width = (self.x(until_ms) - x).max(1.0);
-        self.add(format_args!(
-            "<rect class=\"{class}\" x=\"{x:.1}\" y=\"{y:.1}\" width=\"{width:.1}\" \
-             height=\"{BAR}\"><title>{}</title></rect>",
-            escaped(title)
-        ));
+        let bar = self.span(class, from_ms, until_ms, title);
+        self.out.append(bar.set("y", self.y).set("height", BAR));
     }
 
     fn label(&mut self, text: &str) {
-        let y = self.y + BAR - 3.0;
-        self.add(format_args!("<text x=\"0\" y=\"{y:.1}\">{}</text>", escaped(text)));
+        self.out.append(Text::new(text).set("x", 0).set("y", self.y + BAR - 3.0));
     }
 
     /// Bands behind everything: when an interruption was measured.
     fn measured(&mut self, session: &Session, height: f64) {
         for of in &session.measured {
-            let (x, until) = (self.x(of.from_ms), self.x(of.until_ms));
-            self.add(format_args!(
-                "<rect class=\"measured\" x=\"{x:.1}\" y=\"14\" width=\"{:.1}\" \
-                 height=\"{:.1}\"><title>{}: nothing was answered for {} ms</title></rect>",
-                (until - x).max(1.0),
-                height - ROW - 14.0,
-                of.event,
-                of.rto_ms
-            ));
+            let title = format!("{}: nothing was answered for {} ms", of.event, of.rto_ms);
+            let band = self.span("measured", of.from_ms, of.until_ms, &title);
+            self.out.append(band.set("y", 14).set("height", height - ROW - 14.0));
         }
     }
 
@@ -97,17 +83,13 @@ impl Chart {
 
     fn probe(&mut self, probe: &ProbeLine) {
         self.label(&format!("probe, {}", probe.city));
-        let width = (WIDTH * BUCKET_MS as f64 / self.lasted_ms).max(1.0);
+        let width = WIDTH * BUCKET_MS as f64 / self.lasted_ms;
         for (at_ms, writes, reads, failed) in &probe.answered {
-            let (x, bottom) = (self.x(*at_ms), self.y + BAR);
             let height = BAR * (f64::from(writes + reads) / FULL).min(1.0);
             let class = if *failed > 0 { "failed" } else { "answered" };
             let height = if *failed > 0 { BAR } else { height.max(1.0) };
-            self.add(format_args!(
-                "<rect class=\"{class}\" x=\"{x:.1}\" y=\"{:.1}\" width=\"{width:.1}\" \
-                 height=\"{height:.1}\"/>",
-                bottom - height
-            ));
+            let bar = rectangle(class, self.x(*at_ms), width).set("height", rounded(height));
+            self.out.append(bar.set("y", rounded(self.y + BAR - height)));
         }
         for (from_ms, until_ms) in &probe.gaps_ms {
             let title = format!("no write answered for {} ms", until_ms - from_ms);
@@ -122,9 +104,8 @@ impl Chart {
             for (at_ms, granted) in &side.asked {
                 let (x, y) = (self.x(*at_ms), self.y + BAR / 2.0);
                 let class = if *granted { "granted" } else { "refused" };
-                self.add(format_args!(
-                    "<circle class=\"{class}\" cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"1.6\"/>"
-                ));
+                let dot = Circle::new().set("class", class).set("r", 1.6);
+                self.out.append(dot.set("cx", x).set("cy", y));
             }
             self.y += ROW;
         }
@@ -135,12 +116,10 @@ impl Chart {
             let (x, number) = (self.x(step.at_ms), number + 1);
             // Neighbours at three heights, so that they stay apart.
             let y = 11 + (number % 3) * 10;
-            self.add(format_args!(
-                "<line class=\"step\" x1=\"{x:.1}\" x2=\"{x:.1}\" y1=\"{y}\" y2=\"{:.1}\"/>\
-                 <text class=\"number\" x=\"{x:.1}\" y=\"{y}\">{number}<title>{}</title></text>",
-                height - ROW,
-                escaped(&step.what)
-            ));
+            let line = Line::new().set("class", "step").set("x1", x).set("x2", x);
+            self.out.append(line.set("y1", y).set("y2", height - ROW));
+            let text = Text::new(number.to_string()).add(Title::new(&step.what));
+            self.out.append(text.set("class", "number").set("x", x).set("y", y));
         }
     }
 
@@ -150,16 +129,20 @@ impl Chart {
         let every = every.into_iter().find(|every| seconds / every <= 12.0).unwrap_or(3_600.0);
         let mut at = 0.0;
         while at <= seconds {
-            let x = LABEL + WIDTH * at / seconds;
-            self.add(format_args!(
-                "<text class=\"axis\" x=\"{x:.1}\" y=\"{:.1}\">{at} s</text>",
-                height - 6.0
-            ));
+            let x = rounded(LABEL + WIDTH * at / seconds);
+            let text = Text::new(format!("{at} s")).set("class", "axis");
+            self.out.append(text.set("x", x).set("y", height - 6.0));
             at += every;
         }
     }
 }
 
-pub(super) fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+/// Wide enough to be seen.
+fn rectangle(class: &str, x: f64, width: f64) -> Rectangle {
+    Rectangle::new().set("class", class).set("x", x).set("width", rounded(width.max(1.0)))
+}
+
+/// To a tenth: more digits only make the page longer.
+fn rounded(length: f64) -> f64 {
+    (length * 10.0).round() / 10.0
 }
