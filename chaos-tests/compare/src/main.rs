@@ -15,8 +15,8 @@
 //! - TigerBeetle: two linked transfers per trade, four clients; single trades through one
 //!   client, which merges them, without TLS, HTTP/2 or a remembered id per trade.
 //!
-//! PostgreSQL and etcd take part if they are installed. TigerBeetle needs `tigerbeetle-setup`,
-//! then `cargo run --release -p registry-compare --features tigerbeetle`.
+//! PostgreSQL and etcd take part if they are installed. TigerBeetle needs its makers' server
+//! program (see the module) and `cargo run --release -p registry-compare --features tigerbeetle`.
 
 mod drive;
 mod etcd;
@@ -127,6 +127,7 @@ async fn main() -> anyhow::Result<()> {
     let path = out.join("compare.json");
     rounds.write(&path)?;
     say(&rounds.table().to_string())?;
+    rounds.versions().try_for_each(|line| say(&line))?;
     say("Latencies are of one request: a batch, or one trade.")?;
     say(&format!("Written to {}", path.display()))?;
     rounds.ended_well()
@@ -155,7 +156,13 @@ async fn all_rounds(args: &Args, out: &Path) -> anyhow::Result<Rounds> {
                 continue;
             }
             say(&format!("{system}, round {round} of {} ...", args.rounds))?;
-            match programs.run(out, bounds).await {
+            let measured = async {
+                if let Programs::Tigerbeetle(cluster) = programs {
+                    rounds.name_versions(*system, cluster.versions().await?);
+                }
+                programs.run(out, bounds).await
+            };
+            match measured.await {
                 Ok(measured) => rounds.add(*system, measured),
                 Err(error) => {
                     say(&format!("{system} FAILED: {error:#}"))?;

@@ -15,6 +15,7 @@ use crate::{Kind, NODES, System};
 #[derive(Debug, Default)]
 pub(crate) struct Rounds {
     measured: BTreeMap<(Kind, System), Vec<Figures>>,
+    versions: BTreeMap<System, String>,
     failed: BTreeMap<System, String>,
     /// Not installed, with how to install it.
     absent: BTreeMap<System, String>,
@@ -24,6 +25,7 @@ pub(crate) struct Rounds {
 #[derive(Debug, Serialize)]
 struct Report {
     rows: Vec<Row>,
+    versions: BTreeMap<System, String>,
     failed: BTreeMap<System, String>,
     absent: BTreeMap<System, String>,
 }
@@ -55,6 +57,15 @@ impl Rounds {
         }
     }
 
+    pub(crate) fn name_versions(&mut self, system: System, versions: String) {
+        self.versions.insert(system, versions);
+    }
+
+    /// What was measured, a line per system that tells.
+    pub(crate) fn versions(&self) -> impl Iterator<Item = String> {
+        self.versions.iter().map(|(system, versions)| format!("{system}: {versions}."))
+    }
+
     /// A system that failed once is not measured again.
     pub(crate) fn fail(&mut self, system: System, error: &anyhow::Error) {
         self.measured.retain(|(_, other), _| *other != system);
@@ -84,8 +95,12 @@ impl Rounds {
 
     /// Writes the file for programs.
     pub(crate) fn write(&self, path: &Path) -> anyhow::Result<()> {
-        let report =
-            Report { rows: self.rows(), failed: self.failed.clone(), absent: self.absent.clone() };
+        let report = Report {
+            rows: self.rows(),
+            versions: self.versions.clone(),
+            failed: self.failed.clone(),
+            absent: self.absent.clone(),
+        };
         let text = serde_json::to_string_pretty(&report).context("encoding the report")? + "\n";
         std::fs::write(path, text).with_context(|| format!("writing {}", path.display()))
     }

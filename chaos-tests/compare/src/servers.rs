@@ -85,8 +85,12 @@ impl Drop for Servers {
     }
 }
 
-/// Runs a program that ends by itself.
-pub(crate) async fn run(program: &Path, arguments: &[String], folder: &Path) -> anyhow::Result<()> {
+/// Runs a program that ends by itself; answers what it printed.
+pub(crate) async fn run(
+    program: &Path,
+    arguments: &[String],
+    folder: &Path,
+) -> anyhow::Result<String> {
     let output = tokio::process::Command::new(program)
         .args(arguments)
         .current_dir(folder)
@@ -103,7 +107,7 @@ pub(crate) async fn run(program: &Path, arguments: &[String], folder: &Path) -> 
             String::from_utf8_lossy(&output.stderr)
         );
     }
-    Ok(())
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 /// `count` ports that nobody listens on, below those that the kernel gives to

@@ -14,10 +14,11 @@ impl Cluster {
     /// # Errors
     /// Always; says how to get the other build.
     pub(crate) fn find(_: &super::Location) -> anyhow::Result<Self> {
-        anyhow::bail!(
-            "not in this build: run chaos-tests/compare/tigerbeetle-setup and build with \
-             --features tigerbeetle"
-        )
+        anyhow::bail!("not in this build: build with --features tigerbeetle")
+    }
+
+    pub(crate) async fn versions(&self) -> anyhow::Result<String> {
+        match *self {}
     }
 }
 

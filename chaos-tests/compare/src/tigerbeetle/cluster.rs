@@ -15,6 +15,8 @@ use crate::drive::{Batches, Bounds, drive};
 use crate::measure::Figures;
 use crate::servers::{Servers, free_ports, on_path, run as run_to_end};
 
+/// The client's crate does not tell it.
+const CLIENT_RELEASE: &str = "0.17.9";
 /// One batch is executed while the next is on its way.
 const BATCHES: Batches = Batches { trades: BATCH_TRADES, in_flight: 4 };
 /// Three replicas share this machine; the default is 1 GiB each.
@@ -42,10 +44,28 @@ impl Cluster {
             });
         }
         let program = location.tigerbeetle_server.clone().or_else(|| on_path("tigerbeetle"));
+        // The replicas start in another folder, where ./tigerbeetle would not be found.
+        let program = program.map(|program| program.canonicalize().unwrap_or(program));
         program.map(Self::ToStart).context(
-            "no server: run chaos-tests/compare/tigerbeetle-setup, or give --tigerbeetle-server \
-             or --tigerbeetle-addresses",
+            "no server: take one from https://github.com/tigerbeetle/tigerbeetle/releases and \
+             give --tigerbeetle-server, or give --tigerbeetle-addresses",
         )
+    }
+
+    /// Which server and which client are measured.
+    pub(crate) async fn versions(&self) -> anyhow::Result<String> {
+        let server = match self {
+            Self::ToStart(program) => {
+                let said = run_to_end(program, &["version".to_owned()], Path::new(".")).await?;
+                let version = said.trim().strip_prefix("TigerBeetle version ");
+                version.map(str::to_owned).with_context(|| {
+                    format!("{} is not TigerBeetle: its version is {said:?}", program.display())
+                })?
+            }
+            // The protocol has no request for it.
+            Self::Running { addresses, .. } => format!("of unknown version at {addresses}"),
+        };
+        Ok(format!("server {server}, client {CLIENT_RELEASE}"))
     }
 }
 
@@ -104,4 +124,15 @@ async fn start(program: &Path, servers: &mut Servers) -> anyhow::Result<String> 
     })
     .await?;
     Ok(addresses)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_client_that_is_named_is_the_one_that_is_linked() {
+        let locked = format!("name = \"tigerbeetle\"\nversion = \"{CLIENT_RELEASE}\"\n");
+        assert!(include_str!("../../../../Cargo.lock").contains(&locked), "not {locked}");
+    }
 }

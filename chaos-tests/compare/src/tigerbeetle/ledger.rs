@@ -5,10 +5,9 @@ use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail, ensure};
-use tigerbeetle_unofficial::error::{
-    CreateTransferErrorKind, CreateTransfersApiError, CreateTransfersError,
+use tigerbeetle::{
+    Account, Client, Completion, CreateAccountStatus, CreateTransferStatus, Transfer,
 };
-use tigerbeetle_unofficial::{Account, Client, Transfer};
 
 use super::transfers::{Asset, Ids, REQUEST_EVENTS};
 use crate::drive::Ledger;
@@ -44,13 +43,15 @@ impl TigerBeetleLedger {
             ids: Ids::of_run(u64::try_from(now.as_micros()).context("reading the clock")?),
             greatest_number: AtomicI64::new(0),
         };
-        let accounts = ledger.first_client()?.create_accounts(ledger.ids.accounts());
-        answered(accounts)
+        let opened = answered(ledger.first_client()?.create_accounts(&ledger.ids.accounts()))
             .await
             .with_context(|| format!("cluster {cluster_id} at {addresses}"))?
             .context("opening accounts")?;
-        let issued = ledger.first_client()?.create_transfers(ledger.ids.issue());
-        answered(issued).await?.context("issuing")?;
+        if let Some(refused) = opened.iter().find(|one| one.status != CreateAccountStatus::Created)
+        {
+            bail!("opening accounts: {}", refused.status);
+        }
+        transfer(ledger.first_client()?, ledger.ids.issue()).await.context("issuing")?;
         Ok(ledger)
     }
 
@@ -61,12 +62,7 @@ impl TigerBeetleLedger {
     async fn settle_through(&self, client: &Client, batch: &[Trade]) -> anyhow::Result<u64> {
         let greatest = batch.iter().map(|trade| trade.number).max().unwrap_or(0);
         self.greatest_number.fetch_max(greatest, Ordering::Relaxed);
-        let legs: Vec<Transfer> = self.ids.legs(batch);
-        match answered(client.create_transfers(legs)).await? {
-            Ok(()) => {}
-            Err(CreateTransfersError::Api(refused)) => all_existed(&refused)?,
-            Err(error) => bail!(error),
-        }
+        transfer(client, self.ids.legs(batch)).await?;
         Ok(batch.len() as u64)
     }
 
@@ -79,7 +75,7 @@ impl TigerBeetleLedger {
             for some in numbers.chunks(REQUEST_EVENTS) {
                 let ids: Vec<u128> =
                     some.iter().map(|number| self.ids.transfer(*number, asset)).collect();
-                let found = answered(self.first_client()?.lookup_transfers(ids)).await?;
+                let found = answered(self.first_client()?.lookup_transfers(&ids)).await?;
                 *count += found.context("looking up transfers")?.len() as u64;
             }
         }
@@ -104,7 +100,7 @@ impl Ledger for TigerBeetleLedger {
         for (asset, balances) in [(Asset::Tonnes, &mut books.tonnes), (Asset::Fen, &mut books.fen)]
         {
             let ids: Vec<u128> = (1..=FIRMS).map(|firm| self.ids.account(firm, asset)).collect();
-            let found = answered(self.first_client()?.lookup_accounts(ids)).await?;
+            let found = answered(self.first_client()?.lookup_accounts(&ids)).await?;
             let found = found.context("looking up accounts")?;
             ensure!(found.len() as i64 == FIRMS, "{} of {FIRMS} accounts", found.len());
             for (firm, account) in (1..=FIRMS).zip(&found) {
@@ -116,23 +112,30 @@ impl Ledger for TigerBeetleLedger {
 }
 
 fn balance(account: &Account) -> anyhow::Result<i64> {
-    let sides = (i64::try_from(account.credits_posted()), i64::try_from(account.debits_posted()));
+    let sides = (i64::try_from(account.credits_posted), i64::try_from(account.debits_posted));
     match sides {
         (Ok(credits), Ok(debits)) => Ok(credits - debits),
         _ => bail!("a balance beyond 64 bits: {account:?}"),
     }
 }
 
-/// A trade that was settled before: its first leg exists, and breaks the chain
-/// that the second one is in.
-fn all_existed(refused: &CreateTransfersApiError) -> anyhow::Result<()> {
-    let earlier = |kind| {
-        matches!(kind, CreateTransferErrorKind::Exists | CreateTransferErrorKind::LinkedEventFailed)
-    };
-    match refused.as_slice().iter().find(|refused| !earlier(refused.kind())) {
-        Some(refused) => bail!("transfer {} of the request: {:?}", refused.index(), refused.kind()),
-        None => Ok(()),
+/// Makes the transfers that were not made before.
+async fn transfer(client: &Client, transfers: Vec<Transfer>) -> anyhow::Result<()> {
+    use CreateTransferStatus::{Created, Exists, LinkedEventFailed};
+
+    // Unlike `create_transfers`, this does not copy them.
+    let request = client.create_transfers_reusable(Completion::new(), transfers, Vec::new());
+    let (_, _, results) = answered(request).await??;
+    for (index, result) in results.iter().enumerate() {
+        // Of a trade that was settled before, the first leg exists and breaks the chain that
+        // the second one is in.
+        ensure!(
+            matches!(result.status, Created | Exists | LinkedEventFailed),
+            "transfer {index} of the request: {}",
+            result.status
+        );
     }
+    Ok(())
 }
 
 async fn answered<T>(request: impl Future<Output = T>) -> anyhow::Result<T> {

@@ -1,7 +1,9 @@
 //! TigerBeetle: three replicas, a trade as two linked transfers.
 //!
-//! Only with the feature of the same name, because its client library is
-//! compiled with zig: see `tigerbeetle-setup`.
+//! Only with the feature of the same name, because its client links a library that comes
+//! compiled. No crate carries the server: take the makers' program from
+//! <https://github.com/tigerbeetle/tigerbeetle/releases> and name it in `REGISTRY_TIGERBEETLE`.
+//! A server refuses a client of a later release than its own.
 
 #[cfg(not(feature = "tigerbeetle"))]
 mod absent;

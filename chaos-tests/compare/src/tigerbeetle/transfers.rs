@@ -1,6 +1,6 @@
 //! Trades as TigerBeetle's accounts and transfers.
 
-use tigerbeetle_unofficial::{Account, Transfer, account, transfer};
+use tigerbeetle::{Account, AccountFlags, Transfer, TransferFlags};
 
 use crate::trades::{CASH_FEN_EACH, FIRMS, TONNES_EACH, Trade, bank};
 
@@ -43,13 +43,16 @@ impl Ids {
 
     /// All accounts: a firm's debits never exceed its credits.
     pub(crate) fn accounts(self) -> Vec<Account> {
-        let account = |firm, asset| {
-            let flags = match firm {
-                ISSUER => account::Flags::empty(),
-                _ => account::Flags::DEBITS_MUST_NOT_EXCEED_CREDITS,
-            };
-            let account = Account::new(self.account(firm, asset), asset as u32, CODE);
-            account.with_user_data_32(bank(firm).cast_unsigned()).with_flags(flags)
+        let account = |firm, asset| Account {
+            id: self.account(firm, asset),
+            user_data_32: bank(firm).cast_unsigned(),
+            ledger: asset as u32,
+            code: CODE,
+            flags: match firm {
+                ISSUER => AccountFlags::empty(),
+                _ => AccountFlags::DebitsMustNotExceedCredits,
+            },
+            ..Account::default()
         };
         (ISSUER..=FIRMS)
             .flat_map(|firm| [account(firm, Asset::Tonnes), account(firm, Asset::Fen)])
@@ -74,25 +77,29 @@ impl Ids {
     pub(crate) fn legs(self, trades: &[Trade]) -> Vec<Transfer> {
         let legs = |trade: &Trade| {
             let Trade { number, buyer, seller, .. } = *trade;
-            let leg = |asset, from, to, amount| {
-                self.moving(self.transfer(number, asset), asset, from, to, amount)
-                    .with_user_data_64(trade.traded_at_ms.cast_unsigned())
+            let leg = |asset, from, to, amount, flags| Transfer {
+                user_data_64: trade.traded_at_ms.cast_unsigned(),
+                flags,
+                ..self.moving(self.transfer(number, asset), asset, from, to, amount)
             };
             [
-                leg(Asset::Tonnes, seller, buyer, trade.tonnes).with_flags(transfer::Flags::LINKED),
-                leg(Asset::Fen, buyer, seller, trade.amount_fen()),
+                leg(Asset::Tonnes, seller, buyer, trade.tonnes, TransferFlags::Linked),
+                leg(Asset::Fen, buyer, seller, trade.amount_fen(), TransferFlags::empty()),
             ]
         };
         trades.iter().flat_map(legs).collect()
     }
 
     fn moving(self, id: u128, asset: Asset, from: i64, to: i64, amount: i64) -> Transfer {
-        Transfer::new(id)
-            .with_debit_account_id(self.account(from, asset))
-            .with_credit_account_id(self.account(to, asset))
-            .with_amount(u128::from(amount.cast_unsigned()))
-            .with_ledger(asset as u32)
-            .with_code(CODE)
+        Transfer {
+            id,
+            debit_account_id: self.account(from, asset),
+            credit_account_id: self.account(to, asset),
+            amount: u128::from(amount.cast_unsigned()),
+            ledger: asset as u32,
+            code: CODE,
+            ..Transfer::default()
+        }
     }
 }
 
@@ -109,16 +116,16 @@ mod tests {
     fn a_trade_is_two_linked_transfers_the_opposite_way() {
         let trade = trades(1, 1).expect("a date")[0];
         let [goods, cash] = IDS.legs(&[trade]).try_into().expect("two legs");
-        assert_eq!(goods.debit_account_id(), IDS.account(trade.seller, Asset::Tonnes));
-        assert_eq!(goods.credit_account_id(), IDS.account(trade.buyer, Asset::Tonnes));
-        assert_eq!(cash.debit_account_id(), IDS.account(trade.buyer, Asset::Fen));
-        assert_eq!(cash.credit_account_id(), IDS.account(trade.seller, Asset::Fen));
-        assert_eq!(goods.amount(), u128::from(trade.tonnes.cast_unsigned()));
-        assert_eq!(cash.amount(), u128::from(trade.amount_fen().cast_unsigned()));
-        assert_eq!((goods.ledger(), cash.ledger()), (1, 2));
+        assert_eq!(goods.debit_account_id, IDS.account(trade.seller, Asset::Tonnes));
+        assert_eq!(goods.credit_account_id, IDS.account(trade.buyer, Asset::Tonnes));
+        assert_eq!(cash.debit_account_id, IDS.account(trade.buyer, Asset::Fen));
+        assert_eq!(cash.credit_account_id, IDS.account(trade.seller, Asset::Fen));
+        assert_eq!(goods.amount, u128::from(trade.tonnes.cast_unsigned()));
+        assert_eq!(cash.amount, u128::from(trade.amount_fen().cast_unsigned()));
+        assert_eq!((goods.ledger, cash.ledger), (1, 2));
         // The chain ends with the trade: the next one stands by itself.
-        assert_eq!(goods.flags(), transfer::Flags::LINKED);
-        assert_eq!(cash.flags(), transfer::Flags::empty());
+        assert_eq!(goods.flags, TransferFlags::Linked);
+        assert_eq!(cash.flags, TransferFlags::empty());
     }
 
     #[test]
@@ -128,7 +135,7 @@ mod tests {
         let all: BTreeSet<u128> = [IDS.legs(&trades), IDS.issue(), other_run.legs(&trades)]
             .concat()
             .iter()
-            .map(Transfer::id)
+            .map(|transfer| transfer.id)
             .collect();
         assert_eq!(all.len(), 2_000 + 1_000 + 2_000);
     }
@@ -144,8 +151,8 @@ mod tests {
         let unlimited: Vec<u128> = IDS
             .accounts()
             .iter()
-            .filter(|account| account.flags().is_empty())
-            .map(Account::id)
+            .filter(|account| account.flags == AccountFlags::empty())
+            .map(|account| account.id)
             .collect();
         let issuer = [Asset::Tonnes, Asset::Fen].map(|asset| IDS.account(ISSUER, asset));
         assert_eq!(unlimited, issuer);
