@@ -127,7 +127,7 @@ fmt-check:
 
 deny: ## Checks licences, sources and bans of all dependencies
 	@.ci/setup-deny
-	@$(REGISTRY_CACHE)/tools/bin/cargo-deny --all-features check --hide-inclusion-graph bans licenses sources
+	@$(REGISTRY_CACHE)/tools/deny/bin/cargo-deny --all-features check --hide-inclusion-graph bans licenses sources
 
 clean: ## Removes what the demo and the bench wrote, and the drills' cluster; their reports stay
 	@rm -rf target/demo target/bench target/drill/cluster
