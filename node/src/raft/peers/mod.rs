@@ -1,6 +1,7 @@
 //! What nodes say to each other, and over what.
 
 pub(crate) mod append_stream;
+pub(crate) mod commit_news;
 pub(crate) mod incarnation;
 pub(crate) mod network;
 pub(crate) mod peer_service;

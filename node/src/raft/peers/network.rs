@@ -37,6 +37,7 @@ use crate::env::simulation;
 use crate::raft::Snapshot;
 use crate::raft::membership::directory::{Directory, STORAGE_ID};
 use crate::raft::peers::append_stream::{ending, until_let_go};
+use crate::raft::peers::commit_news::with_next_entries;
 use crate::raft::peers::incarnation;
 use crate::raft::peers::protocol;
 use crate::raft::progress::durability::Durability;
@@ -432,6 +433,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let target = self.target;
             let let_go = self.peers.slow.streams_of(target);
             let (input, ends) = ending(input);
+            let input = Box::pin(with_next_entries(input, |request| request.entries.is_empty()));
             let under_way = UnderWay::default();
             let first = self.peers.append_out(target, &first, &under_way);
             let rest = (input, self.peers.clone(), under_way.clone());
