@@ -38,6 +38,8 @@ const FLUSH_AGE: Duration = Duration::from_millis(500);
 /// Many records become a file of their own; fewer and larger ones need less
 /// merging. It is also the work that a node repeats after a crash.
 const FLUSH_AGE_OF_MANY: Duration = Duration::from_secs(3);
+/// The same by the bytes of the entries: the records of trades are few, and large.
+const FLUSH_BYTES: usize = 64 << 20;
 /// With so many waiting, applying waits for the disk instead of filling the memory.
 const BACKLOG_RECORDS: usize = 2 * FLUSH_RECORDS;
 
@@ -103,6 +105,8 @@ pub(crate) struct StateMachine {
     last_applied: Option<LogId>,
     membership: StoredMembership,
     flushed: Instant,
+    /// Of the entries that were applied since.
+    unflushed_bytes: usize,
     /// Newest version of the rules that this node applies.
     rules_known: u32,
 }
@@ -134,6 +138,7 @@ impl StateMachine {
             last_applied,
             membership,
             flushed: Instant::now(),
+            unflushed_bytes: 0,
             rules_known: RULES_KNOWN,
         };
         Ok((machine, applied))
@@ -185,6 +190,7 @@ impl StateMachine {
         self.store.journal().append(view.ledger.take_events());
         self.applied.note_cluster(&view.ledger);
         drop(view);
+        self.unflushed_bytes = self.unflushed_bytes.saturating_add(payload.0.len());
         self.applied.commands.fetch_add(answers.len() as u64, Ordering::Relaxed);
         Ok(answers)
     }
@@ -200,9 +206,9 @@ impl StateMachine {
     async fn flush_when_due(&mut self) -> Result<(), StorageError> {
         let records = self.applied.view.read().await.ledger.changed_records();
         let waiting = records.saturating_add(self.store.journal().waiting());
-        let many = waiting >= LedgerStore::MANY_RECORDS;
-        let age = if many { FLUSH_AGE_OF_MANY } else { FLUSH_AGE };
-        let due = waiting >= FLUSH_RECORDS || self.flushed.elapsed() >= age;
+        let bytes = self.unflushed_bytes;
+        let age = if LedgerStore::is_many(waiting, bytes) { FLUSH_AGE_OF_MANY } else { FLUSH_AGE };
+        let due = waiting >= FLUSH_RECORDS || bytes >= FLUSH_BYTES || self.flushed.elapsed() >= age;
         if !due || (waiting < BACKLOG_RECORDS && !self.store.has_room()) {
             return Ok(());
         }
@@ -213,13 +219,14 @@ impl StateMachine {
     /// What changed since the last flush, with the mark of what it leads to.
     async fn take_changes(&mut self) -> LedgerWrite {
         self.flushed = Instant::now();
+        let bytes = std::mem::take(&mut self.unflushed_bytes);
         let mut view = self.applied.view.write().await;
         let ledger = &mut view.ledger;
         self.store.put_away_days(ledger);
         let finished = ledger.finished_days();
-        let changes = match ledger.changed_records() {
-            few if few < LedgerStore::MANY_RECORDS => ledger.take_changes(),
-            _ => in_place(|| ledger.take_changes()),
+        let changes = match LedgerStore::is_many(ledger.changed_records(), bytes) {
+            true => in_place(|| ledger.take_changes()),
+            false => ledger.take_changes(),
         };
         let (events, mark) = (self.store.journal().take_unflushed(), self.mark(ledger));
         LedgerWrite { changes, events, mark, finished }

@@ -77,6 +77,8 @@ const TABLE: &str = "write a table of ledger records";
 const READ: &str = "read ledger records";
 /// From so many records on, a write makes table files of its own.
 pub(super) const MANY_RECORDS: usize = 20_000;
+/// The same of their bytes, which the memory table would copy twice and write later all the same.
+const MANY_BYTES: usize = 2 << 20;
 
 /// What changed between two marks.
 pub(crate) struct LedgerWrite {
@@ -191,8 +193,12 @@ fn record_options() -> Options {
 /// Writes the records and the mark together: all of it is in the database, or
 /// nothing.
 pub(crate) fn write(db: &DB, write: &LedgerWrite) -> Result<(), StorageError> {
-    let many = write.changes.len() >= MANY_RECORDS;
+    let many = is_many(write.changes.len(), write.changes.size_bytes());
     if many { ingest(db, write) } else { put(db, write) }
+}
+
+pub(super) fn is_many(records: usize, bytes: usize) -> bool {
+    records >= MANY_RECORDS || bytes >= MANY_BYTES
 }
 
 /// Few records go through the memory table.

@@ -46,8 +46,10 @@ pub(crate) struct LedgerStore {
 }
 
 impl LedgerStore {
-    /// From so many records on, a write is a table file of its own.
-    pub(crate) const MANY_RECORDS: usize = ledger_records::MANY_RECORDS;
+    /// Whether a write of so many records and bytes makes table files of its own.
+    pub(crate) fn is_many(records: usize, bytes: usize) -> bool {
+        ledger_records::is_many(records, bytes)
+    }
 
     /// Opens the records under `folder` and loads the ledger from them.
     pub(crate) fn open(

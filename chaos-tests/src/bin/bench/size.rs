@@ -39,7 +39,8 @@ impl Size {
         Self {
             firms: 4_000,
             trades,
-            single_trades: 100_000,
+            // Long enough for a flush of their records.
+            single_trades: 200_000,
             light_trades: 1_000,
             pledges: 1_000,
             verifications: 200_000,
