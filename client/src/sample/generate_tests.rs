@@ -135,7 +135,7 @@ fn a_day_can_be_asked_for_in_any_number_of_listed_trades() {
 fn the_record_day_of_seed_1_never_changes() {
     let mut text = Vec::new();
     write_trades(&mut text, &generate(&shipped_days()[5], 1, None).unwrap()).unwrap();
-    let digest: String = Sha256::digest(&text).iter().map(|byte| format!("{byte:02x}")).collect();
+    let digest = registry_core::ids::hex(&Sha256::digest(&text));
     assert_eq!(digest, "438ed8505bef05df319900c32610b99120ec8e8d788e6c5234c38a1d623c4545");
     assert_eq!(
         read_trades(text.as_slice()).unwrap(),

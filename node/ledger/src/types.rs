@@ -204,16 +204,9 @@ impl Date {
     /// A real Gregorian date of the years 1990 to 2199, else `None`.
     #[must_use]
     pub fn from_ymd(year: u32, month: u32, day: u32) -> Option<Self> {
-        let leap =
-            year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-        let days = match month {
-            1 | 3 | 5 | 7 | 8 | 10 | 12 => 31,
-            4 | 6 | 9 | 11 => 30,
-            2 if leap => 29,
-            2 => 28,
-            _ => return None,
-        };
-        if !(1990..=2199).contains(&year) || day == 0 || day > days {
+        let in_year = time::Month::try_from(u8::try_from(month).ok()?).ok()?;
+        let days = in_year.length(i32::try_from(year).ok()?);
+        if !(1990..=2199).contains(&year) || !(1..=days.into()).contains(&day) {
             return None;
         }
         Some(Self(

@@ -110,12 +110,8 @@ mod tests {
             "5051525354555657",
             "606162636465666768696a6b6c6d6e6f",
         ];
-        let bytes = |hex: &str| -> Vec<u8> {
-            (0..hex.len())
-                .step_by(2)
-                .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap())
-                .collect()
-        };
+        let bytes =
+            |hex: &str| -> Vec<u8> { data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap() };
         let mut tree = Tree::default();
         leaves.iter().for_each(|leaf| tree.push(leaf_hash(&bytes(leaf))));
         assert_eq!(

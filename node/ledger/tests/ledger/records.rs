@@ -158,7 +158,8 @@ fn corrupt_records_are_told() {
         longer.push(0);
         assert!(with(longer).is_err(), "a byte more in {}", hex(key));
         let mut newer = value.clone();
-        newer[0] += 1;
+        // A format that no kind has yet.
+        newer[0] = 4;
         let told = with(newer).unwrap_err();
         assert_eq!(told.key, hex(key));
         for end in 0..value.len() {

@@ -55,7 +55,7 @@ pub(crate) fn trade(number: u64) -> Trade {
 
 /// As golden bytes are written.
 pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    data_encoding::HEXLOWER.encode(bytes)
 }
 
 #[derive(Clone)]

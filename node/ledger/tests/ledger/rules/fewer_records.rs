@@ -157,7 +157,7 @@ fn the_answers_of_an_entry_share_records_and_each_is_found_until_it_is_forgotten
         let more = records_of(&world.ledger, ANSWERS).len() - before;
         assert!(records.contains(&more), "{more} records");
         entries.chunks(7).for_each(|few| drop(apply_all(&mut sealed_often, few)));
-        assert_eq!(sealed_often.seal(), world.ledger.seal());
+        assert_eq!(sealed_often.answers_digest(), world.ledger.answers_digest());
 
         world.ledger.take_changes();
         let at = |entry: &Entry, after_ms| Entry {
