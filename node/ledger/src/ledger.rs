@@ -34,8 +34,8 @@ use crate::text;
 use crate::totals::PositionTotals;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Quantity};
 
-/// So many accounts ahead of the one that is worked on are being fetched: enough for the time
-/// that memory takes, few enough to stay in the nearest cache.
+/// Accounts whose balances are fetched together before they are worked on: few enough to stay in
+/// the nearest cache.
 pub(crate) const READ_AHEAD: usize = 32;
 
 /// The whole state of the registry.

@@ -30,6 +30,8 @@ pub(crate) struct Balances {
     cash: CashByBank,
     /// How many days had been opened at the last change; 0 when that is not known.
     changed_on: u32,
+    /// Says to which changes for the store it was last added; no part of its record.
+    pub(crate) changes_round: u32,
     /// Its record's hash that is in the sums; zero while none is.
     pub(crate) summed: [u8; 32],
 }
@@ -132,12 +134,12 @@ impl Ledger {
         (1_u32..).zip(self.balances.iter().map(move |balances| balances.on(days)))
     }
 
-    /// Has the processor fetch what an account holds while it works on something else.
-    pub(crate) fn read_ahead(&self, id: AccountId) {
-        if let Some(balances) = place(id).and_then(|at| self.balances.get(at)) {
-            prefetch_index(std::slice::from_ref(balances), 0);
-            prefetch_index(balances.summed.as_slice(), 0);
-        }
+    /// Has the processor fetch what these accounts hold while it works on others. Dozens at once:
+    /// it waits for the translation of an address, and as long for many as for one.
+    pub(crate) fn read_ahead(&self, accounts: impl Iterator<Item = AccountId> + Clone) {
+        let all = accounts.filter_map(|id| self.balances.get(place(id)?));
+        all.clone().for_each(|balances| prefetch_index(std::slice::from_ref(balances), 0));
+        all.for_each(|balances| prefetch_index(balances.summed.as_slice(), 0));
     }
 
     /// What an account holds, to be changed. Marked by hand: every trade comes here twice

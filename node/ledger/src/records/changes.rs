@@ -54,22 +54,18 @@ impl Changes {
     /// These records as they are now.
     pub(super) fn of(ledger: &Ledger, records: &Sorted) -> Self {
         let (before, behind) = records.others();
-        let accounts = || records.balances.iter().copied().map(AccountId);
-        let balances = || accounts().map(|id| RecordKey::from(record::Balances(id)));
         let mut changes = Self::default();
         // Growing would copy all of it again and again.
-        let all = before.iter().chain(behind).copied().chain(balances());
+        let all = before.iter().chain(behind).copied().chain(balances(&records.balances));
         changes.items.reserve(all.size_hint().0);
         changes
             .bytes
             .reserve(all.map(|it| it.expected_bytes(ledger)).fold(0, usize::saturating_add));
         before.iter().for_each(|record| changes.push(ledger, *record));
-        let mut ahead = accounts().skip(READ_AHEAD);
-        for record in balances() {
-            if let Some(next) = ahead.next() {
-                ledger.read_ahead(next);
-            }
-            changes.push(ledger, record);
+        let mut ahead = records.balances.chunks(READ_AHEAD).skip(1);
+        for few in records.balances.chunks(READ_AHEAD) {
+            ledger.read_ahead(accounts(ahead.next().unwrap_or_default()));
+            balances(few).for_each(|record| changes.push(ledger, record));
         }
         behind.iter().for_each(|record| changes.push(ledger, *record));
         changes
@@ -86,4 +82,12 @@ impl Changes {
         let value_bytes = u32::try_from(value_bytes).unwrap_or(u32::MAX);
         self.items.push(Item { value_bytes, key_bytes, deleted });
     }
+}
+
+fn accounts(numbers: &[u32]) -> impl Iterator<Item = AccountId> + Clone {
+    numbers.iter().copied().map(AccountId)
+}
+
+fn balances(numbers: &[u32]) -> impl Iterator<Item = RecordKey> {
+    accounts(numbers).map(|id| record::Balances(id).into())
 }

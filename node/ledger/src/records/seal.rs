@@ -20,6 +20,11 @@ pub(crate) struct Digests {
     dirty_balances: Vec<AccountId>,
     /// Records sealed since changes were last taken.
     changed: DirtySet,
+    /// The same of balances, which have the present round: looking one up in a set of millions
+    /// would wait for memory.
+    changed_balances: Vec<AccountId>,
+    /// How often changes were taken.
+    rounds: u32,
     /// Room for one record's bytes.
     scratch: Writer,
     sums: Sums,
@@ -86,7 +91,7 @@ impl Ledger {
     /// Records sealed since changes were last taken.
     #[must_use]
     pub fn changed_records(&self) -> usize {
-        self.digests.changed.len()
+        self.digests.changed.len().saturating_add(self.digests.changed_balances.len())
     }
 
     /// Takes every record that was sealed since the last call, each as it is now.
@@ -94,6 +99,10 @@ impl Ledger {
     /// Between [`Ledger::seal`] and the next entry this is exactly what makes
     /// an older copy of [`Ledger::records`] a new one.
     pub fn take_changes(&mut self) -> Changes {
+        for id in std::mem::take(&mut self.digests.changed_balances) {
+            self.digests.changed.insert(record::Balances(id).into());
+        }
+        self.digests.rounds = self.digests.rounds.saturating_add(1);
         let records = self.digests.changed.take_sorted();
         let changes = Changes::of(self, &records);
         self.answers.open(&Marked::NOTHING).pack();
@@ -184,7 +193,7 @@ impl Ledger {
         // The last ones first: they are still near.
         let mut ahead = dirty.rchunks(READ_AHEAD).skip(1);
         for few in dirty.rchunks(READ_AHEAD) {
-            ahead.next().into_iter().flatten().for_each(|id| self.read_ahead(*id));
+            self.read_ahead(ahead.next().unwrap_or_default().iter().copied());
             self.seal_few_balances(few);
         }
         dirty.clear();
@@ -202,7 +211,8 @@ impl Ledger {
             let written = RecordKey::from(record::Balances(*id)).write_hashed(self, &mut scratch);
             *bytes = written.map(|()| (start, scratch.as_slice().len()));
         }
-        let days = self.days_opened();
+        // Once the rounds are used up, balances are listed at every change.
+        let (days, round) = (self.days_opened(), self.digests.rounds.checked_add(1));
         let all = self.balances.open(&Marked::NOTHING);
         for (id, bytes) in few.iter().zip(places) {
             let bytes = bytes.and_then(|(start, end)| scratch.as_slice().get(start..end));
@@ -211,7 +221,10 @@ impl Ledger {
             balances.summed = hash_of(bytes);
             self.digests.sums.state.add(&balances.summed);
             self.totals.add(balances.on(days));
-            self.digests.changed.insert(record::Balances(*id).into());
+            if Some(balances.changes_round) != round {
+                balances.changes_round = round.unwrap_or_default();
+                self.digests.changed_balances.push(*id);
+            }
         }
         self.digests.scratch = scratch;
     }

@@ -102,11 +102,13 @@ impl NetsByAccount {
             more_goods: BTreeMap::new(),
             more_cash: BTreeMap::new(),
         };
-        let mut ahead = day.counted_trades().skip(READ_AHEAD / 2);
-        for (_, trade) in day.counted_trades() {
-            if let Some((_, next)) = ahead.next() {
-                nets.read_ahead(next.buyer);
-                nets.read_ahead(next.seller);
+        let mut ahead = day.counted_trades().skip(READ_AHEAD);
+        for (at, (_, trade)) in day.counted_trades().enumerate() {
+            if at.is_multiple_of(READ_AHEAD) {
+                for (_, next) in ahead.by_ref().take(READ_AHEAD) {
+                    nets.read_ahead(next.buyer);
+                    nets.read_ahead(next.seller);
+                }
             }
             nets.add_trade(trade);
         }

@@ -85,9 +85,10 @@ impl Ledger {
         let (mut delivered_now, mut held_now) = (0_u64, 0_u64);
         let mut results = Vec::with_capacity(places.len());
         for place in places.clone() {
-            if let Some(Slot { trade, .. }) = slots.get(place.saturating_add(READ_AHEAD / 2)) {
-                self.read_ahead(trade.seller);
-                self.read_ahead(trade.buyer);
+            if place.is_multiple_of(READ_AHEAD) {
+                let next = place.saturating_add(READ_AHEAD);
+                let next = slots.range(next..next.saturating_add(READ_AHEAD));
+                self.read_ahead(next.flat_map(|slot| [slot.trade.seller, slot.trade.buyer]));
             }
             let Some(slot) = slots.get_mut(place) else { break };
             #[cfg(feature = "planted")]

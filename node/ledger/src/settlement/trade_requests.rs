@@ -43,10 +43,9 @@ impl Ledger {
         let mut entry = Entry { term, log_index, proposed_at, salt, actor, request: None, command };
         let mut answers = Vec::with_capacity(all.requests.len());
         for few in all.requests.chunks(TOGETHER) {
+            self.read_ahead(few.iter().flat_map(|asked| [asked.trade.seller, asked.trade.buyer]));
             let mut keys = [RequestKey::default(); TOGETHER];
             for (key, asked) in keys.iter_mut().zip(few) {
-                self.read_ahead(asked.trade.seller);
-                self.read_ahead(asked.trade.buyer);
                 *key = RequestKey::of(asked.actor, asked.request_id);
             }
             let known = keys.iter().take(few.len()).map(|key| self.answers.by_request.get(*key));
