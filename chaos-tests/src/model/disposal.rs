@@ -19,7 +19,9 @@ impl Model {
         let before = self.positions.clone();
         let sold = i128::from(trade.quantity.0);
         self.free_pledged(id, sold, Position::Trading);
-        let receipt = match self.settle_trade(date, trade, Sale::Enforced) {
+        // What takes nothing from the pledge enforces nothing, and is refused as any trade is.
+        let sale = if sold > 0 { Sale::Enforced } else { Sale::Voluntary };
+        let receipt = match self.settle_trade(date, trade, sale) {
             Ok(receipt) => receipt,
             Err(refused) => {
                 self.positions = before;
