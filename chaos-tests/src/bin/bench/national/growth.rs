@@ -1,10 +1,8 @@
 //! What a trade costs when there is little, and when there is much.
 //!
-//! The number of accounts matters, that of the day's trades hardly. Delivery grows most, from
-//! 1.0 to 4.7 µs between 4,000 and 3.8 million accounts; at a tenth of both sizes the whole cost
-//! grows 1.4 times. Many accounts miss the cache, and each is hashed and written for few trades:
-//! 0.3 µs per trade and node, half of it waiting for memory. One hash per flush instead of one
-//! per entry would help, but a digest at every log position forbids it.
+//! The number of accounts matters, that of the day's trades hardly: many accounts miss the cache,
+//! and each is hashed and written for few trades. One hash per flush instead of one per entry
+//! would help, but a digest at every log position forbids it.
 
 use serde::Serialize;
 
