@@ -385,10 +385,12 @@ impl Model {
         if !self.has_ninth_rules() {
             return Ok(());
         }
+        // What waiting does not mend is told first.
+        self.check_usable(contract.instrument, contract.terms.maturity, "pledge_id")?;
         if self.last_close(contract.instrument).1.is_some_and(|date| self.in_dispute(date)) {
             return refuse(Reason::PriceStale, "pledge_id");
         }
-        self.check_usable(contract.instrument, contract.terms.maturity, "pledge_id")
+        Ok(())
     }
 
     fn accept(&mut self, actor: &str, id: PledgeId, version: u32) -> Outcome {
