@@ -82,9 +82,12 @@ impl Ledger {
         let pending_in: DenseSet = self.pending_in.iter().map(|id| id.0).collect();
         for (number, stored) in (1_u32..).zip(self.balances.iter()) {
             count(&mut report.accounts);
-            ensure(pending_in.contains(number) || !stored.wait_for_opening(), || {
-                format!("pending_in of account {number} is not indexed")
-            })?;
+            // One that changed again under version 10 stays listed, and need not be.
+            let is_indexed = match pending_in.contains(number) {
+                true => stored.has_pending_in(),
+                false => !stored.wait_for_opening(),
+            };
+            ensure(is_indexed, || format!("pending_in of account {number} is not indexed"))?;
             let balances = stored.on(self.days_opened());
             for (instrument, holding) in balances.holdings() {
                 count(&mut report.holdings);

@@ -29,12 +29,12 @@ impl PositionTotals {
         known.map(|(_, total)| *total).unwrap_or_default()
     }
 
-    /// No sum is larger than what was issued.
     /// What was bought may be sold from now on.
     pub(crate) fn release(&mut self) {
         self.by_instrument.iter_mut().for_each(|(_, total)| *total = total.released());
     }
 
+    /// No sum is larger than what was issued.
     fn change(&mut self, held: Held<'_>, with: impl Fn(i64, i64) -> i64) {
         for (code, holding) in held.holdings() {
             let known = self.by_instrument.iter().position(|(of, _)| *of == code);

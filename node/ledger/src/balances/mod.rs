@@ -76,7 +76,7 @@ impl Balances {
         self.changed_on == 0 && self.has_pending_in()
     }
 
-    fn has_pending_in(&self) -> bool {
+    pub(crate) fn has_pending_in(&self) -> bool {
         self.holdings.iter().any(|(_, holding)| holding.pending_in > Quantity(0))
     }
 

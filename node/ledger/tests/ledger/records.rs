@@ -208,3 +208,26 @@ const GOLDEN_RECORDS: [&str; 17] = [
     "100000000000000001 010000001272656769737472792f6f6666696365722d310000017dc2af2d010000017dc2e61b8100000122536574746c655472616465207b20646174653a2044617465283230323131323136292c2074726164653a205472616465207b206e756d6265723a2054726164654e756d6265722834292c206b696e643a204c69737465642c20696e737472756d656e743a204345412d323032302c2062757965723a204163636f756e7449642832292c2073656c6c65723a204163636f756e7449642831292c2062757965725f62616e6b3a2042616e6b496428313032292c2073656c6c65725f62616e6b3a2042616e6b496428313033292c207175616e746974793a205175616e7469747928313030292c2070726963653a2050726963652834333036292c207472616465645f61743a204c656467657254696d65283136333936323030303030303029207d207d",
     "11 010000000000000001",
 ];
+
+#[test]
+fn accounts_that_change_again_and_again_are_not_counted_as_many() {
+    use crate::world::{BUYER, ICBC};
+
+    let mut world = World::market();
+    let amount = registry_ledger::Fen(1);
+    let deposit = Command::Deposit { account: BUYER, bank: ICBC, amount };
+    world.ledger.take_changes();
+    for _flush in 0..2 {
+        let mut counted = Vec::new();
+        for _ in 0..100 {
+            // Without a request id, so that no answer is remembered.
+            let entry = world.entry("registry/officer-1", deposit.clone());
+            world.ledger.apply(&entry).outcome.unwrap();
+            world.ledger.seal();
+            counted.push(world.ledger.changed_records());
+        }
+        let changes = world.ledger.take_changes();
+        assert_eq!(counted, [changes.len(); 100]);
+        assert_eq!(changes.iter().filter(|(key, _)| key[0] == 7).count(), 1);
+    }
+}
