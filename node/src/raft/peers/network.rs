@@ -40,12 +40,14 @@ use crate::raft::peers::append_stream::{ending, until_let_go};
 use crate::raft::peers::commit_news::with_next_entries;
 use crate::raft::peers::incarnation;
 use crate::raft::peers::protocol;
+use crate::raft::progress::commits::stall_after;
 use crate::raft::progress::durability::Durability;
 use crate::raft::progress::slow_members::SlowMembers;
 use crate::raft::reads::freshness::{Freshness, whole_ms};
 use crate::raft::reads::heartbeat_acks::UnderWay;
 use crate::raft::snapshots::pace::SnapshotPace;
 use crate::raft::snapshots::send;
+use crate::raft::snapshots::stuck::StuckSnapshots;
 use crate::security::{Certificates, Port};
 use crate::storage::SnapshotFolder;
 
@@ -119,6 +121,9 @@ pub(crate) struct Peers {
     /// takes nothing of the room for log entries.
     snapshots: Clients,
     slow: SlowMembers,
+    stuck: StuckSnapshots,
+    /// After so long without a commit this node has stalled.
+    stall_after: Duration,
     /// What each node last said of its own time.
     own_times: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// Nodes that did not answer when they were last asked, or refused.
@@ -152,6 +157,8 @@ impl Peers {
             clients: Clients::default(),
             snapshots: Clients::default(),
             slow: SlowMembers::default(),
+            stuck: StuckSnapshots::default(),
+            stall_after: stall_after(&config.raft),
             own_times: Arc::default(),
             unreachable: Arc::default(),
             pace,
@@ -309,6 +316,16 @@ impl Peers {
         self.durability.no_part().map_or(Ok(()), |why| Err(unreachable(why)))
     }
 
+    /// A leader that commits nothing is silent towards a follower whose snapshot is stuck.
+    fn speaks_to(&self, target: u64, vote: &Vote) -> Result<(), Unreachable<TypeConfig>> {
+        if self.stuck.is_stuck(target, vote.leader_id)
+            && self.freshness.without_commit() > self.stall_after
+        {
+            return Err(unreachable("no snapshot gets through: another node should lead"));
+        }
+        self.takes_part()
+    }
+
     fn channel(
         &self,
         node_id: u64,
@@ -397,6 +414,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.peers.speaks_to(self.target, &rpc.vote)?;
         let under_way = UnderWay::default();
         let message = self.peers.append_out(self.target, &rpc, &under_way);
         let reply = self.answer(self.client()?.append(Self::request(message, &option)).await)?;
@@ -429,6 +447,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
                 let nothing: BoxStream<'s, _> = Box::pin(futures::stream::empty());
                 return Ok(nothing);
             };
+            self.peers.speaks_to(self.target, &first.vote)?;
             let mut client = self.client()?;
             let target = self.target;
             let let_go = self.peers.slow.streams_of(target);
@@ -440,7 +459,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let rest = futures::stream::unfold(rest, move |rest| async move {
                 let (mut input, peers, under_way) = rest;
                 let request = input.next().await?;
-                peers.takes_part().ok()?;
+                peers.speaks_to(target, &request.vote).ok()?;
                 let message = peers.append_out(target, &request, &under_way);
                 Some((message, (input, peers, under_way)))
             });
@@ -504,13 +523,16 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let log_index = snapshot.meta.last_log_id.map_or(0, |id| id.index);
         slow.snapshot_begins(self.target, log_index);
         let (folder, began) = (snapshot.snapshot.clone(), Instant::now());
-        let sending = pin!(send::send(client, vote, snapshot, pace.clone()));
+        let (stuck, target) = (&self.peers.stuck, self.target);
+        let holds = |held_bytes| stuck.holds(target, vote.leader_id, held_bytes);
+        let sending = pin!(send::send(client, vote, snapshot, pace.clone(), holds));
         let reply = match select(sending, cancel).await {
             Either::Left((reply, _)) => reply,
             Either::Right((closed, _)) => return Err(StreamingError::Closed(closed)),
         };
+        stuck.ended(target, vote.leader_id, reply.as_ref().err());
         if let Err(status) = &reply {
-            let (target, why) = (self.target, status.message());
+            let why = status.message();
             tracing::warn!(target, why, log_index, "a snapshot was not taken; trying again");
             if status.code() == Code::DataLoss {
                 send::stop_if_damaged(folder).await;

@@ -3,4 +3,5 @@
 pub(crate) mod pace;
 pub(crate) mod receive;
 pub(crate) mod send;
+pub(crate) mod stuck;
 pub(crate) mod trigger;

@@ -31,12 +31,14 @@ const PART_BYTES: usize = 256 << 10;
 /// Parts that were read and wait for the network.
 const QUEUE_PARTS: usize = 8;
 
-/// Offers a snapshot and sends what the receiver does not hold.
+/// Offers a snapshot and sends what the receiver does not hold; `holds` is told how many
+/// bytes it does.
 pub(in crate::raft) async fn send<T>(
     mut client: RaftServiceClient<T>,
     vote: Vote,
     snapshot: Snapshot,
     pace: SnapshotPace,
+    holds: impl FnOnce(u64),
 ) -> Result<Response<SnapshotReply>, Status>
 where
     T: GrpcService<tonic::body::Body>,
@@ -57,6 +59,7 @@ where
         Err(status) if status.code() == Code::Unimplemented => SnapshotHeld::default(),
         Err(status) => return Err(status),
     };
+    holds(held.files.iter().fold(0, |sum, file| sum.saturating_add(file.held_bytes)));
     let header = SnapshotHeader {
         vote: Some(wire::vote_out(&vote)),
         last_log_id: snapshot.meta.last_log_id.as_ref().map(wire::log_id_out),

@@ -121,7 +121,7 @@ impl Bed {
         let client = RaftServiceClient::new(self.receiver.clone());
         let snapshot = as_snapshot(self.sent.clone()).expect("a snapshot");
         let pace = SnapshotPace::new(Arc::new(LogCounters::default()), 0);
-        send(client, Vote::new_committed(1, SENDER), snapshot, pace).await
+        send(client, Vote::new_committed(1, SENDER), snapshot, pace, |_| ()).await
     }
 
     fn change_manifest(&self, change: impl FnOnce(&mut SnapshotManifest)) {

@@ -1,0 +1,116 @@
+//! Snapshots that do not get through, although heartbeats do.
+//!
+//! Log entries share their connection with the heartbeats, so a link that loses large packets
+//! stops both, and another leader is elected. A snapshot has a connection of its own: a follower
+//! that waits for one would go on hearing its leader and elect nobody, while nothing can be
+//! committed without it. So a leader falls silent towards such a follower. It goes on offering
+//! the snapshot, in case nobody else can lead.
+
+use std::collections::BTreeMap;
+use std::error::Error as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+use tonic::Status;
+
+use crate::consensus_types::LeaderId;
+
+/// After a connection that merely broke, the next offer shows within this time that bytes had
+/// arrived. Another leader would begin anew with other files.
+const GOES_ON_WITHIN: Duration = Duration::from_secs(3);
+
+/// By follower.
+#[derive(Clone, Default)]
+pub(in crate::raft) struct StuckSnapshots(Arc<Mutex<BTreeMap<u64, Transfer>>>);
+
+struct Transfer {
+    leader: LeaderId,
+    /// What the follower held at the last offer.
+    held_bytes: u64,
+    /// The first failure of the link since bytes last arrived.
+    failed_at: Option<Instant>,
+}
+
+impl StuckSnapshots {
+    fn with(&self, id: u64, leader: LeaderId, change: impl FnOnce(&mut Transfer)) {
+        let new = || Transfer { leader, held_bytes: 0, failed_at: None };
+        let mut transfers = self.0.lock();
+        let transfer = transfers.entry(id).or_insert_with(new);
+        if transfer.leader != leader {
+            *transfer = new();
+        }
+        change(transfer);
+    }
+
+    /// The follower answered an offer.
+    pub(in crate::raft) fn holds(&self, id: u64, leader: LeaderId, held_bytes: u64) {
+        self.with(id, leader, |transfer| {
+            if std::mem::replace(&mut transfer.held_bytes, held_bytes) < held_bytes {
+                transfer.failed_at = None;
+            }
+        });
+    }
+
+    /// An attempt is over. What the follower itself refuses, it would refuse any leader.
+    pub(in crate::raft) fn ended(&self, id: u64, leader: LeaderId, failure: Option<&Status>) {
+        if failure.is_some_and(|status| status.source().is_some()) {
+            self.with(id, leader, |transfer| {
+                transfer.failed_at.get_or_insert_with(Instant::now);
+            });
+        } else {
+            self.0.lock().remove(&id);
+        }
+    }
+
+    pub(in crate::raft) fn is_stuck(&self, id: u64, leader: LeaderId) -> bool {
+        let transfers = self.0.lock();
+        let transfer = transfers.get(&id).filter(|transfer| transfer.leader == leader);
+        transfer.and_then(|it| it.failed_at).is_some_and(|at| at.elapsed() > GOES_ON_WITHIN)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft::vote::RaftLeaderId as _;
+
+    use super::*;
+
+    fn link_failure() -> Status {
+        Status::from_error(Box::new(std::io::Error::from(std::io::ErrorKind::TimedOut)))
+    }
+
+    async fn later() {
+        tokio::time::advance(GOES_ON_WITHIN * 2).await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_snapshot_is_stuck_while_its_link_fails_and_no_byte_arrives() {
+        let (stuck, leader) = (StuckSnapshots::default(), LeaderId::new(3, 11));
+        stuck.holds(12, leader, 100);
+        stuck.ended(12, leader, Some(&link_failure()));
+        assert!(!stuck.is_stuck(12, leader), "the next offer is still to come");
+        stuck.holds(12, leader, 100);
+        later().await;
+        stuck.ended(12, leader, Some(&link_failure()));
+        assert!(stuck.is_stuck(12, leader));
+        assert!(!stuck.is_stuck(13, leader), "another follower");
+        assert!(!stuck.is_stuck(12, LeaderId::new(4, 11)), "it may need none in a later term");
+        stuck.holds(12, leader, 101);
+        assert!(!stuck.is_stuck(12, leader), "a byte arrived");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_answer_of_the_follower_shows_that_the_link_works() {
+        let (stuck, leader) = (StuckSnapshots::default(), LeaderId::new(3, 11));
+        for answer in [None, Some(Status::resource_exhausted("the disk is full"))] {
+            stuck.ended(12, leader, Some(&link_failure()));
+            later().await;
+            assert!(stuck.is_stuck(12, leader));
+            stuck.ended(12, leader, answer.as_ref());
+            later().await;
+            assert!(!stuck.is_stuck(12, leader));
+        }
+    }
+}
