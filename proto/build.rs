@@ -27,6 +27,7 @@ const PROTOS: &[&str] = &[
     "registry/v1/parameter.proto",
     "registry/v1/pledge.proto",
     "registry/v1/price.proto",
+    "registry/v1/proof.proto",
     "registry/v1/publication.proto",
     "registry/v1/query.proto",
     "registry/v1/recovery.proto",
@@ -53,6 +54,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     tonic_prost_build::configure()
         // Payload bytes stay slices of the buffer they arrived in.
         .bytes(".")
+        // Few commands have one, and every command is moved about.
+        .boxed(".storage.v1.LogCommand.signature")
         .compile_fds_with_config(descriptors, names)?;
     Ok(())
 }

@@ -36,17 +36,17 @@ impl BankClient {
 
     write_calls! { PledgeServiceClient:
         /// Agrees to a pledge that was offered.
-        accept_pledge(PledgeRequest) -> PledgeReply;
+        accept_pledge(PledgeRequest) -> PledgeReply, signed as AcceptPledge;
         /// Says no to it.
         decline_pledge(PledgeRequest) -> PledgeReply;
         /// Gives pledged tonnes back.
-        release_pledge(ReleasePledgeRequest) -> PledgeReply;
+        release_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePledge;
         /// Takes other tonnes for those pledged.
-        accept_substitution(PledgeRequest) -> PledgeReply;
+        accept_substitution(PledgeRequest) -> PledgeReply, signed as AcceptSubstitution;
         /// Says no to them.
         decline_substitution(PledgeRequest) -> PledgeReply;
         /// Declares the default.
-        declare_default(DeclareDefaultRequest) -> PledgeReply;
+        declare_default(DeclareDefaultRequest) -> PledgeReply, signed as DeclareDefault;
         /// Takes what sales of pledged tonnes have brought.
         take_proceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }

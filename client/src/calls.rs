@@ -4,9 +4,10 @@
 //! every program that calls it, and each of these has all of HTTP/2 in it.
 
 /// Methods that send a write to the leader. An empty request id becomes a
-/// fresh one; every attempt carries the same id.
+/// fresh one; every attempt carries the same id. One that is `signed as` an operation carries the
+/// caller's signature, if it has a key.
 macro_rules! write_calls {
-    ($stub:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty;)+) => {
+    ($stub:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)?;)+) => {
         $(
             $(#[$doc])+
             ///
@@ -17,10 +18,13 @@ macro_rules! write_calls {
                     if request.request_id.is_empty() {
                         request.request_id = registry_core::ids::new_request_id()?;
                     }
+                    $(let signer = crate::signer::Signer::of(&self.connector).await?;
+                    let signature = signer.map(|it| it.header(registry_proof::request::Operation::$operation, &request));)?
                     let call = crate::leader::Call::write(stringify!($method), &request.request_id);
                     self.connector
                         .call(call, crate::connect::Route::Leader, |attempt| {
                             let message = attempt.message(request.clone());
+                            $(let message = crate::calls::signed!($operation, message, &signature);)?
                             async move { $stub::new(attempt.channel).$method(message).await }
                         })
                         .await
@@ -30,9 +34,19 @@ macro_rules! write_calls {
     };
 }
 
-/// Methods that read from the nearest node that answers.
+/// The operation is named so that this stands only where there is one.
+macro_rules! signed {
+    ($operation:ident, $message:ident, $signature:expr) => {
+        crate::signer::with_header($message, $signature.as_ref())
+    };
+}
+
+/// Methods that read from the nearest node that answers, or from the one that leads.
 macro_rules! read_calls {
-    ($stub:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty;)+) => {
+    ($stub:ident: $($calls:tt)+) => {
+        read_calls! { $stub at Any: $($calls)+ }
+    };
+    ($stub:ident at $route:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty;)+) => {
         $(
             $(#[$doc])+
             ///
@@ -42,7 +56,7 @@ macro_rules! read_calls {
                 Box::pin(async move {
                     let call = crate::leader::Call::read(stringify!($method));
                     self.connector
-                        .call(call, crate::connect::Route::Any, |attempt| {
+                        .call(call, crate::connect::Route::$route, |attempt| {
                             let message = attempt.message(request.clone());
                             async move { $stub::new(attempt.channel).$method(message).await }
                         })
@@ -84,4 +98,4 @@ macro_rules! role_client {
     };
 }
 
-pub(crate) use {read_calls, role_client, write_calls};
+pub(crate) use {read_calls, role_client, signed, write_calls};

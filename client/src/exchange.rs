@@ -30,7 +30,7 @@ role_client!(ExchangeClient);
 impl ExchangeClient {
     write_calls! { SettlementServiceClient:
         /// Closes the day's stream.
-        submit_manifest(SubmitManifestRequest) -> DayReply;
+        submit_manifest(SubmitManifestRequest) -> DayReply, signed as SubmitManifest;
         /// Says what the exchange's own books give as the clearing's hash.
         confirm_clearing(ConfirmClearingRequest) -> DayReply;
         /// Replaces or voids one trade while the day is disputed.

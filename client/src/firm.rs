@@ -41,7 +41,7 @@ impl FirmClient {
         /// Proposes an order, for another representative of the firm to approve.
         propose(ProposeRequest) -> ProposeReply;
         /// Approves what another representative proposed: it is carried out.
-        approve(ApproveRequest) -> ApproveReply;
+        approve(ApproveRequest) -> ApproveReply, signed as Approve;
         /// Declines what another representative proposed.
         decline(DeclineRequest) -> ControlReply;
         /// Takes an own proposal back.

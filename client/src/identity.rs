@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use registry_proof::SecretKey;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
@@ -19,20 +20,39 @@ pub struct Identity {
     pub(crate) key_pem: String,
     /// Which files they are of, for errors.
     pub(crate) files: String,
+    pub(crate) signing_key: Option<SecretKey>,
 }
 
 impl Identity {
-    /// Reads the three PEM files.
+    /// Reads the three PEM files. Where a file such as `bank-102.signing.key` lies beside the key
+    /// `bank-102.key`, it [signs with that](Identity::signing_with).
     ///
     /// # Errors
     /// `Setup` names the file that cannot be read or holds no PEM.
     pub fn from_files(ca: &Path, cert: &Path, key: &Path) -> Result<Self, ClientError> {
-        Ok(Self {
+        let identity = Self {
+            signing_key: None,
             ca_pem: read_pem(ca, "CERTIFICATE")?,
             cert_pem: read_pem(cert, "CERTIFICATE")?,
             key_pem: read_pem(key, "PRIVATE KEY")?,
             files: format!("authority {} and certificate {}", ca.display(), cert.display()),
-        })
+        };
+        let beside = key.with_extension("signing.key");
+        if beside.exists() { identity.signing_with(&beside) } else { Ok(identity) }
+    }
+
+    /// The same caller, who signs what binds it with the Ed25519 key of a PEM file: acceptances,
+    /// releases, defaults, approvals, chunks and manifests. Nodes refuse a key that two officers
+    /// have not registered.
+    ///
+    /// # Errors
+    /// `Setup` names the file that has no such key.
+    pub fn signing_with(self, key: &Path) -> Result<Self, ClientError> {
+        let signing_key =
+            SecretKey::from_pem(read_pem(key, "PRIVATE KEY")?.as_bytes()).map_err(|why| {
+                ClientError::Setup(format!("{} cannot be used: {why}", key.display()))
+            })?;
+        Ok(Self { signing_key: Some(signing_key), ..self })
     }
 
     /// How connections are made with it.
@@ -65,7 +85,7 @@ impl Identity {
     #[cfg(test)]
     pub(crate) fn none() -> Self {
         let [ca_pem, cert_pem, key_pem, files] = std::array::from_fn(|_| String::new());
-        Self { ca_pem, cert_pem, key_pem, files }
+        Self { ca_pem, cert_pem, key_pem, files, signing_key: None }
     }
 
     /// Reads a user of a folder made by `registryctl pki init`, e.g. `exchange-sh`.
@@ -102,6 +122,7 @@ pub(crate) struct Credentials {
     pub(crate) files: String,
     /// Whose the certificate is, where it says so.
     pub(crate) holder: Option<Holder>,
+    pub(crate) signing_key: Option<SecretKey>,
 }
 
 impl Credentials {
@@ -109,12 +130,13 @@ impl Credentials {
         let name = ServerName::try_from(server_name.to_owned())
             .map_err(|_| ClientError::Setup(format!("server name {server_name:?}: no DNS name")))?;
         let tls = Some((identity.client_config()?, name));
-        Ok(Self { tls, files: identity.files.clone(), holder: identity.holder().ok() })
+        let (files, signing_key) = (identity.files.clone(), identity.signing_key.clone());
+        Ok(Self { tls, files, holder: identity.holder().ok(), signing_key })
     }
 
     #[cfg(test)]
     pub(crate) fn none() -> Self {
-        Self { tls: None, files: String::new(), holder: None }
+        Self { tls: None, files: String::new(), holder: None, signing_key: None }
     }
 }
 

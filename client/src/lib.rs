@@ -82,6 +82,7 @@ pub mod pki;
 mod platform;
 pub mod preflight;
 pub mod probe;
+pub mod proof;
 mod province;
 mod reads;
 pub mod recovery;
@@ -95,6 +96,7 @@ mod settle;
 #[cfg(test)]
 mod settle_tests;
 mod shared_stream;
+mod signer;
 #[cfg(test)]
 mod silent;
 mod statement;

@@ -74,7 +74,7 @@ impl RegistryClient {
         /// Asks for a command that needs a checker.
         propose(ProposeRequest) -> ProposeReply;
         /// Approves what another officer proposed: it is carried out.
-        approve(ApproveRequest) -> ApproveReply;
+        approve(ApproveRequest) -> ApproveReply, signed as Approve;
         /// Declines what another officer proposed.
         decline(DeclineRequest) -> ControlReply;
         /// Takes an own proposal back.

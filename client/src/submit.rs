@@ -23,6 +23,7 @@ use crate::connect::{Connector, Route};
 use crate::error::ClientError;
 use crate::leader::{Attempt, Attempts, Call};
 use crate::reads::ReadClient;
+use crate::signer::Signer;
 use registry_core::ids::{is_valid_request_id, new_request_id};
 
 /// Times that the window gets new request ids; see [`Window::renew_ids`].
@@ -72,20 +73,27 @@ pub(crate) async fn submit_trades(
     if !window.is_empty() {
         window.pipeline_after(chunks_taken(connector, date).await?);
     }
+    let signer = Signer::of(connector).await?;
     let mut report = SubmitReport { chunks: 0, trades_accepted: 0, resumptions: 0 };
     let call = Call::write("submit_trades", window.front_id());
     let mut attempts = Attempts::new(connector, call, Route::Leader);
     while !window.is_empty() {
         let attempt = attempts.next().await?;
-        let stream = Box::pin(run_stream(connector, &attempt, &mut window, |reply, left| {
-            report.chunks += 1;
-            report.trades_accepted = reply.trades_accepted;
-            match left {
-                Left { front_id, in_doubt: true } => attempts.progressed_in_part(front_id),
-                Left { front_id, in_doubt: false } => attempts.progressed(front_id),
-            }
-            on_ack(reply);
-        }));
+        let stream = Box::pin(run_stream(
+            connector,
+            &attempt,
+            signer.clone(),
+            &mut window,
+            |reply, left| {
+                report.chunks += 1;
+                report.trades_accepted = reply.trades_accepted;
+                match left {
+                    Left { front_id, in_doubt: true } => attempts.progressed_in_part(front_id),
+                    Left { front_id, in_doubt: false } => attempts.progressed(front_id),
+                }
+                on_ack(reply);
+            },
+        ));
         let ended = stream.await;
         window.in_doubt = window.unanswered.len();
         match ended {
@@ -139,6 +147,7 @@ enum Broken {
 async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
     connector: &Connector,
     attempt: &Attempt,
+    signer: Option<Signer>,
     window: &mut Window<I>,
     mut on_ack: impl FnMut(&SubmitTradesReply, Left<'_>),
 ) -> Result<(), Broken> {
@@ -149,7 +158,16 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
         let _ = sender.try_send(request.clone());
     }
     let mut client = SettlementServiceClient::new(attempt.channel.clone());
-    let opening = client.submit_trades(attempt.stream(ReceiverStream::new(receiver)));
+    let chunks = ReceiverStream::new(receiver);
+    let opening = async {
+        match signer {
+            None => client.submit_trades(attempt.stream(chunks)).await,
+            Some(signer) => {
+                let signed = tokio_stream::StreamExt::map(chunks, move |chunk| signer.chunk(chunk));
+                client.submit_signed_trades(attempt.stream(signed)).await
+            }
+        }
+    };
     let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
         Ok(opened) => opened.map_err(Broken::Status)?.into_inner(),
         Err(_) => return Err(Broken::Silent),

@@ -256,6 +256,32 @@ groups:
           summary: "The registry of CCER has not answered for an hour"
           runbook: docs/runbooks/bridge-waits.md
 
+      - alert: RegistryCheckpointsStall
+        expr: max by (job) (registry_alarm{code="CHECKPOINTS_STALL"}) == 1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "No new certificate verifies"
+          runbook: docs/runbooks/checkpoints.md
+
+      - alert: RegistryCannotCosign
+        expr: max by (job) (registry_alarm{code="CANNOT_COSIGN"}) == 1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A node signs no checkpoints"
+          runbook: docs/runbooks/checkpoints.md
+
+      - alert: RegistryHistoriesDiffer
+        expr: max by (job) (registry_alarm{code="HISTORIES_DIFFER"}) == 1
+        labels:
+          severity: page
+        annotations:
+          summary: "A node has met two histories of the ledger"
+          runbook: docs/runbooks/checkpoints.md
+
       - alert: RegistryRulesBehind
         expr: max by (job) (registry_alarm{code="RULES_BEHIND"}) == 1
         for: 7d

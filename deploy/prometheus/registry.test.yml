@@ -193,6 +193,30 @@ tests:
               runbook: docs/runbooks/bridge-waits.md
       - { eval_time: 30m, alertname: RegistryBridgeWaits }
 
+  - name: two histories wake somebody at once, missing signatures wait for office hours
+    interval: 1m
+    input_series:
+      - series: registry_alarm{job="registry", instance="wh-2", code="HISTORIES_DIFFER"}
+        values: 0x4 1x20
+      - series: registry_alarm{job="registry", instance="sh-1", code="CHECKPOINTS_STALL"}
+        values: 0x4 1x20
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RegistryHistoriesDiffer
+        exp_alerts:
+          - exp_labels: { job: registry, severity: page }
+            exp_annotations:
+              summary: "A node has met two histories of the ledger"
+              runbook: docs/runbooks/checkpoints.md
+      - { eval_time: 6m, alertname: RegistryCheckpointsStall }
+      - eval_time: 16m
+        alertname: RegistryCheckpointsStall
+        exp_alerts:
+          - exp_labels: { job: registry, severity: ticket }
+            exp_annotations:
+              summary: "No new certificate verifies"
+              runbook: docs/runbooks/checkpoints.md
+
   - name: a backup that is too old, or never was, is missed
     interval: 4m
     input_series:

@@ -104,6 +104,12 @@ pub struct TlsConfig {
     pub peer_cert: PathBuf,
     /// Its key.
     pub peer_key: PathBuf,
+    /// This node's keys for checkpoints. Default `cosigner.key` beside the peer key.
+    #[serde(default)]
+    pub cosigner_key: Option<PathBuf>,
+    /// The public log's keys, which all nodes share. Default `log.key` beside the peer key.
+    #[serde(default)]
+    pub log_key: Option<PathBuf>,
 }
 
 /// Timing and sizes of the consensus.
@@ -144,6 +150,8 @@ pub struct LimitsConfig {
     pub request_timeout_ms: u64,
     /// Calls that one connection may have open. Default 512.
     pub concurrent_requests_per_connection: u32,
+    /// Calls of one participant in a second while trades are taken; 0 is no limit. Default 100.
+    pub calls_per_second_per_caller: u32,
 }
 
 /// What the process writes about itself.
@@ -300,6 +308,7 @@ impl Default for LimitsConfig {
             max_message_bytes: 1024 * 1024,
             request_timeout_ms: 10_000,
             concurrent_requests_per_connection: 512,
+            calls_per_second_per_caller: 100,
         }
     }
 }

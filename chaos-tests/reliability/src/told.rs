@@ -35,6 +35,7 @@ macro_rules! replies {
 replies! {
     ApproveReply: |it| match &it.result {
         Some(Approved::Pledge(step)) => pledge(step),
+        Some(Approved::Event(event)) => format!("event {event}"),
         Some(Approved::Freeze(step)) => {
             format!("freeze {}: {} t of account {}", step.freeze_id, step.frozen_tco2e, step.account_id)
         }
@@ -251,6 +252,7 @@ pub(crate) fn of_receipt(receipt: &Receipt) -> String {
             MarketReceipt::Lock { lock: it } => {
                 lock(it.number, [it.quantity.0, it.taken.0], &format!("{:?}", it.state))
             }
+            MarketReceipt::Recorded { event } => format!("event {event}"),
             MarketReceipt::Offset { offset: it } => offset(it.number, [it.left.0, it.used.0]),
             MarketReceipt::Instruction { instruction: it } => {
                 instruction(it.number, &it.answer, &format!("{:?}", it.state))

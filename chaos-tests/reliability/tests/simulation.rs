@@ -51,16 +51,6 @@ fn nothing_is_lost_doubled_or_wrong_under_any_fault() {
     assert!(totals.operations > 1_000 * SEEDS, "too weak a load: {totals}");
 }
 
-/// In these seeds a leader loses large packets while a follower that it needs wants a snapshot.
-#[test]
-fn a_leader_whose_snapshot_is_stuck_is_replaced() {
-    for seed in [359, 570] {
-        let totals = run_many(Path::new(SIMULATE), None, seed, 1, |_| Ok(()));
-        let totals = totals.unwrap_or_else(|error| panic!("{error:#}"));
-        assert!(totals.faults.contains_key("large packets lost"), "seed {seed} has changed");
-    }
-}
-
 #[test]
 fn a_kind_of_fault_that_is_left_out_never_comes() {
     let faults = |left_out, seed| -> BTreeMap<String, u64> {

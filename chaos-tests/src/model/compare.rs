@@ -25,11 +25,17 @@ impl fmt::Display for Difference {
     }
 }
 
-/// A rejection's sentence is for people and not compared.
+/// A rejection's sentence is for people and not compared; nor is the number of an event, for the
+/// model writes none.
 #[must_use]
 pub fn without_sentence(mut answer: Answer) -> Answer {
     if let Err(rejection) = &mut answer.outcome {
         rejection.message.clear();
+    }
+    if let Ok(registry_ledger::Receipt::Market(receipt)) = &mut answer.outcome
+        && let registry_ledger::MarketReceipt::Recorded { event } = &mut **receipt
+    {
+        *event = 0;
     }
     answer
 }

@@ -513,6 +513,10 @@ impl Model {
         }
     }
 
+    pub(super) fn cancellations(&self) -> &[Cancellation] {
+        &self.compliance.cancellations
+    }
+
     pub(super) fn surrenders(&self) -> &[Surrender] {
         &self.compliance.surrenders
     }

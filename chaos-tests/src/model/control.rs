@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     Approval, CarryOverCommand, ClusterCommand, Command, ComplianceCommand, InclusiveCommand,
-    LedgerTime, PledgeCommand, ProposalId, Reason, Receipt,
+    LedgerTime, PledgeCommand, ProofCommand, ProposalId, Reason, Receipt,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -105,6 +105,12 @@ impl Model {
                 | Command::SetPreviousClose { .. }
                 | Command::SetEarlierTotals(_)
                 | Command::PayOut { .. }
+                | Command::Proof(
+                    ProofCommand::SetPolicy { .. }
+                        | ProofCommand::RegisterKey { .. }
+                        | ProofCommand::RevokeKey { .. }
+                        | ProofCommand::Demand { .. }
+                )
                 | Command::Freeze(_)
                 | Command::Holder(_)
                 | Command::Pledge(

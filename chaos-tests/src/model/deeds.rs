@@ -151,8 +151,10 @@ impl Model {
             true => Allowance::default(),
             false => self.used_today(deed.account),
         };
-        let beyond =
-            |more: i128, used: i64, limit: i64| more > 0 && i128::from(used) + more > limit.into();
+        // The greatest limit is none.
+        let beyond = |more: i128, used: i64, limit: i64| {
+            more > 0 && limit < i64::MAX && i128::from(used) + more > limit.into()
+        };
         beyond(deed.tonnes, used.quantity.0, limits.quantity.0)
             || beyond(deed.fen, used.amount.0, limits.amount.0)
     }

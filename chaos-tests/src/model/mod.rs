@@ -46,6 +46,7 @@ mod planted;
 mod pledge_steps;
 mod pledges;
 mod positions;
+mod proofs;
 mod publication;
 mod registration;
 mod repo;
@@ -79,6 +80,7 @@ use offsets::OffsetBook;
 use payments::Paid;
 use pledges::PledgeBook;
 use positions::Positions;
+use proofs::ProofBook;
 use restrictions::Sale;
 
 pub use compare::{Difference, compare_state, without_sentence};
@@ -151,6 +153,7 @@ pub struct Model {
     earlier_totals: BTreeMap<InstrumentCode, EarlierTotals>,
     /// The last day of each that was not ended.
     consents: BTreeMap<(AccountId, BankId), Date>,
+    proofs: ProofBook,
 }
 
 /// An account without its positions; its number is its place, from 1.
@@ -366,6 +369,7 @@ impl Model {
             Command::Offset(command) => self.decide_offset(command),
             Command::CarryOver(command) => self.decide_carry_over(command),
             Command::Lock(command) => self.decide_lock(command),
+            Command::Proof(command) => self.decide_proof(actor, command),
             Command::AnnounceAuction { notice, province } => self.announce(notice, *province),
             Command::SetPreviousClose { date, instrument, price, document } => {
                 self.set_previous_close(*date, *instrument, *price, document)

@@ -161,6 +161,8 @@ pub enum Planted {
     HolderEndsLock,
     /// A consent that was ended goes on.
     ConsentNeverEnds,
+    /// A surrender has a certificate before its province has approved it.
+    ApplicationCertified,
 }
 
 impl Planted {
@@ -245,5 +247,6 @@ impl Planted {
         Self::LateFirmCarriesOver,
         Self::HolderEndsLock,
         Self::ConsentNeverEnds,
+        Self::ApplicationCertified,
     ];
 }

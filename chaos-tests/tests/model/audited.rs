@@ -9,7 +9,7 @@ use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay};
 use registry_ledger::{
     Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, InclusiveCommand, Ledger,
-    PledgeCommand, Receipt, TradeKind, TradeRecord,
+    PledgeCommand, ProofCommand, Receipt, TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -34,6 +34,12 @@ fn needs_checker(command: &Command) -> bool {
         | Command::SetPreviousClose { .. }
         | Command::SetEarlierTotals(_)
         | Command::PayOut { .. }
+        | Command::Proof(
+            ProofCommand::SetPolicy { .. }
+            | ProofCommand::RegisterKey { .. }
+            | ProofCommand::RevokeKey { .. }
+            | ProofCommand::Demand { .. },
+        )
         | Command::Holder(_)
         | Command::Freeze(_) => true,
         Command::Pledge(command) => matches!(
@@ -220,6 +226,13 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "CarryOverApplied",
         "CarryOverProcessed",
         "CarryOverDeclined",
+        "PolicySet",
+        "PledgeCertified",
+        "ComplianceCertified",
+        "CancellationCertified",
+        "SurrenderCertified",
+        "SigningKeyRegistered",
+        "SigningKeyRevoked",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

@@ -150,7 +150,6 @@ fn assert_everything_was_seen(seen: &Seen) {
         Reason::PositionAhead,
         Reason::PositionBeforeRecords,
         Reason::CursorMismatch,
-        Reason::ObligationOpen,
         Reason::NoConsent,
         // Takes a hundred offers of one seller: the ledger's own tests.
         Reason::TooManyRepos,
@@ -163,6 +162,10 @@ fn assert_everything_was_seen(seen: &Seen) {
         Reason::CityNotOut,
         Reason::LayoutForbids,
         Reason::RecoveryEpoch,
+        Reason::OriginEnded,
+        // Nobody signs in these markets: the ledger's own tests.
+        Reason::SignatureNeeded,
+        Reason::SignatureWrong,
     ];
     let reasons = Reason::ALL.iter().filter(|reason| !elsewhere.contains(reason));
     let receipts = [

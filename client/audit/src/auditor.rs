@@ -8,7 +8,7 @@ use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
-use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, WHOLE_MARKET};
+use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, PROOFS, WHOLE_MARKET};
 use super::code::{Date, HolderKind, ParameterName, beijing_days};
 use super::compliance::{self, Compliance, InForce};
 use super::cut_offs::CutOffs;
@@ -30,6 +30,7 @@ use super::past_days::PastDays;
 use super::payments::Payments;
 use super::pledges::Pledges;
 use super::postings;
+use super::proofs::{Cancellations, Policies, Signatures};
 use super::proposals::Proposals;
 use super::repos::Repos;
 use super::terms::PledgeParties;
@@ -134,6 +135,9 @@ pub struct Auditor {
     pub(crate) locks: Locks,
     pub(crate) cut_offs: CutOffs,
     pub(crate) lists: Lists,
+    policies: Policies,
+    signatures: Signatures,
+    pub(crate) cancellations: Cancellations,
 }
 
 kept!(
@@ -142,6 +146,7 @@ kept!(
     parameters, holders;
     added past_days, auctions, fees, locks, cut_offs;
     then lists;
+    lastly policies, signatures, cancellations;
     without checkpoint, root_then, selling, following, just_held
 );
 
@@ -275,6 +280,7 @@ impl Auditor {
     ) -> Result<(), Finding> {
         self.check(event, trades).map_err(|wrong| wrong.at(event.number, event.what.name()))?;
         self.lists.note(event, &self.compliance);
+        self.cancellations.note(event);
         self.tree.push(leaf_hash(bytes));
         if self.checkpoint.is_some_and(|noted| noted.event_count == self.tree.leaves()) {
             self.root_then = Some(self.tree.root());
@@ -300,6 +306,7 @@ impl Auditor {
         if rules_version >= WHOLE_MARKET {
             self.check_not_refused(event)?;
         }
+        self.signatures.take(event, self.cluster.id(), (&self.pledges, &self.proposals))?;
         let mut follows = Vec::new();
         match &event.what {
             EventKind::Founded { cluster_id, .. } => self.cluster.found(cluster_id)?,
@@ -591,6 +598,19 @@ impl Auditor {
                     in_force,
                 )?);
             }
+            EventKind::PledgeCertified { .. }
+            | EventKind::ComplianceCertified { .. }
+            | EventKind::CancellationCertified { .. }
+            | EventKind::SurrenderCertified { .. }
+            | EventKind::StatementCertified { .. } => self.check_certificate(event)?,
+            EventKind::PolicySet { .. } | EventKind::PolicyHandedOver { .. } => {
+                self.policies.take(event)?
+            }
+            // They were taken with the signatures, above.
+            EventKind::SigningKeyRegistered { .. }
+            | EventKind::SigningKeyRevoked { .. }
+            | EventKind::SignaturesDemanded { .. }
+            | EventKind::RequestSigned { .. } => {}
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
             EventKind::RepoProposed { .. }
             | EventKind::RepoOpened { .. }
@@ -659,6 +679,17 @@ impl Auditor {
             | EventKind::CarryOverApplied { .. }
             | EventKind::CarryOverProcessed { .. }
             | EventKind::CarryOverDeclined { .. } => WHOLE_MARKET,
+            EventKind::PledgeCertified { .. }
+            | EventKind::ComplianceCertified { .. }
+            | EventKind::CancellationCertified { .. }
+            | EventKind::SurrenderCertified { .. }
+            | EventKind::StatementCertified { .. }
+            | EventKind::PolicySet { .. }
+            | EventKind::SigningKeyRegistered { .. }
+            | EventKind::SigningKeyRevoked { .. }
+            | EventKind::SignaturesDemanded { .. }
+            | EventKind::PolicyHandedOver { .. }
+            | EventKind::RequestSigned { .. } => PROOFS,
             EventKind::AccountOpened { holder: HolderKind::Person, .. }
             | EventKind::ParameterSet {
                 name: ParameterName::SecondPerson | ParameterName::Persons,

@@ -201,6 +201,10 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::PaidOut { .. }
         | EventKind::PreviousCloseSet { .. }
         | EventKind::EarlierTotalsSet { .. }
+        | EventKind::PolicySet { .. }
+        | EventKind::SigningKeyRegistered { .. }
+        | EventKind::SigningKeyRevoked { .. }
+        | EventKind::SignaturesDemanded { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needed_for(*change),
         // A court orders it with a document; the pledgee alone needs none.
@@ -291,6 +295,13 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::OffsetInstructed { .. }
         | EventKind::OffsetAnswered { .. }
         | EventKind::CarryOverApplied { .. }
+        | EventKind::PledgeCertified { .. }
+        | EventKind::ComplianceCertified { .. }
+        | EventKind::CancellationCertified { .. }
+        | EventKind::SurrenderCertified { .. }
+        | EventKind::StatementCertified { .. }
+        | EventKind::PolicyHandedOver { .. }
+        | EventKind::RequestSigned { .. }
         | EventKind::CarryOverDeclined { .. } => false,
         EventKind::InclusiveAccountsOpened { .. }
         | EventKind::InclusiveCredited { .. }

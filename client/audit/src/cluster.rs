@@ -25,7 +25,7 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
 }
 
 /// Newest version of the ledger's rules that this audit knows.
-pub(crate) const RULES_KNOWN: u32 = 10;
+pub(crate) const RULES_KNOWN: u32 = 11;
 
 /// Since this version parameters are dated rows, a year takes the vintages that they name,
 /// a pre-allocation has a limit, and others surrender for a firm.
@@ -38,6 +38,8 @@ pub(crate) const ACCOUNTS_LIVE: u32 = 8;
 /// Since this version there are offsets, auctions, a default that is covered, trading fees,
 /// carry-over by application, locks and consents.
 pub(crate) const WHOLE_MARKET: u32 = 9;
+/// Since this version there are policies, certificates and participants' signatures.
+pub(crate) const PROOFS: u32 = 11;
 
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
@@ -83,6 +85,10 @@ impl Cluster {
         let must = event.number == 1 || self.to_be_founded.is_some();
         let founded = matches!(event.what, EventKind::Founded { .. });
         same("whether the event founds the registry", must, founded)
+    }
+
+    pub(crate) fn id(&self) -> &str {
+        &self.cluster_id
     }
 
     pub(crate) fn found(&mut self, cluster_id: &str) -> Checked {

@@ -34,6 +34,40 @@ macro_rules! codes {
 }
 
 codes! {
+    /// Where a pledge stands in its certificate.
+    PledgeState {
+        /// Offered.
+        Proposed = 1 "proposed";
+        /// Agreed on, and not recognised yet.
+        Accepted = 2 "accepted";
+        /// Recognised.
+        Active = 3 "active";
+        /// Recognised, and below its warning line.
+        MarginCall = 4 "margin call";
+        /// The pledgee has declared the default.
+        Defaulted = 5 "defaulted";
+        /// Its tonnes may be sold.
+        Enforcing = 6 "enforcing";
+        /// They were.
+        Disposed = 7 "disposed";
+        /// Given back.
+        Released = 8 "released";
+        /// A party said no.
+        Declined = 9 "declined";
+        /// Nobody accepted it in time.
+        Expired = 10 "expired";
+    }
+    /// Of whom signatures can be demanded.
+    SigningRole {
+        /// Officers.
+        Registry = 1 "registry";
+        /// The exchange.
+        Exchange = 2 "exchange";
+        /// Banks.
+        Bank = 3 "bank";
+        /// Firms.
+        Firm = 4 "firm";
+    }
     /// Part of an account's holding.
     PositionPart {
         /// 登记可用

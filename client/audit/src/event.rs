@@ -3,14 +3,14 @@
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
     AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, InstructionKind,
-    Instrument, OffsetRefusal, ParameterName, RestrictionScope, Shortage, TradeStatus,
-    TransferCause,
+    Instrument, OffsetRefusal, ParameterName, PledgeState, RestrictionScope, Shortage, SigningRole,
+    TradeStatus, TransferCause,
 };
 use super::posting::Posting;
 use super::repos::RepoTerms;
 use super::terms::{
     AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
-    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
 };
 use super::trade::TradeLine;
 
@@ -410,5 +410,43 @@ kinds! {
     141 Restored {
         source_cluster_id: String, source_recovery_epoch: u64, log_index: u64, term: u64,
         state_digest: [u8; 32], root_sha256: [u8; 32], cluster_id: String,
+    }
+    /// Checkpoints are signed as this text says.
+    150 PolicySet { policy: String, }
+    /// A pledge stands so.
+    151 PledgeCertified {
+        parties: PledgeParties, version: u32, state: PledgeState, instrument: Instrument,
+        tonnes: i64, stays: u64, filing_reference: String, activated_log_index: u64,
+        pledgor_uscc: String, pledgor_name: String, pledgee_name: String,
+    }
+    /// A policy's event was signed under the policy before.
+    152 PolicyHandedOver { policy_event: u64, checkpoint: String, }
+    /// A firm has met a year's obligation.
+    153 ComplianceCertified {
+        account: u64, uscc: String, name: String, year: u64, verified: i64,
+        surrendered: Vec<(Instrument, i64)>, in_time: i64,
+    }
+    /// Tonnes were cancelled for somebody.
+    154 CancellationCertified {
+        account: u64, uscc: String, name: String, cancellation: u64, instrument: Instrument,
+        tonnes: i64, beneficiary: String, reason: String, cancelled_at_ms: i64,
+    }
+    /// Tonnes were surrendered for a firm's year.
+    155 SurrenderCertified {
+        account: u64, uscc: String, name: String, surrender: u64, year: u64,
+        instrument: Instrument, tonnes: i64, approved_at_ms: i64,
+    }
+    /// An account's period sums up so.
+    156 StatementCertified { account: u64, uscc: String, name: String, figures: StatementFigures, }
+    /// A participant may sign with a key.
+    157 SigningKeyRegistered { holder: String, key: [u8; 32], document: String, }
+    /// Not any more.
+    158 SigningKeyRevoked { holder: String, key: [u8; 32], document: String, }
+    /// A role must sign from a day on, or no longer.
+    159 SignaturesDemanded { role: SigningRole, from: Option<Date>, document: String, }
+    /// The actor signed the request that the next events came of.
+    160 RequestSigned {
+        operation: u32, request: Vec<u8>, request_sha256: [u8; 32], key: [u8; 32],
+        signature: [u8; 64],
     }
 }

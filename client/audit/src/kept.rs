@@ -10,7 +10,7 @@ use super::bytes::{DecodeError, Reader, Wire};
 /// Says how a struct of the books is kept: its mark, then these fields. Those behind
 /// `without` are at their defaults between two log entries. Those behind `added` are at their
 /// defaults in books from before version 9 of the rules, so a default must accuse nobody. Those
-/// behind `then` came later still.
+/// behind `then` came later still, and those behind `lastly` with version 11.
 macro_rules! kept {
     ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
         impl $crate::bytes::Wire for $name {
@@ -28,7 +28,7 @@ macro_rules! kept {
     };
     (
         $name:ident: $($field:ident),+; added $($added:ident),+ $(; then $($later:ident),+)?
-        $(; without $($other:ident),+)?
+        $(; lastly $($last:ident),+)? $(; without $($other:ident),+)?
     ) => {
         impl $crate::bytes::Wire for $name {
             fn read(
@@ -37,21 +37,28 @@ macro_rules! kept {
                 use $crate::kept::Mark;
                 let first = Mark::of(stringify!($name $($field)+));
                 let second = Mark::of(stringify!($name $($field)+ $($added)+));
-                let whole = Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?));
-                let mark = Mark::one_of(&[first, second, whole], from)?;
+                let third = Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?));
+                let whole = stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?);
+                let whole = Mark::of(whole);
+                let mark = Mark::one_of(&[first, second, third, whole], from)?;
                 Ok(Self {
                     $($field: from.read()?,)+
                     $($added: if mark != first { from.read()? } else { Default::default() },)+
-                    $($($later: if mark == whole { from.read()? } else { Default::default() },)+)?
+                    $($($later: match mark == third || mark == whole {
+                        true => from.read()?,
+                        false => Default::default(),
+                    },)+)?
+                    $($($last: if mark == whole { from.read()? } else { Default::default() },)+)?
                     $($($other: Default::default(),)+)?
                 })
             }
             fn put(&self, to: &mut Vec<u8>) {
-                let whole = stringify!($name $($field)+ $($added)+ $($($later)+)?);
+                let whole = stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?);
                 $crate::kept::Mark::of(whole).put(to);
                 $(self.$field.put(to);)+
                 $(self.$added.put(to);)+
                 $($(self.$later.put(to);)+)?
+                $($(self.$last.put(to);)+)?
             }
         }
     };

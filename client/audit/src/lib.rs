@@ -54,6 +54,7 @@ mod payments;
 mod pledges;
 mod posting;
 mod postings;
+mod proofs;
 mod proposals;
 mod refusals;
 mod registry;
@@ -72,9 +73,9 @@ pub use bytes::{DecodeError, Reader, Wire};
 pub use checkpoint::Checkpoint;
 pub use code::{
     AllocationKind, AuctionSide, Authority, CashPart, CashPot, ClusterChange, Date, FreePart,
-    GoodsPot, HolderKind, InstructionKind, Instrument, OffsetRefusal, ParameterName, PositionPart,
-    RepoState, RestrictionScope, Sector, Shortage, TradeStatus, TradeWay, TransferCause,
-    VoucherState,
+    GoodsPot, HolderKind, InstructionKind, Instrument, OffsetRefusal, ParameterName, PledgeState,
+    PositionPart, RepoState, RestrictionScope, Sector, Shortage, SigningRole, TradeStatus,
+    TradeWay, TransferCause, VoucherState,
 };
 pub use event::{Event, EventKind};
 // The names that programs know them by.
@@ -91,8 +92,8 @@ pub use registry::{Answer, Registry};
 pub use repos::RepoTerms;
 pub use state::{AuditState, StateError};
 pub use terms::{
-    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
-    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms,
+    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties, Movement,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
 };
 pub use trade::{TradeLine, TradeRange};
 pub use tree::{Tree, leaf_hash};

@@ -1,7 +1,7 @@
 //! What a node must list of emissions, surrenders, offsets, applications to carry over, locks,
 //! consents and parameters: each row with all its fields, as the events leave it.
 //!
-//! No event is judged by these rows. Books that an earlier program kept have none, so of a row
+//! Only certificates are judged by these rows. Books that an earlier program kept have none, so of a row
 //! that was made before them only its place in the list is compared.
 
 mod compliance;
@@ -213,7 +213,7 @@ impl Auditor {
         same_page("consents on the node", expected, found, true)
     }
 
-    fn events_of(&self, kinds: &[&str]) -> u64 {
+    pub(crate) fn events_of(&self, kinds: &[&str]) -> u64 {
         kinds.iter().filter_map(|kind| self.counts().kinds.get(*kind)).sum()
     }
 }

@@ -148,6 +148,17 @@ fn fits(event: &Event) -> bool {
         | EventKind::OffsetApplied { .. }
         | EventKind::OffsetInstructed { .. }
         | EventKind::OffsetAnswered { .. }
+        | EventKind::PledgeCertified { .. }
+        | EventKind::ComplianceCertified { .. }
+        | EventKind::CancellationCertified { .. }
+        | EventKind::SurrenderCertified { .. }
+        | EventKind::StatementCertified { .. }
+        | EventKind::PolicySet { .. }
+        | EventKind::SigningKeyRegistered { .. }
+        | EventKind::SigningKeyRevoked { .. }
+        | EventKind::SignaturesDemanded { .. }
+        | EventKind::PolicyHandedOver { .. }
+        | EventKind::RequestSigned { .. }
         | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
         // Which exactly follows from the books that judge them.
         EventKind::TonnesCovered { .. }

@@ -12,9 +12,11 @@ use super::finding::{Checked, Wrong, same};
 pub(crate) struct Proposals {
     open: BTreeMap<u64, (String, i64)>,
     made: u64,
+    /// Of the open ones, but those of books that an earlier program kept.
+    contents: BTreeMap<u64, [u8; 32]>,
 }
 
-super::kept::kept!(Proposals: open, made);
+super::kept::kept!(Proposals: open, made; added contents);
 
 impl Proposals {
     /// Checks an approval and what it has carried out: `awaited` by it.
@@ -67,6 +69,10 @@ impl Proposals {
         }
     }
 
+    pub(crate) fn content_sha256(&self, proposal: u64) -> Option<[u8; 32]> {
+        self.contents.get(&proposal).copied()
+    }
+
     /// A firm declines only orders of its account, which it or an officer proposed.
     pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> Checked {
         match (self.open.get(&proposal), firm_of(decliner)) {
@@ -94,9 +100,10 @@ impl Proposals {
 
     pub(crate) fn take(&mut self, event: &Event) -> Checked {
         match &event.what {
-            EventKind::Proposed { proposal, expires_at_ms, .. } => {
+            EventKind::Proposed { proposal, expires_at_ms, content_sha256 } => {
                 same("number of a new proposal", self.made + 1, *proposal)?;
                 self.made = *proposal;
+                self.contents.insert(*proposal, *content_sha256);
                 self.open.insert(*proposal, (event.actor.clone(), *expires_at_ms));
                 Ok(())
             }
@@ -127,6 +134,7 @@ impl Proposals {
 
     fn end(&mut self, proposal: u64) -> Checked<(String, i64)> {
         let not_open = || Wrong::new("proposal", "one that is open", proposal);
+        self.contents.remove(&proposal);
         self.open.remove(&proposal).ok_or_else(not_open)
     }
 }

@@ -23,6 +23,13 @@ macro_rules! fields {
 }
 
 fields! {
+    /// An account over a period: tonnes by instrument, fen by bank.
+    StatementFigures {
+        from: Date, to: Date, after_event: u64, through_event: u64, entries: u64,
+        goods: Vec<(Instrument, Movement)>, cash: Vec<(u64, Movement)>,
+    }
+    /// What was there, what came, what went and what is left.
+    + Copy Movement { opening: i64, added: i64, taken: i64, closing: i64, }
     /// A pledge and its two parties.
     + Copy PledgeParties { pledge: u64, pledgor: u64, pledgee: u64, }
     /// The contract of a pledge.

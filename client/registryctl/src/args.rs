@@ -33,6 +33,9 @@ use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::{FreezeCommand, PledgeCommand};
 use crate::commands::price::PriceCommand;
+use crate::commands::proof::certificate::CertificateCommand;
+use crate::commands::proof::signing::SigningCommand;
+use crate::commands::proof::verify::Verify;
 use crate::commands::publish::PublishCommand;
 use crate::commands::query::QueryCommand;
 use crate::commands::repo::RepoCommand;
@@ -203,9 +206,18 @@ pub(crate) enum Command {
     /// Answers: what an account has and had, who holds what, what became of a trade.
     #[command(subcommand)]
     Query(QueryCommand),
-    /// The record of every change: its hash, and a file with it (registry, auditor).
+    /// The record of every change: its hash, a file with it, and the public log.
     #[command(subcommand)]
     Journal(JournalCommand),
+    /// Certificates that anybody can verify: compliance, tonnes given up, a period.
+    ///
+    /// That of a pledge is `pledge certificate`.
+    #[command(subcommand)]
+    Certificate(CertificateCommand),
+    Verify(Verify),
+    /// Keys with which participants sign what binds them, and who must.
+    #[command(subcommand)]
+    Signing(SigningCommand),
     /// Read every change, as a list or as it happens (registry, auditor, firm, bank).
     #[command(subcommand)]
     Events(EventsCommand),
@@ -255,6 +267,9 @@ pub(crate) enum Command {
     ///
     /// Repos: offered, accepted and declined by their parties; both legs as the contract says, the
     /// return not before it is due; missed or failed only while short; nothing of a frozen account.
+    ///
+    /// Proofs: certificates say what the events before them add up to; signatures fit the key, the
+    /// request and what was done, and none that is demanded is missing.
     ///
     /// Then it compares the result with all that the registry holds, which may be at work
     /// meanwhile. Only the sum of a platform's persons is left out if the platform credits or burns

@@ -239,6 +239,13 @@ const LINES: &[&str] = &[
     "publish summary --year 2024",
     "journal show",
     "journal export --out j.journal",
+    "journal policy draft --origin ets.example/a --out p.txt",
+    "journal publish --out www --witnesses w.txt",
+    "journal monitor --from a --from https://b.example/log --policy p.txt --state s --max-age 30m",
+    "certificate statement --account 1 --from-date 2021-12-01 --to-date 2021-12-31 --out s.txt",
+    "signing demand --role bank --from-date 2027-01-04 --document D",
+    "pki signing-keys --dir pki --renew sh-1,log",
+    "verify c.txt --policy p.txt --max-age 7d",
     "events list --after 7 --limit 5 --account 3",
     "events list --date 2021-12-16 --output json",
     "events watch --instrument CEA-2020",
@@ -411,7 +418,8 @@ fn lines_that_cannot_be_meant_are_usage_errors() {
 }
 
 /// Each list with two values, and how the program must hold them.
-const LISTS: [(&str, &str, &str); 6] = [
+const LISTS: [(&str, &str, &str); 7] = [
+    ("renew", "pki signing-keys --dir pki --renew", "sh-1,log"),
     ("endpoints", "bank list --endpoints", "127.0.0.1:1,127.0.0.1:2"),
     ("dates", "day holidays --dates", "2022-01-03,2022-01-31"),
     ("trades", "day retry-held --date 2021-12-16 --trades", "1,2"),

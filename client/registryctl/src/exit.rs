@@ -86,6 +86,10 @@ const DENIED: u8 = 6;
 /// An audit found what cannot be, or a verification failed.
 pub(crate) const BROKEN: u8 = 7;
 
+/// Reasons of a [`Coded`] error with that exit code.
+pub(crate) const CERTIFICATE_REFUSED: &str = "CERTIFICATE_REFUSED";
+pub(crate) const LOG_BROKEN: &str = "LOG_BROKEN";
+
 const OTHER_ROOT_HINT: &str = "compare --checkpoint with its source digit by digit; if it is \
     certain, the journal was changed as a whole: let nothing more be settled, keep the disks of all \
     nodes and `journal export`, and audit another node: --endpoints";
@@ -383,7 +387,9 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
         return alarm.exit_code;
     }
     let broken = is_other_root(error) || is_broken_backup(error) || is_broken_report(error);
-    if finding(error).is_some() || broken || is_broken_override(error) {
+    let reason = error.downcast_ref::<Coded>().map(|coded| coded.reason);
+    let is_unproven = matches!(reason, Some(CERTIFICATE_REFUSED | LOG_BROKEN));
+    if finding(error).is_some() || broken || is_broken_override(error) || is_unproven {
         return BROKEN;
     }
     if matches!(backup_error(error), Some(BackupError::Recovered { .. })) {

@@ -21,6 +21,9 @@ use crate::commands::parameter::ParameterCommand;
 use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::FreezeCommand;
 use crate::commands::price::PriceCommand;
+use crate::commands::proof::certificate::CertificateCommand;
+use crate::commands::proof::policy::PolicyCommand;
+use crate::commands::proof::signing::SigningCommand;
 use crate::commands::repo::RepoCommand;
 use crate::context::Caller;
 use crate::exit::Usage;
@@ -49,7 +52,11 @@ pub(crate) enum Task {
 impl Task {
     pub(crate) fn of(command: &Command) -> Self {
         match command {
+            Command::Journal(JournalCommand::Policy(PolicyCommand::Set(_))) => Self::Write,
             Command::Pki(_)
+            | Command::Verify(_)
+            | Command::Certificate(CertificateCommand::Renew(_))
+            | Command::Signing(SigningCommand::NewKey(_) | SigningCommand::List)
             | Command::Context(_)
             | Command::Whoami
             | Command::Console(_)
@@ -119,6 +126,8 @@ impl Task {
             | Command::CarryOver(_)
             | Command::Lock(_)
             | Command::Consent(_)
+            | Command::Certificate(_)
+            | Command::Signing(_)
             | Command::Price(PriceCommand::SetPreviousClose(_))
             | Command::Instrument(_) => Self::Write,
             Command::Inclusive(command) => match command {
@@ -182,6 +191,8 @@ pub(crate) fn only_looks(command: &Command) -> bool {
                 | PkiCommand::Renew(_)
                 | PkiCommand::ReplaceAuthority(_)
                 | PkiCommand::ForgetAuthority(_)
+                | PkiCommand::Revoke(_)
+                | PkiCommand::SigningKeys(_)
         ) | Command::Cluster(ClusterCommand::Bootstrap(_))
             | Command::Failover(
                 FailoverCommand::Switchover(_)
@@ -196,7 +207,15 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Drill(_)
             | Command::Console(_)
             | Command::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
-            | Command::Journal(JournalCommand::Export(_))
+            | Command::Journal(
+                JournalCommand::Export(_)
+                    | JournalCommand::Proof(_)
+                    | JournalCommand::Publish(_)
+                    | JournalCommand::Monitor(_)
+                    | JournalCommand::Policy(PolicyCommand::Draft(_))
+            )
+            | Command::Certificate(_)
+            | Command::Signing(SigningCommand::NewKey(_))
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
     );

@@ -14,11 +14,11 @@ pub use registry_audit::{
     Authority, CarryOverLimit, CashPart, CashPot, Checkpoint, ClusterChange, DailyLimits, Date,
     DecodeError, EarlierTotals, Event, EventKind as What, ExportReport, FileReport, Finding,
     FreePart, FreezeTarget, GoodsPot, HolderKind, InstructionKind, Instrument, LockParties,
-    NodeReport, OffsetItem, OffsetRefusal, OtherTonnes, ParameterName, PledgeParties, PledgeTerms,
-    PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms, RestrictionScope, Sector,
-    Shortage, StateError, Statement, TradeLine, TradeRange, TradeStatus as TradeMark, TradeWay,
-    TransferCause, Tree, VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name,
-    leaf_hash,
+    Movement, NodeReport, OffsetItem, OffsetRefusal, OtherTonnes, ParameterName, PledgeParties,
+    PledgeState, PledgeTerms, PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms,
+    RestrictionScope, Sector, Shortage, SigningRole, StateError, Statement, StatementFigures,
+    TradeLine, TradeRange, TradeStatus as TradeMark, TradeWay, TransferCause, Tree,
+    VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name, leaf_hash,
 };
 
 /// Audits the registry that a client reads: see [`registry_audit::audit_node`].

@@ -5,8 +5,9 @@ use std::path::Path;
 
 use rcgen::string::Ia5String;
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, SanType,
+    BasicConstraints, CertificateParams, CertificateRevocationListParams, DistinguishedName,
+    DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose,
+    RevokedCertParams, SanType,
 };
 use time::{Duration, OffsetDateTime};
 
@@ -60,6 +61,20 @@ impl Authority {
 
     pub(super) fn key_pem(&self) -> String {
         self.issuer.key().serialize_pem()
+    }
+
+    /// The list of these revoked certificates, in PEM. It only grows, so its length is its number.
+    pub(super) fn list_of(&self, revoked: Vec<RevokedCertParams>) -> Result<String, PkiError> {
+        let now = OffsetDateTime::now_utc();
+        let list = CertificateRevocationListParams {
+            this_update: now,
+            next_update: now + Duration::days(CA_DAYS),
+            crl_number: (revoked.len() as u64).into(),
+            issuing_distribution_point: None,
+            revoked_certs: revoked,
+            key_identifier_method: KeyIdMethod::Sha256,
+        };
+        Ok(list.signed_by(&self.issuer)?.pem()?)
     }
 
     /// A certificate for a new key.

@@ -2,7 +2,10 @@
 //!
 //! ```text
 //! client-ca.{pem,key}  peer-ca.{pem,key}
+//! client-ca.crl  peer-ca.crl                 once something is revoked
+//! log.key
 //! nodes/<node-name>/{client,peer}.{pem,key}
+//! nodes/<node-name>/{cosigner,log}.key
 //! users/<role>-<name>.{pem,key}
 //! ```
 //!
@@ -11,6 +14,8 @@
 
 mod issue;
 mod renew;
+mod revoke;
+mod signing_keys;
 #[cfg(test)]
 mod tests;
 
@@ -23,6 +28,8 @@ pub use renew::{
     AuthorityOf, Issued, Renewal, forget_authority, list, renew_display, renew_later, renew_node,
     renew_user, replace_authority,
 };
+pub use revoke::{revoke_node, revoke_user};
+pub use signing_keys::{add_signing_keys, new_signing_key};
 
 /// Banks that [`Layout::dual_city`] makes users for: interbank codes of the
 /// sample day's settlement banks.
@@ -256,6 +263,7 @@ fn write_node(
     let on_peer_port = peer_ca.sign(&node(id, name, AuthorityOf::Peer))?;
     write_pair(&folder, "client", &on_client_port.cert_pem, &on_client_port.key_pem)?;
     write_pair(&folder, "peer", &on_peer_port.cert_pem, &on_peer_port.key_pem)?;
+    signing_keys::add_to_node(dir, &folder)?;
     Ok(folder)
 }
 

@@ -73,7 +73,7 @@ impl AuthorityOf {
         Authority::load(dir, &format!("{}-ca", self.as_str()), self.name())
     }
 
-    fn file(self, dir: &Path, extension: &str) -> PathBuf {
+    pub(super) fn file(self, dir: &Path, extension: &str) -> PathBuf {
         dir.join(format!("{}-ca.{extension}", self.as_str()))
     }
 }
@@ -241,7 +241,7 @@ fn is_by(leaf: &CertificateDer<'_>, authority: &CertificateDer<'_>, holder: &Hol
     leaf.verify_for_usage(algorithms.all, &[anchor], &[], at, usage, None, None).is_ok()
 }
 
-fn certificate(path: &Path) -> Result<CertificateDer<'static>, PkiError> {
+pub(super) fn certificate(path: &Path) -> Result<CertificateDer<'static>, PkiError> {
     let none = |error: rustls::pki_types::pem::Error| PkiError::File {
         path: path.to_owned(),
         cause: io::Error::other(error.to_string()),
@@ -254,7 +254,7 @@ fn holder_in(path: &Path) -> Result<Holder, PkiError> {
     holder::from_der(&certificate(path)?).map_err(nobodys)
 }
 
-fn files(folder: &Path) -> Result<Vec<PathBuf>, PkiError> {
+pub(super) fn files(folder: &Path) -> Result<Vec<PathBuf>, PkiError> {
     let unread = |cause| PkiError::File { path: folder.to_owned(), cause };
     if !folder.exists() {
         return Ok(Vec::new());
@@ -263,12 +263,12 @@ fn files(folder: &Path) -> Result<Vec<PathBuf>, PkiError> {
     entries.map(|entry| Ok(entry.map_err(unread)?.path())).collect()
 }
 
-fn read(path: &Path) -> Result<String, PkiError> {
+pub(super) fn read(path: &Path) -> Result<String, PkiError> {
     fs::read_to_string(path).map_err(|cause| PkiError::File { path: path.to_owned(), cause })
 }
 
 /// Nobody finds half a file.
-fn replace(path: &Path, text: &str, mode: u32) -> Result<(), PkiError> {
+pub(super) fn replace(path: &Path, text: &str, mode: u32) -> Result<(), PkiError> {
     let new = path.with_extension("new");
     let failed = |cause| PkiError::File { path: path.to_owned(), cause };
     // Of an attempt that was broken off.

@@ -13,6 +13,7 @@ use crate::ledger::Ledger;
 use crate::lock::LockCommand;
 use crate::parameters::Setting;
 use crate::pledge::PledgeCommand;
+use crate::proof::ProofCommand;
 use crate::publication::EarlierTotals;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -335,6 +336,8 @@ pub enum Command {
     ChargeTradingFees { account: AccountId, bank: BankId, through: Date },
     /// Pays fees, or money of the reserve, out of the market; needs a checker.
     PayOut { bank: BankId, from_reserve: bool, amount: Fen, document: String },
+    /// About checkpoints, certificates and participants' signatures.
+    Proof(ProofCommand),
 }
 
 impl Command {
@@ -371,6 +374,7 @@ impl Command {
                 | Self::PayOut { .. }
         ) || matches!(self, Self::CarryOver(command) if command.needs_checker())
             || matches!(self, Self::Compliance(command) if command.needs_checker())
+            || matches!(self, Self::Proof(command) if command.needs_checker())
     }
 }
 
@@ -505,6 +509,7 @@ impl Ledger {
             Command::Offset(command) => self.carry_out_offset(command),
             Command::CarryOver(command) => self.carry_out_carry_over(command),
             Command::Lock(command) => self.carry_out_lock(command),
+            Command::Proof(command) => self.carry_out_proof(entry, command),
             Command::AnnounceAuction { notice, province } => {
                 self.announce_auction(notice, *province)
             }

@@ -35,13 +35,15 @@ pub struct Request {
     /// same have this in common.
     /// Few have one, and every command is moved about: so it lies elsewhere.
     pub canonical: Option<Box<[u8; 32]>>,
+    /// The participant's signature, if one came with it.
+    pub signed: Option<Box<crate::proof::Signed>>,
 }
 
 impl Request {
     /// A request that is written in its canonical form.
     #[must_use]
     pub fn new(id: impl Into<String>, fingerprint: [u8; 32]) -> Self {
-        Self { id: id.into(), fingerprint, canonical: None }
+        Self { id: id.into(), fingerprint, canonical: None, signed: None }
     }
 }
 

@@ -20,6 +20,7 @@ use crate::journal::{EventKind, Journal};
 use crate::lock::Lock;
 use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
+use crate::proof::{Certificates, Policies, SigningKeys};
 use crate::proposals::Proposals;
 use crate::publication::EarlierTotals;
 use crate::receipt::{Answer, Receipt};
@@ -91,6 +92,11 @@ pub struct Ledger {
     pub(crate) tonnes_owed: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
     /// The last day whose trades an account has paid fees for.
     pub(crate) fees_charged: Recorded<BTreeMap<AccountId, Date>>,
+    pub(crate) policies: Recorded<Policies>,
+    pub(crate) certificates: Recorded<Certificates>,
+    pub(crate) signing_keys: Recorded<SigningKeys>,
+    /// By role: the day from which it must sign.
+    pub(crate) demands: Recorded<BTreeMap<u32, Date>>,
 
     /// Index: who has the account of a legal entity.
     pub(crate) by_uscc: CodeIndex,
@@ -131,9 +137,12 @@ impl Ledger {
             // Not remembered: the id belongs to another content, or is no id.
             Err(rejection) => self.answer(entry, Err(rejection)),
             Ok(None) => {
+                if let Err(rejection) = self.check_signature(entry) {
+                    return self.answer(entry, Err(rejection));
+                }
                 // By the rules before the command, which may change them.
                 let asked = request.map(|(key, of)| (key, &*of.id, self.fingerprint_of(of)));
-                let outcome = self.carry_out(entry, &entry.command);
+                let outcome = self.carry_out_signed(entry);
                 let answer = self.answer(entry, outcome);
                 // Before the genesis there is no registry that could remember:
                 // the same request succeeds once there is one.

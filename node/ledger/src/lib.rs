@@ -57,6 +57,7 @@ mod parameters;
 #[cfg(feature = "planted")]
 pub mod planted;
 mod pledge;
+mod proof;
 mod proposals;
 mod publication;
 mod queries;
@@ -133,6 +134,10 @@ pub use pledge::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
     PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
 };
+pub use proof::{
+    Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole, StatementFigures,
+    ToCertify,
+};
 pub use publication::{
     ComplianceGroup, ComplianceSummary, DailyReport, EarlierTotals, ReportLine, Volume, Volumes,
 };
@@ -147,7 +152,8 @@ pub use repo::{
 };
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
-    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FIRST_RULES, MARKET_RULES, REAL_MARKET, RULES_KNOWN,
+    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FIRST_RULES, MARKET_RULES, PROOFS, REAL_MARKET,
+    RULES_KNOWN,
 };
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};

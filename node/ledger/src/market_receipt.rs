@@ -1,4 +1,4 @@
-//! What the ledger answers to the commands that came with version 9 of the rules.
+//! What the ledger answers to the commands that came with version 9 of the rules, or later.
 
 use crate::compliance::{CarryOverApplication, CarryOverLimit, Offset, OffsetInstruction};
 use crate::lock::Lock;
@@ -61,6 +61,10 @@ stored_enum! {
             fee: Fen,
             bank: BankId,
             balance: CashBalance,
+        }
+        /// All that was done is this event.
+        Recorded = 12 {
+            event: u64,
         }
     }
 }

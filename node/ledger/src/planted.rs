@@ -113,6 +113,12 @@ bugs! {
     EventPageSkipsOne = "journal skips one at a page boundary",
     /// Each bank is told the reverse of what it owes.
     ClearingReversed = "payer and receiver exchanged in a clearing",
+    /// A leader now and then makes a root up, and the others sign it without a look.
+    SignsUnseen = "nodes sign unseen",
+    /// The nodes have other bytes for the first event than they once had.
+    HistoryRewritten = "an old event rewritten",
+    /// Later leaders hand out the tree of the policy's own event, and nobody recalls a later one.
+    SignsLess = "nodes come back with less, and sign it",
 }
 
 thread_local! {

@@ -409,4 +409,21 @@ reasons! {
     RecoveryEpoch = 227, "RECOVERY_EPOCH";
     /// Not the version of the rules that follows.
     RulesVersion = 228, "RULES_VERSION";
+
+    /// Nobody signs checkpoints.
+    NoPolicy = 280, "NO_POLICY";
+    /// The log of this name has ended.
+    OriginEnded = 281, "ORIGIN_ENDED";
+    /// The account has no such cancellation.
+    UnknownCancellation = 282, "UNKNOWN_CANCELLATION";
+    /// The surrender is not approved.
+    NotSurrendered = 283, "NOT_SURRENDERED";
+    /// The key is somebody's, or was.
+    KeyUsed = 284, "KEY_USED";
+    /// The key is not in force, or another's.
+    UnknownKey = 285, "UNKNOWN_KEY";
+    /// The role must sign this.
+    SignatureNeeded = 286, "SIGNATURE_NEEDED";
+    /// The signature is of something else.
+    SignatureWrong = 287, "SIGNATURE_WRONG";
 }

@@ -40,7 +40,7 @@ use crate::types::InstrumentCode;
 
 /// Newest version of the rules that this program applies. A node that meets a
 /// later one stops: it would come to other answers than the others.
-pub const RULES_KNOWN: u32 = 10;
+pub const RULES_KNOWN: u32 = 11;
 
 /// What every registry begins with.
 pub const FIRST_RULES: u32 = 1;
@@ -120,6 +120,10 @@ pub const REAL_MARKET: u32 = 9;
 /// Since version 10 opening a day changes no account's record, and the short answers of an entry
 /// share records. Only digests tell.
 pub const FEWER_RECORDS_CHANGE: u32 = 10;
+
+/// Since version 11 the ledger has a policy for its checkpoints, certificates, and participants'
+/// keys and signatures.
+pub const PROOFS: u32 = 11;
 
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.

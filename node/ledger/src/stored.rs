@@ -56,6 +56,16 @@ macro_rules! narrower {
 
 narrower!(u16, u32);
 
+impl Stored for u8 {
+    fn write(&self, writer: &mut Writer) {
+        writer.u8(*self);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        reader.u8()
+    }
+}
+
 impl Stored for bool {
     fn write(&self, writer: &mut Writer) {
         writer.flag(*self);

@@ -6,6 +6,8 @@ use crate::rejection::{Reason, Rejection};
 pub(crate) const LINE_LIMIT: usize = 200;
 /// Longest objection or resolution, in bytes.
 pub(crate) const LETTER_LIMIT: usize = 1_000;
+/// Longest policy or checkpoint, in bytes.
+const PAGE_LIMIT: usize = 16 << 10;
 
 /// One line: 1 to 200 bytes without control characters.
 pub(crate) fn check_line(text: &str, field: &str) -> Result<(), Rejection> {
@@ -15,6 +17,11 @@ pub(crate) fn check_line(text: &str, field: &str) -> Result<(), Rejection> {
 /// A letter: 1 to 1,000 bytes; line ends and tabs are the only control characters.
 pub(crate) fn check_letter(text: &str, field: &str) -> Result<(), Rejection> {
     check(text, field, LETTER_LIMIT, |c| deceives(c) && !matches!(c, '\n' | '\t'))
+}
+
+/// The same of 1 byte to 16 KiB.
+pub(crate) fn check_page(text: &str, field: &str) -> Result<(), Rejection> {
+    check(text, field, PAGE_LIMIT, |c| deceives(c) && !matches!(c, '\n' | '\t'))
 }
 
 /// What a reader does not see, or what shows the rest in another order (Unicode

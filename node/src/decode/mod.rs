@@ -16,6 +16,7 @@ pub(crate) mod lock;
 pub(crate) mod offset;
 pub(crate) mod parameter;
 pub(crate) mod pledge;
+pub(crate) mod proof;
 pub(crate) mod repo;
 pub(crate) mod settlement;
 mod trade;

@@ -55,6 +55,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.SettlementService/DeliverDay", &[REGISTRY, EXCHANGE]),
     client("registry.v1.SettlementService/GetStatement", &[REGISTRY, AUDITOR, FIRM_OWN]),
     client("registry.v1.SettlementService/SettleTrades", &[EXCHANGE]),
+    client("registry.v1.SettlementService/SubmitSignedTrades", &[EXCHANGE]),
     client("registry.v1.SettlementService/GetDay", DAY_READERS),
     client(
         "registry.v1.SettlementService/ListDays",
@@ -127,6 +128,14 @@ const OTHER_CALLS: &[Rule] = &[
         &[REGISTRY, AUDITOR, BANK_OWN, PLATFORM_OWN],
     ),
     client("registry.v1.RepoService/ListRepos", &[REGISTRY, EXCHANGE, AUDITOR, FIRM_OWN]),
+    client("registry.v1.ProofService/GetProof", PUBLIC),
+    client("registry.v1.ProofService/GetCheckpoint", PUBLIC),
+    client("registry.v1.ProofService/GetTile", &[REGISTRY, OPERATOR, AUDITOR]),
+    client("registry.v1.ProofService/ListPolicies", PUBLIC),
+    client(
+        "registry.v1.ProofService/ListSigningKeys",
+        &[REGISTRY, AUDITOR, EXCHANGE_OWN, BANK_OWN, FIRM_OWN],
+    ),
     client("registry.v1.ClusterService/GetStatus", STAFF),
     client("registry.v1.ClusterService/Bootstrap", &[OPERATOR]),
     client("registry.v1.ClusterService/HandOver", &[OPERATOR]),
@@ -155,6 +164,8 @@ const OTHER_CALLS: &[Rule] = &[
     peer("peer.v1.RaftService/ConfirmLeader"),
     peer("peer.v1.RaftService/Hello"),
     peer("peer.v1.RaftService/EpochProof"),
+    peer("peer.v1.RaftService/Cosign"),
+    peer("peer.v1.RaftService/IsMember"),
 ];
 
 /// Every RPC that is served.

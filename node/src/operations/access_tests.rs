@@ -99,6 +99,9 @@ fn a_display_reads_what_is_public_and_nothing_else_of_the_registry() {
         "PublicationService/GetComplianceSummary",
         "QueryService/ListInstrumentTotals",
         "QueryService/ListCandles",
+        "ProofService/GetProof",
+        "ProofService/GetCheckpoint",
+        "ProofService/ListPolicies",
     ];
     assert_eq!(calls, expected);
 }
@@ -148,7 +151,8 @@ fn separation_of_duties() {
             "DeclineSubstitution",
             "DeclareDefault",
             "TakeProceeds",
-            "RedeemVoucher"
+            "RedeemVoucher",
+            "CertifyPledge"
         ]
     );
     for rpc in ["/ConfirmWithdrawal", "/RejectWithdrawal", "/RedeemVoucher"] {
@@ -226,7 +230,12 @@ fn separation_of_duties() {
             "ProposeRepo",
             "AcceptRepo",
             "DeclineRepo",
-            "ReturnRepo"
+            "ReturnRepo",
+            "CertifyPledge",
+            "CertifyCompliance",
+            "CertifyCancellation",
+            "CertifySurrender",
+            "CertifyStatement"
         ]
     );
     // What a firm asks its province decides, and nobody for it.
@@ -275,6 +284,8 @@ fn separation_of_duties() {
             "Offset",
             "Offsets",
             "ReturnTonnes",
+            "CertifyCompliance",
+            "CertifyCancellation",
         ];
         if *role == Role::Firm && about_accounts.iter().any(|word| rpc.ends_with(word)) {
             assert_eq!(*scope, Scope::Own, "{rpc}");

@@ -9,6 +9,7 @@ pub(crate) mod access;
 mod control;
 mod request;
 mod rows;
+mod signature;
 pub(crate) mod since;
 pub(crate) mod single_trades;
 mod table;
@@ -53,10 +54,18 @@ pub(crate) fn log_entry(
 pub(crate) fn decode_command(
     command: &LogCommand,
 ) -> Result<(Option<Request>, Command), Rejection> {
-    match &command.command {
-        Some(wire) => table::decode(wire),
-        None => Err(Rejection::new(Reason::FieldMissing, "command", "the command is empty")),
+    let wire = wire_of(command)?;
+    match (table::decode(wire)?, &command.signature) {
+        ((Some(request), decoded), Some(signature)) => {
+            Ok((Some(signature::add(wire, signature, request)?), decoded))
+        }
+        (unsigned, _) => Ok(unsigned),
     }
+}
+
+fn wire_of(command: &LogCommand) -> Result<&Wire, Rejection> {
+    let empty = || Rejection::new(Reason::FieldMissing, "command", "the command is empty");
+    command.command.as_ref().ok_or_else(empty)
 }
 
 /// The same before it is proposed, when no fingerprint is needed yet: that of trades would cost
@@ -65,16 +74,20 @@ pub(crate) fn decode_command(
 /// # Errors
 /// As [`decode_command`].
 pub(crate) fn check_command(command: &LogCommand) -> Result<Command, Rejection> {
-    match &command.command {
-        Some(Wire::SettleTrade(message)) => {
+    let wire = wire_of(command)?;
+    if let Some(signature) = &command.signature {
+        signature::read(wire, signature)?;
+    }
+    match wire {
+        Wire::SettleTrade(message) => {
             fields::request_id(&message.request_id)?;
             settlement::settle_trade(message)
         }
-        Some(Wire::SubmitTrades(message)) => {
+        Wire::SubmitTrades(message) => {
             fields::request_id(&message.request_id)?;
             chunk::chunk(&message.chunk).map(|(chunk, _)| Command::SubmitTrades(chunk))
         }
-        _ => decode_command(command).map(|(_, decoded)| decoded),
+        _ => table::decode(wire).map(|(_, decoded)| decoded),
     }
 }
 

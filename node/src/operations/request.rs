@@ -3,11 +3,11 @@
 use prost::Message;
 use registry_ledger::{Command, Rejection, Request};
 use registry_proto::registry::{SettleTradeRequest, SubmitTradesRequest};
-use registry_proto::storage::{AdmitNode, Approve};
+use registry_proto::storage::{AdmitNode, Approve, CertifyStatement};
 use sha2::{Digest as _, Sha256};
 
 use super::control;
-use crate::decode::{canonical, chunk, cluster, fields, settlement};
+use crate::decode::{canonical, chunk, cluster, fields, proof, settlement};
 
 type Asked = Result<(Request, Command), Rejection>;
 
@@ -17,7 +17,7 @@ pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Requ
     let content = message.encode_to_vec();
     let canonical = canonical::command(tag, &content);
     let canonical = canonical.map(|content| Box::new(fingerprint(tag, &content)));
-    Ok(Request { id, fingerprint: fingerprint(tag, &content), canonical })
+    Ok(Request { canonical, ..Request::new(id, fingerprint(tag, &content)) })
 }
 
 /// What a remembered answer knows its request by: the command's tag, which is its field in
@@ -38,7 +38,7 @@ pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> Asked {
     let canonical = if is_canonical { None } else { canonical::chunk(&message.chunk) };
     let canonical = canonical.map(|content| Box::new(fingerprint(tag, &content)));
     let fingerprint = fingerprint(tag, &message.chunk);
-    Ok((Request { id, fingerprint, canonical }, Command::SubmitTrades(chunk)))
+    Ok((Request { canonical, ..Request::new(id, fingerprint) }, Command::SubmitTrades(chunk)))
 }
 
 /// A trade that is settled by itself, the request of which there are most: only its price
@@ -65,4 +65,10 @@ pub(super) fn approval(tag: u32, message: &Approve) -> Asked {
 pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> Asked {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, cluster::add_learner(message)?))
+}
+
+/// So were the figures.
+pub(super) fn statement(tag: u32, message: &CertifyStatement) -> Asked {
+    let asked = message.request.clone().unwrap_or_default();
+    Ok((request(tag, &asked.request_id, &asked)?, proof::statement(message)?))
 }

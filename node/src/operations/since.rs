@@ -14,7 +14,7 @@ use prost::Message as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorSet};
-use registry_ledger::{ACCOUNTS_LIVE, FIRST_RULES};
+use registry_ledger::{ACCOUNTS_LIVE, FIRST_RULES, PROOFS};
 use registry_proto::storage::LogCommand;
 
 use super::rows::Operation;
@@ -54,6 +54,7 @@ const LATER: &[Later] = &[
         numbers: &[17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34],
         since: 9,
     },
+    Later { of: COMMAND, numbers: &[2], since: 11 },
 ];
 
 /// Commands say it in their own table.
@@ -102,6 +103,9 @@ pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), 
     let firm = command.actor.strip_prefix("firm/");
     if in_force < ACCOUNTS_LIVE && firm.is_some_and(|name| name.contains('-')) {
         return Err(Unready::Later { name: command.actor.clone(), since: ACCOUNTS_LIVE });
+    }
+    if in_force < PROOFS && command.signature.is_some() {
+        return Err(Unready::Later { name: "signature".to_owned(), since: PROOFS });
     }
     // Most commands have nothing in them that is new: those are not encoded for it.
     let newest = command.command.as_ref().map_or(0, |asked| SCHEMA.newest_in(tag(asked)));

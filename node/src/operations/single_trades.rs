@@ -84,7 +84,11 @@ mod tests {
         change(&mut trade);
         let (request_id, date) = (request_id.to_owned(), "2021-12-16".to_owned());
         let request = SettleTradeRequest { request_id, date, trade: Some(trade) };
-        LogCommand { actor: "exchange/sh".to_owned(), command: Some(Wire::SettleTrade(request)) }
+        LogCommand {
+            actor: "exchange/sh".to_owned(),
+            signature: None,
+            command: Some(Wire::SettleTrade(request)),
+        }
     }
 
     fn encoded(commands: Vec<LogCommand>) -> Vec<u8> {

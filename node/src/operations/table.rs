@@ -10,7 +10,7 @@ use super::rows::{Operation, caller_of, controlled, decoded, operations, party, 
 use super::{control, request as asked};
 use crate::decode::{
     account, carry_over, cash, cluster, compliance, holder, inclusive, instrument, lock, offset,
-    parameter, pledge, repo, settlement, trading,
+    parameter, pledge, proof, repo, settlement, trading,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
@@ -25,6 +25,7 @@ operations! {
         44 ExpireDue: control::expire_due;
         145 ConfirmVoters: cluster::confirm_voters;
         146 RecordRecovery: cluster::record_recovery;
+        150 HandOverPolicy: proof::hand_over, since 11;
     }
     AccountService {
         11 OpenAccount: account::open_account, by &[REGISTRY];
@@ -164,6 +165,19 @@ operations! {
         133 ReturnRepo: repo::give_back, by &[REGISTRY, EXCHANGE, FIRM_OWN],
             of account |asked| asked.account_id;
     }
+    // Which pledge a firm may ask about is the ledger's rule.
+    ProofService {
+        151 CertifyPledge: proof::pledge, by &[REGISTRY, EXCHANGE, BANK, FIRM], since 11;
+        152 CertifyCompliance: proof::compliance, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 11;
+        153 CertifyCancellation: proof::cancellation, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 11;
+        154 CertifySurrender: proof::surrender, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.account_id, since 11;
+        155 CertifyStatement: asked::statement, by &[REGISTRY, FIRM_OWN],
+            of account |asked| asked.request.as_ref().map_or(0, |it| it.account_id),
+            with request, since 11;
+    }
     ClusterService {
         140 AdmitNode: asked::newcomer, by &[OPERATOR], with request;
         141 SeatNode: cluster::promote_to_voter, by &[OPERATOR];
@@ -214,4 +228,8 @@ controlled! {
     52 RecoveryRight: cluster::recovery_right, by operators;
     53 RecoveryOverride: cluster::recovery_override, by operators;
     54 RulesActivation: cluster::rules_activation;
+    60 PolicyChange: proof::policy, since 11;
+    61 SigningKeyRegistration: proof::registration, since 11;
+    62 SigningKeyRevocation: proof::revocation, since 11;
+    63 SignatureDemand: proof::demand, since 11;
 }

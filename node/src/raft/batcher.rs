@@ -281,7 +281,7 @@ mod tests {
     use super::*;
 
     fn command(number: usize) -> LogCommand {
-        LogCommand { actor: format!("firm/{number}"), command: None }
+        LogCommand { actor: format!("firm/{number}"), signature: None, command: None }
     }
 
     /// Callers with so many commands each, which are numbered through.

@@ -193,7 +193,11 @@ async fn decided(leader: &Consensus, proposal_id: u64, command: Controlled) {
     let approval = ApproveRequest { request_id, proposal_id, content_sha256 };
     let approve = Approve { request: Some(approval), content: content.into() };
     for (operator, command) in [(1, Command::Propose(propose)), (2, Command::Approve(approve))] {
-        let command = LogCommand { actor: format!("operator/{operator}"), command: Some(command) };
+        let command = LogCommand {
+            actor: format!("operator/{operator}"),
+            signature: None,
+            command: Some(command),
+        };
         within(answer(leader, command)).await.expect("an answer").outcome.expect("accepted");
     }
     within(async {
@@ -237,7 +241,11 @@ pub(super) async fn within<T>(work: impl Future<Output = T>) -> T {
 pub(super) fn open_bank(bank_id: u32) -> LogCommand {
     let request =
         OpenBankRequest { request_id: format!("bank-{bank_id}"), bank_id, name: "A bank".into() };
-    LogCommand { actor: "registry/officer-1".into(), command: Some(Command::OpenBank(request)) }
+    LogCommand {
+        actor: "registry/officer-1".into(),
+        signature: None,
+        command: Some(Command::OpenBank(request)),
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -484,7 +492,11 @@ async fn what_a_member_could_not_read_does_not_reach_the_log() {
     let cities = Cities::formed().await;
     let leader = cities.leader().await;
     let refused = |command| {
-        let command = LogCommand { actor: "registry/officer-1".into(), command: Some(command) };
+        let command = LogCommand {
+            actor: "registry/officer-1".into(),
+            signature: None,
+            command: Some(command),
+        };
         let rejection = leader.propose(command).err().expect("refused at once");
         (rejection.reason, rejection.field)
     };

@@ -4,6 +4,7 @@
 use bytes::Bytes;
 use prost::Message as _;
 use registry_ledger::{Answer, Ledger, TradeRequests};
+use registry_proto::storage::log_command::Command as Wire;
 use registry_proto::storage::{LogBatch, LogCommand};
 
 use super::rules::{self, LaterRules, Met};
@@ -46,6 +47,13 @@ impl<'a> Commands<'a> {
     pub(crate) fn take_long(&self) -> bool {
         let Self::Any(_, batch) = self else { return false };
         batch.commands.iter().any(|command| command.command.as_ref().is_some_and(takes_long))
+    }
+
+    /// Whether the exchange has sent trades in them.
+    pub(crate) fn have_trades(&self) -> bool {
+        let Self::Any(_, batch) = self else { return true };
+        let commands = batch.commands.iter().map(|command| &command.command);
+        commands.flatten().any(|it| matches!(it, Wire::SettleTrade(_) | Wire::SubmitTrades(_)))
     }
 
     /// As [`apply_commands`]; no trade changes the rules.

@@ -21,10 +21,13 @@ use super::founding::bootstrap::Promise;
 use super::membership::directory::Directory;
 use super::membership::leadership_transfer::heard;
 use super::membership::peer_health::PeerHealth;
+use super::membership::strangers::Strangers;
 use super::membership::voters;
 use super::peers::network::Peers;
 use super::progress::commits::{self, Commits};
 use super::progress::durability::Durability;
+use super::proofs::checkpoints::Checkpoints;
+use super::proofs::cosigner::Cosigner;
 use super::reads::freshness::Freshness;
 use super::reads::read_gate::ReadGate;
 use super::recovery::survivors::Recovering;
@@ -132,6 +135,9 @@ pub(super) struct Inner {
     pub(super) freshness: Arc<Freshness>,
     pub(super) promise: Promise,
     pub(super) recovering: Recovering,
+    pub(super) strangers: Strangers,
+    pub(super) cosigner: Cosigner,
+    pub(super) checkpoints: Checkpoints,
 }
 
 /// Cheap to clone.
@@ -155,7 +161,7 @@ impl Consensus {
         command: Command,
         patience: Duration,
     ) -> anyhow::Result<Answer> {
-        let command = LogCommand { actor, command: Some(command) };
+        let command = LogCommand { actor, signature: None, command: Some(command) };
         let begun = Instant::now();
         loop {
             match self.propose(command.clone())?.await {

@@ -42,6 +42,7 @@ pub(crate) mod peers;
 #[cfg(feature = "planted")]
 mod planted_answers;
 pub(crate) mod progress;
+mod proofs;
 mod proposal;
 pub(crate) mod reads;
 pub(crate) mod recovery;
@@ -63,6 +64,7 @@ pub(crate) use membership::directory::Directory;
 pub(crate) use membership::leadership_transfer::NotTransferred;
 pub(crate) use membership::own_record::OtherFolder;
 pub use peers::incarnation::RunsTwice;
+pub(crate) use proofs::checkpoints::Collected;
 pub(crate) use reads::freshness::whole_ms;
 pub(crate) use recovery::plan::{NotRecovered, TERM_STEP};
 pub(crate) use recovery::survivors::Closed;

@@ -39,7 +39,7 @@ pub(super) fn stream<'s>(
     let (sent, answers) = unbounded_channel();
     let requests = requests.inspect(move |request| {
         let last = request.entries.last().and_then(|entry| entry.log_id);
-        let last = last.or_else(|| request.prev_log_id);
+        let last = last.or(request.prev_log_id);
         // Nobody waits any more when the leader's time has ended.
         let _ = sent.send(last.map(wire::log_id_in));
     });

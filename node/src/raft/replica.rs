@@ -13,6 +13,8 @@ use crate::storage::Journal;
 
 /// A node that has known of no quorum for so long is cut off: an election takes less.
 const CUT_OFF: Duration = Duration::from_secs(6);
+/// So long after the last trade the exchange counts as at work.
+const TRADING_FOR: Duration = Duration::from_secs(1);
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -86,6 +88,18 @@ impl Replica {
     pub(crate) fn is_cut_off(&self) -> bool {
         let Self::Member(consensus) = self else { return true };
         consensus.freshness().quorum_age().is_none_or(|age| age >= CUT_OFF)
+    }
+
+    /// Whether the exchange is at work.
+    pub(crate) fn is_trading(&self) -> bool {
+        let Self::Member(consensus) = self else { return false };
+        consensus.inner.applied.traded_at.lock().is_some_and(|at| at.elapsed() < TRADING_FOR)
+    }
+
+    /// This node's part in the consensus, if it leads.
+    pub(crate) fn leading(&self) -> Result<&Consensus, Unavailable> {
+        let Self::Member(consensus) = self else { return Err(Unavailable::ReadOnlyCopy) };
+        consensus.must_lead().map(|()| consensus)
     }
 
     /// Every event of what is applied here.

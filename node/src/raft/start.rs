@@ -26,12 +26,15 @@ use super::membership::own_record::{self, check_own_epoch, check_own_record, of_
 use super::membership::peer_health::PeerHealth;
 use super::membership::placement;
 use super::membership::reconcile;
+use super::membership::strangers::Strangers;
 use super::peers::network::{PEER_MESSAGE_BYTES, Peers, WINDOW_BYTES};
 use super::peers::peer_service::PeerService;
 use super::progress::commits;
 use super::progress::commits::Commits;
 use super::progress::durability::{self, Durability};
 use super::progress::log_purge;
+use super::proofs::checkpoints::{self, Checkpoints};
+use super::proofs::cosigner::Cosigner;
 use super::reads::freshness::Freshness;
 use super::reads::read_gate::ReadGate;
 use super::recovery::epochs::{self, Epochs};
@@ -109,7 +112,8 @@ async fn open_and_start(
     let enable_elect = durability.lacks().is_none();
     let settings = RaftSettings { enable_elect, ..settings(&config) };
     let settings = Arc::new(settings.validate()?);
-    let started = Raft::new(config.node.id, settings, peers.clone(), log.clone(), machine).await;
+    let started =
+        Box::pin(Raft::new(config.node.id, settings, peers.clone(), log.clone(), machine)).await;
     // Committed entries are applied in there.
     let raft = started.map_err(|error| stopped(&applied).unwrap_or_else(|| error.into()))?;
     // What is in the log only is known now.
@@ -138,6 +142,9 @@ async fn open_and_start(
             freshness,
             promise: Promise::default(),
             recovering: Recovering::default(),
+            strangers: Strangers::default(),
+            cosigner: Cosigner::default(),
+            checkpoints: Checkpoints::default(),
             raft,
             peers,
             applied,
@@ -148,6 +155,7 @@ async fn open_and_start(
     tokio::spawn(durability::run(consensus.clone()));
     tokio::spawn(clock::run(consensus.clone()));
     tokio::spawn(commits::run(consensus.clone()));
+    tokio::spawn(checkpoints::run(consensus.clone()));
     tokio::spawn(reconcile::run(consensus.clone()));
     tokio::spawn(placement::run(consensus.clone()));
     tokio::spawn(survivors::record(consensus.clone()));

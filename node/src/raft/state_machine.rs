@@ -60,6 +60,8 @@ pub(crate) struct Applied {
     /// never have been committed.
     pub(crate) own_from: AtomicU64,
     pub(crate) commands: AtomicU64,
+    /// When trades were last applied.
+    pub(crate) traded_at: parking_lot::Mutex<Option<Instant>>,
     pub(crate) snapshots_installed: AtomicU64,
     /// Why nothing more is applied here.
     pub(crate) stopped: SetOnce<LaterRules>,
@@ -127,6 +129,7 @@ impl StateMachine {
             view: RwLock::new(LedgerView::new(opened.ledger, term, log_index)),
             index: watch::Sender::new(log_index),
             commands: AtomicU64::new(0),
+            traded_at: None.into(),
             own_from: AtomicU64::new(0),
             snapshots_installed: AtomicU64::new(0),
             stopped: SetOnce::new(),
@@ -190,6 +193,9 @@ impl StateMachine {
         self.store.journal().append(view.ledger.take_events());
         self.applied.note_cluster(&view.ledger);
         drop(view);
+        if commands.have_trades() {
+            *self.applied.traded_at.lock() = Some(Instant::now());
+        }
         self.unflushed_bytes = self.unflushed_bytes.saturating_add(payload.0.len());
         self.applied.commands.fetch_add(answers.len() as u64, Ordering::Relaxed);
         Ok(answers)

@@ -13,7 +13,8 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected as _;
 
-use super::certificates::{Certificates, InUse};
+use super::certificates::Certificates;
+use super::open::Endable;
 use super::policy::Port;
 use crate::env::{Connection, Incoming};
 
@@ -23,7 +24,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A connection whose other end has proved who it is.
-pub(crate) type Secured = TlsStream<Connection>;
+pub(crate) type Secured = TlsStream<Endable>;
 
 /// Takes the connections of a port. Handshakes go on beside each other: a slow one keeps
 /// nobody waiting.
@@ -45,8 +46,7 @@ pub(crate) fn secured(
                     }
                     connection = incoming.next() => match connection? {
                         Ok(connection) => {
-                            let in_use = certificates.of(port)?;
-                            handshakes.spawn(handshake(connection, in_use));
+                            handshakes.spawn(handshake(connection, certificates.clone(), port));
                         }
                         Err(error) => refused(error).await,
                     },
@@ -64,11 +64,26 @@ async fn refused(error: io::Error) {
     }
 }
 
-async fn handshake(connection: Connection, in_use: Arc<InUse>) -> Option<Secured> {
+async fn handshake(
+    connection: Connection,
+    certificates: Arc<Certificates>,
+    port: Port,
+) -> Option<Secured> {
+    let in_use = certificates.of(port)?;
     let from = connection.connect_info().remote_addr();
-    let secured = TlsAcceptor::from(in_use.server()).accept(connection);
+    let secured = TlsAcceptor::from(in_use.server()).accept(Endable::new(connection));
     match tokio::time::timeout(HANDSHAKE_TIMEOUT, secured).await {
-        Ok(Ok(secured)) => Some(secured),
+        Ok(Ok(secured)) => {
+            let (connection, tls) = secured.get_ref();
+            let chain = tls.peer_certificates().unwrap_or_default();
+            // A client is told so at its first call.
+            if port == Port::Peer && in_use.revoked.has(chain) {
+                tracing::warn!(?from, "a node's certificate is revoked");
+                return None;
+            }
+            certificates.opened(port, connection, chain.to_vec());
+            Some(secured)
+        }
         Ok(Err(error)) => {
             let why = error.get_ref().and_then(|inner| inner.downcast_ref::<RustlsError>());
             match why {

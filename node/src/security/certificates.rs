@@ -1,6 +1,6 @@
 //! The certificates that this node uses: read from their files at its start, and taken
 //! again whenever these have changed. Connections that are made from then on use the new
-//! ones, open ones go on. Files that do not fit, such as a certificate beside the key of
+//! ones; open ones go on, unless their other end is revoked. Files that do not fit, such as a certificate beside the key of
 //! the one before, are not taken: the node goes on with what it has, and says so.
 
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use bytes::Bytes;
 use parking_lot::RwLock;
 use registry_core::dial::HTTP_2;
 use registry_proto::registry::{CertificateAuthority, ServedCertificate};
-use rustls::client::ClientConfig;
+use rustls::client::{ClientConfig, WebPkiServerVerifier};
 use rustls::crypto::ring::{default_provider, sign::any_supported_type};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -21,13 +21,15 @@ use rustls::{InconsistentKeys, RootCertStore};
 use sha2::{Digest as _, Sha256};
 use x509_parser::prelude::{FromDer as _, Validity, X509Certificate};
 
+use super::open::{Endable, OpenConnections};
 use super::policy::Port;
+use super::revoked::{self, Revoked, UnlessRevoked};
 use super::tls::{
     TlsError, certificate_pem, certificates, check_name, check_own_certificates,
     check_peer_certificate, key_pem, not_pem, peer_name,
 };
 use crate::config::{Config, TlsConfig};
-use crate::env::{Hangups, blocking};
+use crate::env::{Hangups, blocking, now_ms};
 
 /// How often the files are looked at.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
@@ -64,6 +66,7 @@ struct OfPort {
     node_id: u64,
     tls: TlsConfig,
     state: RwLock<State>,
+    open: OpenConnections,
 }
 
 struct State {
@@ -80,14 +83,16 @@ pub(crate) struct InUse {
     pub(crate) number: u64,
     key: Arc<CertifiedKey>,
     roots: Arc<RootCertStore>,
+    pub(crate) revoked: Arc<Revoked>,
     server: Arc<ServerConfig>,
     authorities: Vec<CertificateDer<'static>>,
     validity: Validity,
     files_sha256: [u8; 32],
 }
 
-/// What the three files of a port hold.
+/// What the files of a port hold.
 struct Pems {
+    revoked: Option<Vec<u8>>,
     authorities: Vec<u8>,
     chain: Vec<u8>,
     key: Vec<u8>,
@@ -152,7 +157,16 @@ impl Certificates {
     /// Takes what has changed and fits; whether files were just seen to change.
     fn look(&self) -> bool {
         let condition = self.condition.get();
-        self.ports.iter().fold(false, |changing, of_port| of_port.look(condition) | changing)
+        let is_changing = self.ports.iter().fold(false, |is, of_port| of_port.look(condition) | is);
+        self.ports.iter().for_each(OfPort::end_connections);
+        is_changing
+    }
+
+    /// Remembers a connection with the certificates of its other end.
+    pub(super) fn opened(&self, port: Port, it: &Endable, chain: Vec<CertificateDer<'static>>) {
+        if let Some(of_port) = self.ports.iter().find(|of| of.port == port) {
+            of_port.open.add(it, chain);
+        }
     }
 
     /// As operators see them.
@@ -176,7 +190,17 @@ impl OfPort {
         let (tls, node_id) = (config.tls.clone(), config.node.id);
         let in_use = Arc::new(InUse::of(port, &tls, &Pems::read(port, &tls)?, 0)?);
         let state = RwLock::new(State { in_use, seen: None, not_taken: None });
-        Ok(Self { port, node_id, tls, state })
+        Ok(Self { port, node_id, tls, state, open: OpenConnections::default() })
+    }
+
+    /// A node's streams outlive a certificate that has only expired: they carry the log.
+    fn end_connections(&self) {
+        let (revoked, now_s) = (self.state.read().in_use.revoked.clone(), now_ms() / 1_000);
+        let has_expired = |der: &CertificateDer<'_>| {
+            self.port == Port::Client
+                && validity(der).is_some_and(|it| it.not_after.timestamp() < now_s)
+        };
+        self.open.end_where(|chain| revoked.has(chain) || chain.first().is_some_and(has_expired));
     }
 
     fn look(&self, condition: Option<&Condition>) -> bool {
@@ -309,6 +333,7 @@ impl Pems {
     fn read(port: Port, tls: &TlsConfig) -> Result<Self, TlsError> {
         let (authorities, chain, key) = files(port, tls);
         Ok(Self {
+            revoked: revoked::read(authorities)?,
             key: key_pem(key)?,
             chain: certificate_pem(chain)?,
             authorities: certificate_pem(authorities)?,
@@ -317,7 +342,7 @@ impl Pems {
 
     fn sha256(&self) -> [u8; 32] {
         let mut hash = Sha256::new();
-        for file in [&self.authorities, &self.chain, &self.key] {
+        for file in [&self.authorities, &self.chain, &self.key].into_iter().chain(&self.revoked) {
             hash.update(file.len().to_be_bytes());
             hash.update(file);
         }
@@ -358,6 +383,7 @@ impl InUse {
             server: Arc::new(server.map_err(|why| unusable(ca_path, &why))?),
             key,
             roots,
+            revoked: Arc::new(Revoked::of(ca_path, pems.revoked.as_deref())?),
             authorities,
             validity,
             files_sha256: pems.sha256(),
@@ -383,14 +409,19 @@ impl InUse {
     /// TLS for dialling one peer, whose certificate must be that very node's.
     ///
     /// # Errors
-    /// Never for an id: it makes a DNS name.
+    /// When no authority is trusted; an id always makes a DNS name.
     pub(crate) fn dialling(
         &self,
         node_id: u64,
     ) -> anyhow::Result<(Arc<ClientConfig>, ServerName<'static>)> {
-        let mut config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+        let provider = Arc::new(default_provider());
+        let usual =
+            WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider.clone());
+        let verifier = UnlessRevoked { usual: usual.build()?, revoked: self.revoked.clone() };
+        let mut config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
-            .with_root_certificates(self.roots.clone())
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier))
             .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(self.key.clone())));
         config.alpn_protocols.push(HTTP_2.to_vec());
         Ok((Arc::new(config), ServerName::try_from(peer_name(node_id))?))

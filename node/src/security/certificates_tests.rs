@@ -32,6 +32,8 @@ impl Node {
         let mut config = Config::load(&file.join("../deploy/shanghai/sh-1.toml")).unwrap();
         let path = |name: &str| folder.path().join(name);
         config.tls = TlsConfig {
+            cosigner_key: None,
+            log_key: None,
             client_ca: path("client-ca.pem"),
             client_cert: path("client.pem"),
             client_key: path("client.key"),

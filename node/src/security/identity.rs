@@ -55,6 +55,8 @@ pub(crate) struct Caller {
     /// The RPC, as in the table.
     pub(crate) rpc: &'static str,
     pub(crate) scope: Scope,
+    /// Its key and signature, where it has signed the request.
+    pub(crate) signature: Option<bytes::Bytes>,
 }
 
 /// Whose own matter a proposal is.

@@ -72,7 +72,7 @@ fn a_caller_with_a_right_to_its_own_account_reaches_no_other() {
     let extensions = |role, name: &str, scope| {
         let mut extensions = Extensions::new();
         let principal = Principal { role, name: name.to_owned() };
-        extensions.insert(Caller { principal, rpc: "a.B/C", scope });
+        extensions.insert(Caller { principal, rpc: "a.B/C", scope, signature: None });
         extensions
     };
     let code = |result: Result<Caller, AccessError>| {

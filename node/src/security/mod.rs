@@ -4,8 +4,11 @@
 pub(crate) mod accept;
 pub(crate) mod certificates;
 pub(crate) mod identity;
+mod open;
 pub(crate) mod policy;
+mod revoked;
 pub(crate) mod signed;
+pub(crate) mod signing_keys;
 #[cfg(test)]
 pub(crate) mod test_pki;
 pub(crate) mod tls;
@@ -14,3 +17,4 @@ pub(crate) use accept::secured;
 pub(crate) use certificates::{Certificates, Concern};
 pub(crate) use identity::{AccessError, Caller, Party, Principal, Role, peer_node_id};
 pub(crate) use policy::{Port, Scope};
+pub(crate) use revoked::Revoked;

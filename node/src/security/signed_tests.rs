@@ -31,6 +31,8 @@ impl Node {
         let peer_key = file("peer.key", holder.key.serialize_pem());
         let peer_ca = file("peer-ca.pem", authority.pem());
         let tls = TlsConfig {
+            cosigner_key: None,
+            log_key: None,
             client_ca: peer_ca.clone(),
             client_cert: peer_cert.clone(),
             client_key: peer_key.clone(),

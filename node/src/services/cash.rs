@@ -109,6 +109,7 @@ mod tests {
         let caller = |role, name: &str, scope| Caller {
             principal: Principal { role, name: name.into() },
             rpc: "registry.v1.CashService/ListBanks",
+            signature: None,
             scope,
         };
         let shown = |caller: &Caller, bank_id| {

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use prost::Message as _;
 use registry_core::attestation::ATTESTATION_PURPOSE;
 use registry_ledger::Receipt;
+use registry_proof::KeyKind;
 use registry_proto::registry::cluster_service_server::ClusterService;
 use registry_proto::registry::{
     AdmitNodeRequest, AttestReply, AttestRequest, Attestation, BootstrapReply, BootstrapRequest,
@@ -21,6 +22,7 @@ use crate::decode::fields;
 use crate::raft::{Consensus, NotTransferred, RaftStatus, Replica, Unavailable, now_ms};
 use crate::security::Caller;
 use crate::security::signed::sign;
+use crate::security::signing_keys;
 use crate::services::alarms::{self, Alarm};
 use crate::services::gateway::{Gateway, milliseconds, unexpected};
 use crate::services::{encode, encode_cluster, status};
@@ -90,6 +92,8 @@ impl ClusterService for Cluster {
             unfinished_epoch: directory.unfinished().map_or(0, |begun| begun.id.number),
             restoration: view.ledger.restoration().map(encode_cluster::restoration),
             certificates: certificates.served(),
+            cosigner_key: signing_keys::newest(&config.tls, KeyKind::Cosigner),
+            log_key: signing_keys::newest(&config.tls, KeyKind::Log),
             lacks_log_index: replica.lacks().unwrap_or(0),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
             // 0 is what a node says that knows no such field.

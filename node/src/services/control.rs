@@ -218,6 +218,7 @@ fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
             Approved::EarlierTotals(publication::earlier_totals(totals))
         }
         MarketReceipt::Lock { lock } => Approved::Lock(lock::lock(lock)),
+        MarketReceipt::Recorded { event } => Approved::Event(*event),
         // No answer to what needs a checker.
         MarketReceipt::Offset { .. }
         | MarketReceipt::Instruction { .. }

@@ -116,12 +116,13 @@ mod tests {
             "registry.v1.EventService/WatchEvents",
             "registry.v1.PledgeService/WatchPledges",
         ];
-        const ANSWERS: [&str; 6] = [
+        const ANSWERS: [&str; 7] = [
             "registry.v1.BackupService/FetchBackup",
             "registry.v1.CashService/GetPaymentInstructions",
             "registry.v1.PledgeService/VerifyPledges",
             "registry.v1.SettlementService/DeliverDay",
             "registry.v1.SettlementService/SettleTrades",
+            "registry.v1.SettlementService/SubmitSignedTrades",
             "registry.v1.SettlementService/SubmitTrades",
         ];
         let streams = methods().into_iter().filter(|method| method.streams_replies);

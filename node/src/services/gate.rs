@@ -2,19 +2,23 @@
 //! access table has a row for its path and the caller's role.
 
 use std::convert::Infallible;
-use std::future::{Ready, ready};
+use std::future::ready;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use futures::future::Either;
+use futures::future::{BoxFuture, Either};
+use registry_proof::request::HEADER as SIGNATURE;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
+use tonic::metadata::MetadataMap;
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 
+use super::pace::{LONGEST_WAIT, Pace, Paces, Turn};
 use super::requests::{Call, Counted, Requests};
 use super::status;
 use crate::operations::access;
-use crate::raft::Directory;
+use crate::raft::{Directory, Unavailable};
+use crate::security::Certificates;
 use crate::security::identity::{AccessError, Caller, Principal};
 use crate::security::policy::Port;
 
@@ -34,12 +38,15 @@ pub(crate) struct Gate<S> {
     directory: Option<Directory>,
     /// Where calls are counted, if they are.
     requests: Option<Arc<Requests>>,
+    /// Which callers are revoked, where that is looked at.
+    certificates: Option<Arc<Certificates>>,
+    paces: Option<Arc<Paces>>,
 }
 
 impl<S> Gate<S> {
     /// A gate before the services of `port`.
     pub(crate) fn new(port: Port, services: S) -> Self {
-        Self { port, services, directory: None, requests: None }
+        Self { port, services, directory: None, requests: None, certificates: None, paces: None }
     }
 
     /// The same gate, closed to callers that mean another cluster or know another
@@ -51,6 +58,16 @@ impl<S> Gate<S> {
     /// The same gate, counting who passes.
     pub(crate) fn counting(self, requests: Arc<Requests>) -> Self {
         Self { requests: Some(requests), ..self }
+    }
+
+    /// The same gate, closed to revoked certificates.
+    pub(crate) fn refusing_revoked(self, certificates: Arc<Certificates>) -> Self {
+        Self { certificates: Some(certificates), ..self }
+    }
+
+    /// The same gate, at which participants wait for their turns.
+    pub(super) fn pacing(self, paces: Option<Arc<Paces>>) -> Self {
+        Self { paces, ..self }
     }
 
     /// Refuses a caller of an earlier epoch, who has to learn that the cluster was
@@ -82,10 +99,18 @@ impl<S> Gate<S> {
     fn admit(&self, request: &http::Request<Body>) -> Result<(usize, Caller), AccessError> {
         let connection = request.extensions().get::<TlsConnectInfo<TcpConnectInfo>>();
         let principal = Principal::from_connection(connection)?;
+        let in_use = self.certificates.as_ref().and_then(|all| all.of(self.port));
+        let chain = connection.and_then(TlsConnectInfo::peer_certs);
+        if in_use.zip(chain).is_some_and(|(in_use, chain)| in_use.revoked.has(chain.iter())) {
+            return Err(AccessError::NoIdentity("the client certificate was revoked"));
+        }
         let rpc = request.uri().path().trim_start_matches('/');
         let row = access::row(self.port, rpc);
         match row.and_then(|(place, rule)| Some((place, rule, rule.scope_of(principal.role)?))) {
-            Some((place, rule, scope)) => Ok((place, Caller { principal, rpc: rule.rpc, scope })),
+            Some((place, rule, scope)) => {
+                let signature = signature(request.headers());
+                Ok((place, Caller { principal, rpc: rule.rpc, scope, signature }))
+            }
             None => {
                 if let (Some((place, _)), Some(requests)) = (row, &self.requests) {
                     requests.refused(place);
@@ -100,13 +125,36 @@ impl<S> Gate<S> {
     }
 }
 
+/// One that is no base64 is empty, and refused as malformed.
+fn signature(headers: &http::HeaderMap) -> Option<bytes::Bytes> {
+    headers.get(SIGNATURE)?;
+    let metadata = MetadataMap::from_headers(headers.clone());
+    Some(metadata.get_bin(SIGNATURE)?.to_bytes().unwrap_or_default())
+}
+
+type Answered = Result<http::Response<Body>, Infallible>;
+
+/// Carries a call out in its turn; a handler does nothing before it is polled.
+async fn paced(pace: Pace, answer: impl Future<Output = Answered>) -> Answered {
+    match pace.call() {
+        Turn::Now => {}
+        Turn::At(at) => tokio::time::sleep_until(at).await,
+        Turn::Never => {
+            tokio::time::sleep(LONGEST_WAIT).await;
+            return Ok(status::unavailable(&Unavailable::Overloaded, |_| String::new()).into_http());
+        }
+    }
+    Ok(answer.await?.map(|body| pace.answer(body)))
+}
+
 impl<S> Service<http::Request<Body>> for Gate<S>
 where
     S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible>,
+    S::Future: Send + 'static,
 {
     type Response = http::Response<Body>;
     type Error = Infallible;
-    type Future = Either<Counted<S::Future>, Ready<Result<Self::Response, Infallible>>>;
+    type Future = Either<Counted<S::Future>, BoxFuture<'static, Answered>>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         self.services.poll_ready(cx)
@@ -115,17 +163,22 @@ where
     fn call(&mut self, mut request: http::Request<Body>) -> Self::Future {
         let checked = self.check_cluster(&request).and_then(|()| self.check_epoch(&request));
         if let Err(refused) = checked {
-            return Either::Right(ready(Ok(refused.into_http())));
+            return Either::Right(Box::pin(ready(Ok(refused.into_http()))));
         }
         match self.admit(&request) {
             Ok((place, caller)) => {
+                let pace = self.paces.as_ref().and_then(|paces| paces.of(&caller.principal));
                 request.extensions_mut().insert(caller);
                 let call = self.requests.as_ref().map(|requests| Call::begin(requests, place));
-                Either::Left(Counted::new(self.services.call(request), call))
+                let answer = Counted::new(self.services.call(request), call);
+                match pace {
+                    None => Either::Left(answer),
+                    Some(pace) => Either::Right(Box::pin(paced(pace, answer))),
+                }
             }
             Err(error) => {
                 tracing::warn!(path = request.uri().path(), %error, "call refused");
-                Either::Right(ready(Ok(status::access(&error).into_http())))
+                Either::Right(Box::pin(ready(Ok(status::access(&error).into_http()))))
             }
         }
     }

@@ -51,6 +51,8 @@ fn pki() -> Pki {
     let on_client_port = client.issue(&[node], &["carbon-registry"]);
     let on_peer_port = peer.issue(&[node], &["node-11.carbon-registry"]);
     let tls = TlsConfig {
+        cosigner_key: None,
+        log_key: None,
         client_ca: write("client-ca.pem", client.pem()),
         client_cert: write("client.pem", on_client_port.certificate.pem()),
         client_key: write("client.key", on_client_port.key.serialize_pem()),

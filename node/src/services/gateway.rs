@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use registry_ledger::{Answer, Reason, Receipt, Rejection};
 use registry_proto::registry::Stamp;
-use registry_proto::storage::LogCommand;
 use registry_proto::storage::log_command::Command;
+use registry_proto::storage::{LogCommand, Signature};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tonic::Status;
 
@@ -43,7 +43,11 @@ impl Gateway {
         command: Command,
     ) -> Result<impl Future<Output = Result<(Stamp, Receipt), Status>> + Send + 'static, Status>
     {
-        let command = LogCommand { actor: caller.principal.actor(), command: Some(command) };
+        let signature = caller.signature.clone().map(|key_and_signature| {
+            Box::new(Signature { key_and_signature, cluster_id: self.config.cluster_id.clone() })
+        });
+        let actor = caller.principal.actor();
+        let command = LogCommand { actor, signature, command: Some(command) };
         let proposed = self.replica.proposal().of_one(&command);
         let answer = proposed.map_err(|rejection| status::rejected(&rejection))?;
         let gateway = self.clone();

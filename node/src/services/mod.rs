@@ -34,10 +34,12 @@ mod instrument;
 mod lock;
 pub(crate) mod metrics;
 mod offset;
+mod pace;
 mod page;
 mod parameter;
 mod pledge;
 mod price;
+mod proof;
 mod publication;
 mod query;
 mod reading;
@@ -61,6 +63,7 @@ use std::time::Duration;
 
 use backup::Pins;
 use gateway::{Gateway, LONG_READS};
+use pace::Paces;
 use registry_proto::registry::account_service_server::AccountServiceServer;
 use registry_proto::registry::auction_service_server::AuctionServiceServer;
 use registry_proto::registry::backup_service_server::BackupServiceServer;
@@ -78,6 +81,7 @@ use registry_proto::registry::offset_service_server::OffsetServiceServer;
 use registry_proto::registry::parameter_service_server::ParameterServiceServer;
 use registry_proto::registry::pledge_service_server::PledgeServiceServer;
 use registry_proto::registry::price_service_server::PriceServiceServer;
+use registry_proto::registry::proof_service_server::ProofServiceServer;
 use registry_proto::registry::publication_service_server::PublicationServiceServer;
 use registry_proto::registry::query_service_server::QueryServiceServer;
 use registry_proto::registry::recovery_service_server::RecoveryServiceServer;
@@ -121,6 +125,7 @@ const SERVICES: &[&str] = &[
     "registry.v1.LockService",
     "registry.v1.OffsetService",
     "registry.v1.PublicationService",
+    "registry.v1.ProofService",
 ];
 
 /// A chunk and more can be on its way while the log is busy, so that the
@@ -187,6 +192,8 @@ pub(crate) async fn serve_client_port(
     let routes = routes(&gateway, pins)?.add_service(health_service);
 
     let routes = MapResponse::new(routes.prepare(), tell_cluster(replica.directory().clone()));
+    let trading = replica.clone();
+    let paces = Paces::new(config.limits.calls_per_second_per_caller, move || trading.is_trading());
     let stop = Arc::new(Notify::new());
     let stopped = Arc::clone(&stop);
     let server = Server::builder()
@@ -198,6 +205,8 @@ pub(crate) async fn serve_client_port(
         .serve_with_incoming_shutdown(
             Gate::new(Port::Client, routes)
                 .of_cluster(replica.directory().clone())
+                .refusing_revoked(Arc::clone(&certificates))
+                .pacing(paces)
                 .counting(requests),
             secured(incoming, certificates, Port::Client),
             async move {
@@ -264,6 +273,7 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
     let locks = LockServiceServer::new(lock::Locks(gateway.clone()));
     let offsets = OffsetServiceServer::new(offset::Offsets(gateway.clone()));
     let publications = PublicationServiceServer::new(publication::Publications(gateway.clone()));
+    let proofs = ProofServiceServer::new(proof::Proofs(gateway.clone()));
     let routes = Routes::new(accounts.max_decoding_message_size(limit))
         .add_service(cash.max_decoding_message_size(limit))
         .add_service(instruments.max_decoding_message_size(limit))
@@ -285,6 +295,7 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
         .add_service(locks.max_decoding_message_size(limit))
         .add_service(offsets.max_decoding_message_size(limit))
         .add_service(publications.max_decoding_message_size(limit))
+        .add_service(proofs.max_decoding_message_size(limit))
         .add_service(repos.max_decoding_message_size(limit));
     Ok(reflection::add_to(routes)?)
 }

@@ -119,7 +119,7 @@ fn request(
         let content = match (field.r#type(), field.name()) {
             (Type::Message, _) => request(messages, &messages[field.type_name()], asked),
             (Type::Bytes, _) => vec![7; 16],
-            (Type::String, "cursor") => continue,
+            (Type::String, "cursor" | "after_public_key") => continue,
             (Type::String, "instrument") => b"CEA-2031".to_vec(),
             (Type::String, "platform") => b"nowhere".to_vec(),
             (Type::String, _) => b"2031-01-06".to_vec(),
@@ -161,6 +161,7 @@ async fn ask(routes: &Routes, rpc: &str, message: &[u8]) -> Result<Bytes, Status
     request.extensions_mut().insert(Caller {
         principal: Principal { role: Role::Registry, name: "officer-1".to_owned() },
         rpc: "as the gate found it",
+        signature: None,
         scope: Scope::All,
     });
     let response = routes.clone().oneshot(request).await.expect("it cannot fail");

@@ -96,7 +96,8 @@ impl Trades {
     /// Proposes trades up to where the stream broke, if it did.
     fn propose(&mut self, requests: Vec<Result<SettleTradeRequest, Status>>) {
         let mut proposal = self.gateway.replica.proposal();
-        let mut command = LogCommand { actor: self.caller.principal.actor(), command: None };
+        let mut command =
+            LogCommand { actor: self.caller.principal.actor(), signature: None, command: None };
         // Without an outcome where the log is to give it.
         let mut replies = Vec::with_capacity(requests.len());
         for request in requests {

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use futures::{StreamExt as _, TryStreamExt as _};
 use registry_ledger::{Date, DaySummary, Reason, Rejection, StatusFilter};
 use registry_proto::registry as proto;
 use registry_proto::registry::settlement_service_server::SettlementService;
@@ -22,6 +23,7 @@ pub(super) struct Settlement(pub(super) Gateway, pub(super) Arc<submit_trades::T
 #[tonic::async_trait]
 impl SettlementService for Settlement {
     type SubmitTradesStream = BoxStream<proto::SubmitTradesReply>;
+    type SubmitSignedTradesStream = Self::SubmitTradesStream;
     type SettleTradesStream = BoxStream<proto::SettleTradesReply>;
     type DeliverDayStream = BoxStream<proto::DeliverDayReply>;
 
@@ -45,8 +47,19 @@ impl SettlementService for Settlement {
         request: Request<Streaming<proto::SubmitTradesRequest>>,
     ) -> Result<Response<Self::SubmitTradesStream>, Status> {
         let caller = Caller::of(request.extensions())?;
-        let answers =
-            submit_trades::answers(self.0.clone(), self.1.clone(), caller, request.into_inner());
+        let offers = request.into_inner().map_ok(|chunk| (chunk, None)).boxed();
+        let answers = submit_trades::answers(self.0.clone(), self.1.clone(), caller, offers);
+        Ok(Response::new(Box::pin(answers)))
+    }
+
+    async fn submit_signed_trades(
+        &self,
+        request: Request<Streaming<proto::SignedTrades>>,
+    ) -> Result<Response<Self::SubmitSignedTradesStream>, Status> {
+        let caller = Caller::of(request.extensions())?;
+        let offer = |it: proto::SignedTrades| (it.request.unwrap_or_default(), Some(it.signature));
+        let offers = request.into_inner().map_ok(offer).boxed();
+        let answers = submit_trades::answers(self.0.clone(), self.1.clone(), caller, offers);
         Ok(Response::new(Box::pin(answers)))
     }
 

@@ -235,6 +235,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::SelfTransfer
         | Reason::PeriodReversed
         | Reason::CursorMismatch
+        | Reason::SignatureWrong
         | Reason::NotWholeFen => Code::InvalidArgument,
 
         Reason::UnknownAccount
@@ -256,6 +257,8 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::UnknownAuction
         | Reason::UnknownApplication
         | Reason::UnknownLock
+        | Reason::UnknownCancellation
+        | Reason::UnknownKey
         | Reason::UnknownFreeze => Code::NotFound,
         Reason::UnknownPlatform
         | Reason::UnknownInclusiveAccount
@@ -268,6 +271,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::RequestIdReused
         | Reason::AccountExists
         | Reason::BankExists
+        | Reason::KeyUsed
         | Reason::InstrumentExists
         | Reason::ChunkConflict
         | Reason::TradeConflict
@@ -347,6 +351,10 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::ApplicationClosed
         | Reason::LockState
         | Reason::NoConsent
+        | Reason::NoPolicy
+        | Reason::OriginEnded
+        | Reason::NotSurrendered
+        | Reason::SignatureNeeded
         | Reason::NotCounterparty
         | Reason::VintageExpiring
         | Reason::AccountFrozen

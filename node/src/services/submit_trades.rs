@@ -6,14 +6,15 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use futures::stream::FuturesOrdered;
+use bytes::Bytes;
+use futures::stream::{BoxStream, FuturesOrdered};
 use futures::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 use prost::Message as _;
 use registry_ledger::{Date, Receipt};
 use registry_proto::registry::{Stamp, SubmitTradesReply, SubmitTradesRequest};
 use registry_proto::storage::log_command::Command;
-use tonic::{Status, Streaming};
+use tonic::Status;
 
 use crate::decode::ChunkHead;
 use crate::security::Caller;
@@ -23,6 +24,9 @@ use crate::services::gateway::{Gateway, unexpected};
 const CHUNKS_IN_FLIGHT: usize = 16;
 
 type Answer = Pin<Box<dyn Future<Output = Result<(Stamp, Receipt), Status>> + Send>>;
+
+/// A chunk, and the exchange's signature of it.
+pub(super) type Offer = (SubmitTradesRequest, Option<Bytes>);
 
 /// Which of this node's streams proposed the last chunk.
 #[derive(Default)]
@@ -41,14 +45,14 @@ struct Turn {
 struct Submission {
     gateway: Gateway,
     caller: Caller,
-    requests: Streaming<SubmitTradesRequest>,
+    requests: BoxStream<'static, Result<Offer, Status>>,
     turns: Arc<Turns>,
     number: u64,
     in_flight: FuturesOrdered<Answer>,
     /// Nothing is proposed behind the chunk in flight before it is answered.
     alone: bool,
     /// What was read and goes alone, once nothing is in flight.
-    held: Option<SubmitTradesRequest>,
+    held: Option<Offer>,
     /// Why nothing more is read, to be told after the answers in flight.
     stopped: Option<Result<(), Status>>,
 }
@@ -60,7 +64,7 @@ pub(super) fn answers(
     gateway: Gateway,
     turns: Arc<Turns>,
     caller: Caller,
-    requests: Streaming<SubmitTradesRequest>,
+    requests: BoxStream<'static, Result<Offer, Status>>,
 ) -> impl Stream<Item = Result<SubmitTradesReply, Status>> + Send {
     let submission = Submission {
         gateway,
@@ -116,7 +120,7 @@ impl Submission {
     /// other stream's. So a chunk is proposed behind an unanswered one only when
     /// no other stream came between them and the day lacks it: then both or
     /// neither follow what this stream sent before.
-    async fn offer(&mut self, request: SubmitTradesRequest) {
+    async fn offer(&mut self, (request, signature): Offer) {
         let repeats = repeats(&self.gateway, &request.chunk).await;
         let mut last = self.turns.last.lock();
         let turn = Turn { stream: self.number, term: self.gateway.replica.term() };
@@ -126,10 +130,11 @@ impl Submission {
             self.alone = repeats;
         }
         if self.alone && !self.in_flight.is_empty() {
-            self.held = Some(request);
+            self.held = Some((request, signature));
             return;
         }
         *last = turn;
+        self.caller.signature = signature;
         match self.gateway.propose(&self.caller, Command::SubmitTrades(request)) {
             Ok(answer) => self.in_flight.push_back(Box::pin(answer)),
             Err(status) => self.stopped = Some(Err(status)),

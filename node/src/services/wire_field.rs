@@ -6,15 +6,15 @@ use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Allowance, AuctionNotice, Authority, BankId,
     CarryOverLimit, ClusterChange, ComplianceYear, Date, EarlierTotals, Fen, FreezeId,
     FreezeTarget, Grams, InclusiveAccountId, InstructionKind, InstrumentCode, LedgerTime,
-    OffsetItem, OffsetRefusal, ParameterName, PlatformId, PledgeId, PledgeRef, Price, ProposalId,
-    ProvinceCode, Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Trade, TradeNumber,
-    TradeResult, TradeStatus, TransferCause, VoucherId,
+    OffsetItem, OffsetRefusal, ParameterName, PlatformId, PledgeId, PledgeRef, PledgeState, Price,
+    ProposalId, ProvinceCode, Quantity, RepoId, RepoShortage, RepoTerms, Restricted, SigningRole,
+    StatementFigures, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause, VoucherId,
 };
 use registry_proto::registry as proto;
 
 use crate::services::{
-    auction, carry_over, encode, encode_compliance, encode_pledge, holder, offset, publication,
-    repo,
+    auction, carry_over, encode, encode_compliance, encode_pledge, holder, offset, proof,
+    publication, repo,
 };
 
 /// A value as a field of this type.
@@ -41,6 +41,16 @@ on_wire! {
     i64 => i64: |number| *number;
     String => String: |text| text.clone();
     [u8; 32] => Bytes: |hash| encode::digest(*hash);
+    [u8; 32] => String: |key| registry_proof::PublicKey(*key).to_string();
+    [u8; 64] => Bytes: |signature| Bytes::copy_from_slice(signature);
+    Vec<u8> => Bytes: |bytes| bytes.clone().into();
+    SigningRole => String: |role| role.name().to_owned();
+    PledgeState => String: |state| state.name().to_owned();
+    StatementFigures => Option<proto::StatementFigures>: |of| Some(proof::figures(of));
+    (InstrumentCode, Quantity) => proto::MovedTonnes: |of| proto::MovedTonnes {
+        instrument: of.0.on_wire(),
+        quantity_tco2e: of.1.on_wire(),
+    };
     AccountId => u64: |id| id.0.into();
     Option<AccountId> => u64: |id| id.map_or(0, |id| id.0.into());
     Authority => bool: |by| *by == Authority::Exchange;

@@ -12,6 +12,7 @@ use rocksdb::{ColumnFamily, DB, Direction, IteratorMode, ReadOptions, WriteBatch
 use tokio::sync::watch;
 
 use super::StorageError;
+use super::tiles::RecentTiles;
 
 /// The column family of the events.
 pub(super) const JOURNAL_FAMILY: &str = "journal";
@@ -33,6 +34,7 @@ pub(crate) struct Journal {
     db: SharedDb,
     tail: Arc<Mutex<Tail>>,
     last: watch::Sender<u64>,
+    pub(super) recent_tiles: Arc<RecentTiles>,
 }
 
 /// Events that are not known to be in the database.
@@ -63,7 +65,8 @@ pub(crate) struct StoredEvent {
 
 impl Journal {
     pub(super) fn new(db: SharedDb, last: u64) -> Self {
-        Self { db, tail: Arc::default(), last: watch::Sender::new(last) }
+        let (tail, recent_tiles) = Default::default();
+        Self { db, tail, last: watch::Sender::new(last), recent_tiles }
     }
 
     /// Adds what the ledger has just sealed.
@@ -234,7 +237,7 @@ impl Journal {
         Ok(stored.max(waiting).map(|(_, event)| event))
     }
 
-    fn with_db<T>(
+    pub(super) fn with_db<T>(
         &self,
         look: impl FnOnce(&DB, &ColumnFamily) -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {

@@ -17,7 +17,7 @@ use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
     ACCOUNTS_LIVE, Changes, CorruptRecord, Date, FEWER_RECORDS_CHANGE, Ledger, Loader,
-    MARKET_RULES, REAL_MARKET, is_dense, record_hash,
+    MARKET_RULES, PROOFS, REAL_MARKET, is_dense, record_hash,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
@@ -35,7 +35,9 @@ const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
 /// Latest format of the store that this version writes and reads: it has the records and
 /// answers of version 10 of the rules. Programs without them would take them for damage.
-pub(crate) const MARK_FORMAT: u32 = 8;
+pub(crate) const MARK_FORMAT: u32 = 9;
+/// The same before version 11 of the rules is in force.
+const MARK_FORMAT_OF_FEWER_RECORDS: u32 = 8;
 /// The same up to version 9.
 const MARK_FORMAT_OF_REAL_MARKET: u32 = 7;
 /// The same up to version 8.
@@ -340,7 +342,8 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 /// The earliest format that has everything of a ledger: whoever reads that can read it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     match (ledger.rules_version(), ledger.has_payments()) {
-        (FEWER_RECORDS_CHANGE.., _) => MARK_FORMAT,
+        (PROOFS.., _) => MARK_FORMAT,
+        (FEWER_RECORDS_CHANGE, _) => MARK_FORMAT_OF_FEWER_RECORDS,
         (REAL_MARKET, _) => MARK_FORMAT_OF_REAL_MARKET,
         (ACCOUNTS_LIVE, _) => MARK_FORMAT_WITH_HOLDERS,
         (MARKET_RULES, _) => MARK_FORMAT_WITH_PARAMETERS,

@@ -18,6 +18,8 @@ pub(crate) enum Note {
     Format,
     /// What each member is known to hold of the log.
     Watermarks,
+    /// The checkpoints that this node signed last.
+    Cosigned,
 }
 
 /// One change; they apply in order.

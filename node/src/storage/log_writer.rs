@@ -42,7 +42,9 @@ pub(super) enum Job {
     },
     /// Kept with the next write that is made durable anyway.
     Committed(Vec<u8>),
-    Watermarks {
+    /// Made durable.
+    Note {
+        note: Note,
         bytes: Vec<u8>,
         done: oneshot::Sender<()>,
     },
@@ -137,8 +139,8 @@ pub(super) async fn write_group(
                 waiters.push(Waiter::Call(done));
             }
             Job::Committed(bytes) => changes.push(LogChange::Write(Note::Committed, bytes)),
-            Job::Watermarks { bytes, done } => {
-                changes.push(LogChange::Write(Note::Watermarks, bytes));
+            Job::Note { note, bytes, done } => {
+                changes.push(LogChange::Write(note, bytes));
                 waiters.push(Waiter::Call(done));
             }
         }

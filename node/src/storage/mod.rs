@@ -4,6 +4,7 @@ mod arriving;
 mod arriving_file;
 pub(crate) mod backup_store;
 mod copy;
+mod cosigned;
 mod direct_io;
 pub(crate) mod durability_watermark;
 pub(crate) mod epoch;
@@ -24,6 +25,7 @@ pub(crate) mod snapshot;
 pub(crate) mod storage_id;
 mod stored_days;
 mod threads;
+mod tiles;
 mod watermarks;
 
 pub(crate) use arriving::ArrivingSnapshot;

@@ -47,6 +47,7 @@ fn key(note: Note) -> &'static [u8] {
         Note::Committed => b"committed",
         Note::Format => b"format",
         Note::Watermarks => b"watermarks",
+        Note::Cosigned => b"cosigned",
     }
 }
 

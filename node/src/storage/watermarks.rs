@@ -51,7 +51,7 @@ impl LogStore {
         watermarks: &Watermarks,
     ) -> io::Result<()> {
         let bytes = encode(epoch, watermarks);
-        self.call(|done| Job::Watermarks { bytes, done }).await
+        self.call(|done| Job::Note { note: Note::Watermarks, bytes, done }).await
     }
 }
 

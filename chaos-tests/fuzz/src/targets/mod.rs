@@ -9,6 +9,7 @@ mod journal_events;
 mod ledger_apply;
 mod log_entries;
 mod peer_messages;
+mod proofs;
 mod snapshot_parts;
 mod stored_records;
 mod texts;
@@ -47,6 +48,7 @@ targets!(
     snapshot_parts,
     backup_archive,
     certificates,
+    proofs,
     csv,
     texts,
 );

@@ -96,6 +96,7 @@ pub fn check(history: &History, log: &[Entry]) -> anyhow::Result<u64> {
     let compared = compare_state(&replay.model, &replay.ledger);
     Broken::Divergent.unless(compared.is_ok(), || format!("{compared:?}"))?;
     replay.check_invariants()?;
+    replay.check_checkpoints(history.checkpoints())?;
     order::check(&operations, |operation| replay.denied_until(operation))?;
     let is_done = |write: &&&Operation| matches!(write.answer, Answered::At(..));
     let done: BTreeSet<_> = writes.iter().filter(is_done).map(|write| id_of(write)).collect();

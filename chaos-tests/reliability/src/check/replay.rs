@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use registry_chaos_tests::model::{Model, without_sentence};
-use registry_ledger::journal::SealedEvent;
+use registry_client::proof::Checkpoint;
+use registry_ledger::journal::{SealedEvent, Tree, leaf_hash};
 use registry_ledger::{
     AccountId, Answer, BrokenInvariant, Command, Entry, InvariantReport, Ledger, PledgeFilter,
     PledgeId, Receipt,
@@ -81,6 +82,29 @@ impl Replay {
         self.holds(self.ledger.check_invariants())
     }
 
+    /// Each is of the events that the committed log leads to.
+    pub(super) fn check_checkpoints(&self, mut checkpoints: Vec<Checkpoint>) -> anyhow::Result<()> {
+        checkpoints.sort_by_key(|checkpoint| checkpoint.size);
+        let (mut tree, mut events) = (Tree::default(), self.events.iter());
+        for checkpoint in checkpoints {
+            while tree.leaves() < checkpoint.size
+                && let Some(event) = events.next()
+            {
+                tree.push(leaf_hash(&event.bytes));
+            }
+            Broken::Divergent.unless(
+                (tree.leaves(), tree.root()) == (checkpoint.size, checkpoint.root),
+                || {
+                    format!(
+                        "a history of {} events was signed that is not the log's",
+                        checkpoint.size
+                    )
+                },
+            )?;
+        }
+        Ok(())
+    }
+
     fn holds(&self, found: Result<InvariantReport, BrokenInvariant>) -> anyhow::Result<()> {
         Broken::Divergent
             .unless(found.is_ok(), || format!("through log entry {}: {found:?}", self.log_index))
@@ -89,7 +113,8 @@ impl Replay {
     pub(super) fn apply(&mut self, entry: &Entry) -> anyhow::Result<()> {
         self.entries += 1;
         let expected = self.model.apply(entry);
-        let found = without_sentence(self.ledger.apply(entry));
+        let answer = self.ledger.apply(entry);
+        let found = without_sentence(answer.clone());
         Broken::Divergent.unless(expected == found, || {
             format!("{entry:?}\n  expected {expected:?}\n  found    {found:?}")
         })?;
@@ -108,7 +133,7 @@ impl Replay {
                 })?;
                 self.credits.insert(key.clone(), credited);
             }
-            self.answers.entry(key).or_insert(found);
+            self.answers.entry(key).or_insert(answer);
         }
         Ok(())
     }

@@ -8,6 +8,7 @@ use std::io::Write as _;
 use std::time::Duration;
 
 use registry_client::ClientError;
+use registry_client::proof::Checkpoint;
 use registry_client::proto::Stamp;
 
 use crate::told::Reply;
@@ -191,6 +192,7 @@ pub struct History {
     ends: RefCell<Vec<(String, String)>>,
     fenced: RefCell<BTreeSet<String>>,
     agreed: RefCell<(u64, String)>,
+    checkpoints: RefCell<Vec<Checkpoint>>,
     processes: Cell<u32>,
     waiting: Cell<usize>,
     last_done_at: Cell<Duration>,
@@ -212,6 +214,7 @@ impl History {
             ends: RefCell::default(),
             fenced: RefCell::default(),
             agreed: RefCell::default(),
+            checkpoints: RefCell::default(),
             processes: Cell::default(),
             waiting: Cell::default(),
             last_done_at: Cell::default(),
@@ -319,6 +322,16 @@ impl History {
     pub(crate) fn agreed(&self, log_index: u64, digest: String) {
         self.note(&format!("all agree: {log_index} {digest}"));
         *self.agreed.borrow_mut() = (log_index, digest);
+    }
+
+    /// A node handed this checkpoint out.
+    pub(crate) fn signed(&self, checkpoint: Checkpoint) {
+        self.note(&format!("a checkpoint of {} events", checkpoint.size));
+        self.checkpoints.borrow_mut().push(checkpoint);
+    }
+
+    pub(crate) fn checkpoints(&self) -> Vec<Checkpoint> {
+        self.checkpoints.borrow().clone()
     }
 
     /// Where all nodes agreed at the end, and the digest that they hold there.

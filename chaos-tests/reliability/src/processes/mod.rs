@@ -252,7 +252,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         singles: 24,
         lasts: settings.lasts,
         loses: None,
-        has_ninth_rules: settings.upgrades.is_none(),
+        has_newest_rules: settings.upgrades.is_none(),
     };
     let stage = Rc::new(Stage::default());
     let working: Vec<_> = workers(&site, &load, rng.bits(), history, &stage, PATIENCE)?

@@ -139,7 +139,7 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         singles: 4,
         lasts: Duration::from_millis(shortest + rng.below(longest - shortest)),
         loses: (seed % 8 == 5).then_some("shanghai"),
-        has_ninth_rules: true,
+        has_newest_rules: true,
     };
     let mut sim = turmoil::Builder::new()
         .rng_seed(rng.bits())

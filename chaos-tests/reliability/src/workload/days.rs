@@ -129,7 +129,7 @@ impl Days {
         if let (Some(same), Some(place)) = (one.get(second.clone()), other.get_mut(second)) {
             place.clone_from_slice(same);
         }
-        if self.load.has_ninth_rules {
+        if self.load.has_newest_rules {
             (one[0].seller_account, other[0].seller_account) = (HOLDER, HOLDER);
         }
         Ok([one, other])

@@ -9,7 +9,9 @@ use registry_client::{OperatorClient, ProvinceClient, RegistryClient, TwoOfficer
 use tokio::time::sleep;
 
 use super::officers::YEAR;
-use super::{Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, locks, lost_city, offsets, reads};
+use super::{
+    Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, locks, lost_city, offsets, proofs, reads,
+};
 use crate::check::Broken;
 
 /// What each firm has to trade.
@@ -41,9 +43,10 @@ pub(super) async fn run(
     let officers = TwoOfficers::new(officer(1)?, officer(2)?);
     Market::set_up(&officers, TRADERS + PLEDGORS, TONNES, CASH_FEN).await?;
     emissions(&desk, officers.maker()).await?;
-    if load.has_ninth_rules {
+    if load.has_newest_rules {
         offsets::set_up(&officers).await?;
         locks::set_up(&officers).await?;
+        proofs::set_up(&desk, &operator, &officers).await?;
     }
     desk.history.note("the market stands");
     desk.stage.working_until.set(Some(desk.history.now() + load.lasts));
@@ -51,8 +54,14 @@ pub(super) async fn run(
         sleep(INTERVAL).await;
     }
     all_agree(&desk, &operator).await?;
+    let is_whole = || desk.history.why_ended().is_empty() && desk.history.fenced().is_empty();
+    if load.has_newest_rules {
+        // Real nodes are replaced by others, which the policy does not name.
+        proofs::in_the_end(&desk, &operator, is_whole() && desk.site.dialler.is_some()).await?;
+        all_agree(&desk, &operator).await?;
+    }
     // Two intact nodes of a city hold everything; where one rotted, it may take the third.
-    let is_whole = desk.history.why_ended().is_empty() && desk.history.fenced().is_empty();
+    let is_whole = is_whole();
     if let Some(city) = load.loses.filter(|_| is_whole) {
         lost_city::run(&desk, &operator, city).await?;
         let mut others = desk;

@@ -11,6 +11,7 @@ mod lost_city;
 mod officers;
 mod offsets;
 mod pledges;
+mod proofs;
 mod reads;
 
 use std::cell::Cell;
@@ -63,11 +64,11 @@ pub fn users() -> Vec<(Role, String)> {
     firms.chain([(Role::Province, PROVINCE.to_string())]).collect()
 }
 
-/// Gives the bridge and the clearing house their certificates.
+/// Gives the bridge and the clearing house their certificates, and who signs its keys.
 pub(crate) fn certify_later_roles(folder: &Path) -> anyhow::Result<()> {
     pki::issue_later(folder, LaterRole::Bridge, "ccer")?;
     pki::issue_later(folder, LaterRole::Clearing, &HOUSE.to_string())?;
-    Ok(())
+    proofs::fix_keys(folder)
 }
 
 /// Where the nodes are, and how they are reached.
@@ -107,8 +108,8 @@ pub struct Load {
     pub lasts: Duration,
     /// A city that is lost for good at the end, and the others go on without it.
     pub loses: Option<&'static str>,
-    /// Whether every node knows offsets, locks and the cover of a default from the beginning.
-    pub has_ninth_rules: bool,
+    /// Whether every node knows offsets, locks, the cover of a default and proofs from the beginning.
+    pub has_newest_rules: bool,
 }
 
 /// A city that is lost for good.
@@ -137,6 +138,8 @@ pub struct Stage {
     finished: Cell<usize>,
     runs_twice: Cell<bool>,
     lost: Cell<Option<Lost>>,
+    /// The keys of those who sign are registered.
+    signs: Cell<bool>,
 }
 
 impl Stage {
@@ -208,9 +211,10 @@ pub fn workers(
     for city in ["shanghai", "wuhan"] {
         add(&format!("reader-{city}"), city, Box::pin(reads::run(desk(city))));
     }
-    if load.has_ninth_rules {
+    if load.has_newest_rules {
         add("bridge", "wuhan", Box::pin(offsets::run(desk("wuhan"))));
         add("house", "shanghai", Box::pin(locks::run(desk("shanghai"))));
+        add("prover", "wuhan", Box::pin(proofs::run(desk("wuhan"))));
     }
     let director = director::run(desk("shanghai"), load.clone(), workers.len(), patience);
     workers.push(Worker {
@@ -262,7 +266,11 @@ impl Desk {
         user: &str,
         endpoints: impl IntoIterator<Item = String>,
     ) -> anyhow::Result<Cluster> {
-        let identity = Identity::from_pki(&self.site.pki, user)?;
+        let mut identity = Identity::from_pki(&self.site.pki, user)?;
+        let key = proofs::key_file(&self.site.pki, user);
+        if self.stage.signs.get() && key.exists() {
+            identity = identity.signing_with(&key)?;
+        }
         let mut cluster = Cluster::new(endpoints, identity);
         cluster.dialler = self.site.dialler.clone();
         cluster.attempt_timeout = Duration::from_secs(1);

@@ -31,6 +31,7 @@ mod offsets;
 mod parameters;
 mod pledge_faults;
 mod pledges;
+mod proofs;
 mod publication;
 mod real_market;
 mod repo;
@@ -90,9 +91,9 @@ impl Workload {
         let clock_ms = 1_626_397_200_000 + DAY_MS * rng.between(0, 1_000);
         let first_rules = match rng.below(10) {
             0..3 => 1,
-            3 => RULES_KNOWN - 3,
-            4 | 5 => RULES_KNOWN - 2,
-            6 => RULES_KNOWN - 1,
+            3 => 7,
+            4 | 5 => 8,
+            6 => 9,
             _ => RULES_KNOWN,
         };
         Self {
@@ -164,6 +165,11 @@ impl Workload {
             return asked;
         }
         if let Some(asked) = self.ninth_rules_call(model) {
+            return asked;
+        }
+        if self.rng.below(1_000) < if model.has_eleventh_rules() { 30 } else { 1 }
+            && let Some(asked) = self.proof_call(model)
+        {
             return asked;
         }
         let roll = self.rng.below(114);
@@ -289,7 +295,7 @@ impl Workload {
             0 => Request::new(id, said),
             way => {
                 let written = Sha256::digest(format!("{way} {command:?}")).into();
-                Request { id, fingerprint: written, canonical: Some(Box::new(said)) }
+                Request { canonical: Some(Box::new(said)), ..Request::new(id, written) }
             }
         }
     }

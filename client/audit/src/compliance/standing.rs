@@ -15,6 +15,15 @@ impl Compliance {
         of_account.any(|(_, owed)| owed.surrendered.iter().sum::<i128>() < owed.tonnes.into())
     }
 
+    /// What a firm must surrender for a year, and what it has.
+    pub(crate) fn verified_and_surrendered(&self, account: u64, year: u64) -> Option<(i64, i128)> {
+        self.owed.get(&(year, account)).map(|owed| (owed.tonnes, owed.surrendered.iter().sum()))
+    }
+
+    pub(crate) fn has_surrender(&self, number: u64) -> bool {
+        (1..=self.surrenders.len() as u64).contains(&number)
+    }
+
     /// One of its own, or one that it helps with or is asked to.
     pub(crate) fn has_surrender_waiting(&self, account: u64) -> bool {
         let mut waiting = self.surrenders.iter().filter(|one| one.stage != Stage::Decided);

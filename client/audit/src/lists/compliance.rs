@@ -10,6 +10,14 @@ use crate::compliance::{Compliance, set_aside};
 use crate::event::{Event, EventKind};
 
 impl Lists {
+    pub(crate) fn surrender(&self, number: u64) -> Option<&Surrender> {
+        self.surrenders.get(number)
+    }
+
+    pub(crate) fn surrenders(&self) -> impl Iterator<Item = &Surrender> {
+        self.surrenders.0.values()
+    }
+
     pub(super) fn note_emissions(&mut self, event: &Event, compliance: &Compliance) {
         match event.what {
             EventKind::EmissionsRecorded { emissions, account, year, tonnes, report_sha256 } => {

@@ -1,5 +1,7 @@
 //! Pledges and freezes as events: lives that are right, and every rule broken.
 
+mod proofs;
+
 use super::super::*;
 use super::rules::activated;
 use super::story::*;

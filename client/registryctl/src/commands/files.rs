@@ -1,7 +1,7 @@
 //! Files with tables, by their paths.
 
 use std::fs::File;
-use std::io::{BufReader, BufWriter, Write};
+use std::io::{BufReader, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, bail};
@@ -13,7 +13,7 @@ use registry_client::workflow::wire_day_trade;
 use registry_tables::{Cell, Fault, Lines, Note, Sheet, Table, write_workbook};
 
 use super::notes;
-use crate::exit::{Advice, Place};
+use crate::exit::{Advice, Coded, Place};
 use crate::language::say;
 
 /// Columns of written tables that hold no numbers.
@@ -119,6 +119,28 @@ pub(crate) fn write_population(path: &Path, population: &Population) -> Result<(
 
 pub(crate) fn write_trade_file(path: &Path, trades: &[DayTrade]) -> Result<()> {
     write_table(path, "trades", |output| write_day_trades(output, trades))
+}
+
+fn is_there(path: &Path) -> Coded {
+    let text = format!("{} is there already", path.display());
+    Coded { reason: "FILE", text, hint: "choose another --out: nothing is ever overwritten" }
+}
+
+/// Refuses early what [`write_new`] would.
+pub(super) fn must_be_new(path: &Path) -> Result<()> {
+    if path.exists() { Err(is_there(path).into()) } else { Ok(()) }
+}
+
+/// Writes a document that replaces none.
+pub(super) fn write_new(path: &Path, text: &str) -> Result<()> {
+    let cannot = || format!("cannot write {}", path.display());
+    let mut file = match File::create_new(path) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => bail!(is_there(path)),
+        made => made.with_context(cannot)?,
+    };
+    let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
+    // Half a document would stand in the way of the next attempt.
+    written.inspect_err(|_| drop(std::fs::remove_file(path))).with_context(cannot)
 }
 
 pub(super) fn is_called(path: &Path, extension: &str) -> bool {

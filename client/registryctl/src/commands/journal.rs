@@ -1,4 +1,4 @@
-//! `journal`: size and root of the tree over all events, and all of it in a file.
+//! `journal`: size and root of the tree over all events, all of it in a file, and its public log.
 
 use std::path::PathBuf;
 
@@ -10,6 +10,10 @@ use registry_client::proto::GetJournalRequest;
 
 use super::files;
 use super::progress::bar;
+use super::proof::certificate::OfEvent;
+use super::proof::monitor::Monitor;
+use super::proof::policy::PolicyCommand;
+use super::proof::publish::Publish;
 use crate::args::Global;
 use crate::output::{Page, Record};
 use crate::views::stamp;
@@ -26,6 +30,22 @@ pub(crate) enum JournalCommand {
     ///
     /// `audit --file` checks it without the registry.
     Export(Export),
+    /// Whose signatures make a checkpoint: draft it, set it, show it.
+    #[command(subcommand)]
+    Policy(PolicyCommand),
+    /// Save the proof that an event is in the journal (registry, auditor).
+    ///
+    /// Everybody may ask for that of a policy's event, which is signed under the policy before.
+    Proof(OfEvent),
+    /// Write the log's hashes and checkpoint for a web server (operator, registry).
+    ///
+    /// Run it every minute in each city. Nothing of an account or an amount is in these files.
+    Publish(Publish),
+    /// Check that a published log only grows, and is the same everywhere; asks no node.
+    ///
+    /// Exit code 7 means that two histories were signed, or that the log is not what was signed;
+    /// 4 means that a place could not be read or is old.
+    Monitor(Monitor),
 }
 
 #[derive(Debug, Args)]
@@ -40,6 +60,10 @@ impl JournalCommand {
         match self {
             Self::Show => show(global).await,
             Self::Export(export) => export.run(global).await,
+            Self::Policy(policy) => policy.run(global).await,
+            Self::Proof(proof) => proof.run(global).await,
+            Self::Publish(publish) => publish.run(global).await,
+            Self::Monitor(monitor) => monitor.run().await,
         }
     }
 }

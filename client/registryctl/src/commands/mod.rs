@@ -50,6 +50,7 @@ pub(crate) mod pki;
 pub(crate) mod pledge;
 pub(crate) mod price;
 pub(crate) mod progress;
+pub(crate) mod proof;
 pub(crate) mod publish;
 pub(crate) mod query;
 pub(crate) mod repo;
@@ -95,6 +96,9 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Publish(command) => Box::pin(command.run(global)).await?,
         Command::Query(command) => Box::pin(command.run(global)).await?,
         Command::Journal(command) => Box::pin(command.run(global)).await?,
+        Command::Certificate(command) => Box::pin(command.run(global)).await?,
+        Command::Verify(command) => command.run()?,
+        Command::Signing(command) => Box::pin(command.run(global)).await?,
         Command::Events(command) => Box::pin(command.run(global)).await?,
         Command::Audit(command) => Box::pin(command.run(global)).await?,
         Command::Inclusive(command) => Box::pin(command.run(global)).await?,

@@ -30,6 +30,13 @@ pub(crate) enum PkiCommand {
     ReplaceAuthority(OfAuthority),
     /// Stop trusting the former authority.
     ForgetAuthority(OfAuthority),
+    /// Revoke a user's or node's certificates, and all others with their keys.
+    ///
+    /// Give every node the file that is named, beside its authority's: within seconds it refuses
+    /// them, and ends their connections. Then renew with --new-key.
+    Revoke(Holder),
+    /// Give the nodes the keys for checkpoints that they lack, or new ones.
+    SigningKeys(SigningKeys),
 }
 
 #[derive(Debug, Args)]
@@ -86,6 +93,18 @@ pub(crate) struct List {
     /// Folder made by `pki init`.
     #[arg(long)]
     dir: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SigningKeys {
+    /// Folder made by `pki init`.
+    #[arg(long)]
+    dir: PathBuf,
+    /// Names of nodes that get a new key, comma separated; `log` for the key that all share.
+    ///
+    /// The keys before go on signing until a policy names the new ones.
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = crate::lists::item::<String>)]
+    renew: Vec<String>,
 }
 
 #[derive(Debug, Args)]
@@ -181,6 +200,10 @@ impl PkiCommand {
             Self::Issue(issue) => issue.run(),
             Self::Renew(renew) => renew.run(),
             Self::List(list) => list.run(),
+            Self::Revoke(holder) => holder.revoke(),
+            Self::SigningKeys(SigningKeys { dir, renew }) => {
+                Ok(listed(&pki::add_signing_keys(dir, renew)?))
+            }
             Self::ReplaceAuthority(asked) => written(
                 titled("trusted"),
                 &pki::replace_authority(&asked.dir, asked.of.authority())?,
@@ -236,6 +259,21 @@ impl Issue {
 
 fn written(what: &'static str, path: &Path) -> Result<Page> {
     Ok(Page::default().one(Record::default().with(what, path.display().to_string())))
+}
+
+fn listed(paths: &[PathBuf]) -> Page {
+    let row = |path: &PathBuf| Record::default().with("file", path.display().to_string());
+    Page::default().many("written", paths.iter().map(row).collect())
+}
+
+impl Holder {
+    fn revoke(&self) -> Result<Page> {
+        let role = self.role.user().map(Role::as_str).or(self.role.later().map(LaterRole::as_str));
+        Ok(listed(&match role {
+            Some(role) => vec![pki::revoke_user(&self.dir, role, &self.name)?],
+            None => pki::revoke_node(&self.dir, &self.name)?,
+        }))
+    }
 }
 
 impl Renew {

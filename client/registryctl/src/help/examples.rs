@@ -78,8 +78,13 @@ pub(super) fn shown(path: &[&str], styles: &Styles) -> Option<StyledStr> {
 fn in_lines(command: &str) -> String {
     let mut shown = String::new();
     let mut column = 0;
-    for (place, part) in command.split(" --").enumerate() {
+    let flags = command.split(" --").enumerate().flat_map(|(place, part)| {
         let part = if place == 0 { part.to_owned() } else { format!("--{part}") };
+        // A key's digits need a line of their own.
+        let fits = place == 0 || INDENT.len() + part.chars().count() <= LINE;
+        part.splitn(if fits { 1 } else { 2 }, ' ').map(str::to_owned).collect::<Vec<_>>()
+    });
+    for (place, part) in flags.enumerate() {
         let length = part.chars().count();
         if place == 0 {
             column = length;

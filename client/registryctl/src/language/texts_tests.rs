@@ -21,7 +21,16 @@ use crate::help;
 /// Which sources each file of sentences is made from.
 const SOURCES: [(&str, &[&str]); 3] = [
     ("registryctl.po", &["client/registryctl/src"]),
-    ("client.po", &["client/src", "client/core/src", "client/audit/src", "client/tables/src"]),
+    (
+        "client.po",
+        &[
+            "client/src",
+            "client/core/src",
+            "client/audit/src",
+            "client/proof/src",
+            "client/tables/src",
+        ],
+    ),
     ("node.po", &["node/ledger/src", "node/src"]),
 ];
 /// What these say reaches developers or a node's own log, and no caller.

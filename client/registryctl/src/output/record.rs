@@ -99,6 +99,11 @@ impl Record {
         self.get(key).map(Cell::seen).unwrap_or_default()
     }
 
+    /// Titles and values as people get to see them.
+    pub(crate) fn titled_words(&self) -> Vec<(String, String)> {
+        self.shown.iter().map(|cell| (words::title(&cell.key), cell.seen())).collect()
+    }
+
     pub(super) fn get(&self, key: &str) -> Option<&Cell> {
         self.shown.iter().find(|cell| cell.key == key)
     }

@@ -61,6 +61,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
     "city-maintenance"
     "city-returns"
     "certificates"
+    "checkpoints"
     "sealed-override"
 };
 

@@ -39,6 +39,9 @@ pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
         }
         Some(approve_reply::Result::Withdrawal(open)) => page.one(cash::withdrawal(open)),
         Some(approve_reply::Result::Repo(step)) => page.one(repo::repo(step)),
+        Some(approve_reply::Result::Event(event)) => {
+            page.one(Record::default().with("event", *event))
+        }
         Some(approve_reply::Result::Lock(step)) => page.one(lock::lock(step)),
         Some(approve_reply::Result::CarryOverLimits(fixed)) => {
             page.list("limits", &fixed.limits, carry_over::limit)

@@ -45,6 +45,7 @@ fn sentence(what: &What) -> String {
         What::PledgeActivated(of) => {
             format!("in force and recognised in both cities (filed as {})", of.filing_reference)
         }
+        What::PledgeCertified(_) => "a certificate of how it stood was made".to_owned(),
         What::PledgeAdded(of) => format!("{} t more were pledged", grouped(of.quantity_tco2e)),
         What::PledgeReleased(of) => released(of),
         What::MarginCalled(of) => format!(

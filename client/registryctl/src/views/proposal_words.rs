@@ -123,6 +123,25 @@ pub(crate) fn does(command: &Command) -> String {
             let (city, document) = (&of.city, &of.document);
             format!("let {city} go on alone once, with a sealed override ({document})")
         }
+        Command::PolicyChange(of) => {
+            let sha256 = registry_client::hex(&<sha2::Sha256 as sha2::Digest>::digest(&of.policy));
+            format!("have checkpoints signed as the policy with the hash {sha256} says")
+        }
+        Command::SigningKeyRegistration(of) => {
+            format!("let {} sign with the key {} ({})", of.holder, of.public_key, of.document)
+        }
+        Command::SigningKeyRevocation(of) => {
+            format!("end the signing key {} for good ({})", of.public_key, of.document)
+        }
+        Command::SignatureDemand(of) if of.from_date.is_empty() => {
+            format!("stop demanding signatures of the role {} ({})", of.role, of.document)
+        }
+        Command::SignatureDemand(of) => {
+            format!(
+                "demand signatures of the role {} from {} on ({})",
+                of.role, of.from_date, of.document
+            )
+        }
         Command::RulesActivation(of) => {
             format!("put version {} of the rules in force ({})", of.rules_version, of.document)
         }

@@ -107,6 +107,7 @@ impl Ledger {
         let (genesis, topology) = (self.mark(record::Genesis()), self.mark(record::Topology()));
         *self.genesis.open(&genesis) = None;
         *self.topology.open(&topology) = None;
+        self.void_policies();
         self.put(record::Restoration(), restoration.clone());
         self.attribute_events_to(&cut.actor, cut.cut_log_index, &cut.salt);
         let what = EventKind::Restored {

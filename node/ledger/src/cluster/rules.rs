@@ -98,6 +98,9 @@ impl Ledger {
         if after == **now {
             return Ok(Receipt::Done);
         }
+        if matches!(command, ClusterCommand::RecordRecovery(of) if of.with_possible_loss) {
+            self.void_policies();
+        }
         let recovery_epoch = after.recovery_epoch;
         let marked = self.mark(record::Topology());
         *self.topology.open(&marked) = Some(Arc::new(after));

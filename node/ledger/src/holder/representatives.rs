@@ -43,7 +43,7 @@ pub(crate) fn is_of_another_firm(actor: &str, other: &str) -> bool {
 }
 
 /// The number of the actor's account, as it is written.
-fn firm_of(actor: &str) -> Option<&str> {
+pub(crate) fn firm_of(actor: &str) -> Option<&str> {
     let name = actor.strip_prefix("firm/")?;
     Some(name.split_once('-').map_or(name, |(number, _)| number))
 }

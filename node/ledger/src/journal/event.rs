@@ -12,7 +12,8 @@ use crate::inclusive::{Grams, InclusiveAccountId, PlatformId, VoucherId};
 use crate::journal::posting::Posting;
 use crate::journal::salt::SALT_BYTES;
 use crate::parameters::ParameterName;
-use crate::pledge::{PledgeRef, PledgeTerms, Substitution};
+use crate::pledge::{PledgeRef, PledgeState, PledgeTerms, Substitution};
+use crate::proof::{SigningRole, StatementFigures};
 use crate::publication::EarlierTotals;
 use crate::repo::{RepoId, RepoShortage, RepoTerms};
 use crate::settlement::auction::AuctionNotice;
@@ -946,6 +947,99 @@ stored_enum! {
             root_sha256: [u8; 32],
             /// The cluster that may be founded on it.
             cluster_id: String,
+        }
+        /// Checkpoints are signed as this text says, from here on.
+        PolicySet = 150 {
+            policy: String,
+        }
+        /// A pledge stands so.
+        PledgeCertified = 151 {
+            pledge: PledgeRef,
+            version: u32,
+            state: PledgeState,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+            /// Freezes by courts.
+            stays: u32,
+            filing_reference: String,
+            /// 0 before the activation.
+            activated_log_index: u64,
+            pledgor_uscc: String,
+            pledgor_name: String,
+            pledgee_name: String,
+        }
+        /// A policy's event was signed under the policy before.
+        PolicyHandedOver = 152 {
+            policy_event: u64,
+            checkpoint: String,
+        }
+        /// A firm has met a year's obligation.
+        ComplianceCertified = 153 {
+            account: AccountId,
+            uscc: String,
+            name: String,
+            year: ComplianceYear,
+            verified: Quantity,
+            surrendered: Vec<(InstrumentCode, Quantity)>,
+            /// What of it was applied for by the deadline.
+            in_time: Quantity,
+        }
+        /// Tonnes were cancelled for somebody.
+        CancellationCertified = 154 {
+            account: AccountId,
+            uscc: String,
+            name: String,
+            cancellation: u64,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+            beneficiary: String,
+            reason: String,
+            cancelled_at: LedgerTime,
+        }
+        /// Tonnes were surrendered for a firm's year.
+        SurrenderCertified = 155 {
+            account: AccountId,
+            uscc: String,
+            name: String,
+            surrender: u64,
+            year: ComplianceYear,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+            approved_at: LedgerTime,
+        }
+        /// An account's period sums up so.
+        StatementCertified = 156 {
+            account: AccountId,
+            uscc: String,
+            name: String,
+            figures: Box<StatementFigures>,
+        }
+        /// A participant may sign with a key.
+        SigningKeyRegistered = 157 {
+            holder: String,
+            key: [u8; 32],
+            document: String,
+        }
+        /// Not any more.
+        SigningKeyRevoked = 158 {
+            holder: String,
+            key: [u8; 32],
+            document: String,
+        }
+        /// A role must sign from a day on, or no longer.
+        SignaturesDemanded = 159 {
+            role: SigningRole,
+            from: Option<Date>,
+            document: String,
+        }
+        /// The actor signed the request that the next events came of.
+        RequestSigned = 160 {
+            operation: u32,
+            /// Empty for a chunk of trades.
+            request: Vec<u8>,
+            request_sha256: [u8; 32],
+            key: [u8; 32],
+            signature: Box<[u8; 64]>,
         }
     }
 }

@@ -89,6 +89,11 @@ impl Ledger {
         });
     }
 
+    /// Takes back what was just written down, for nothing came of it.
+    pub(crate) fn unrecord(&mut self) {
+        self.journal.open.pop();
+    }
+
     /// Number of the event that will be written down next.
     pub(crate) fn next_event(&self) -> u64 {
         let open = u64::try_from(self.journal.open.len()).unwrap_or(u64::MAX);

@@ -224,6 +224,18 @@ impl EventKind {
             Self::ConsentSet { account, bank, .. } => {
                 vec![Subject::Account(account), Subject::Bank(bank)]
             }
+            // Who asked for a certificate is not the holder's to know.
+            Self::PledgeCertified { .. }
+            | Self::ComplianceCertified { .. }
+            | Self::CancellationCertified { .. }
+            | Self::SurrenderCertified { .. }
+            | Self::StatementCertified { .. }
+            | Self::PolicySet { .. }
+            | Self::PolicyHandedOver { .. }
+            | Self::SigningKeyRegistered { .. }
+            | Self::SigningKeyRevoked { .. }
+            | Self::SignaturesDemanded { .. }
+            | Self::RequestSigned { .. } => Vec::new(),
             Self::OffsetReceived { ref item, .. } => vec![Subject::Account(item.account)],
             Self::OffsetInstructed { account, .. } | Self::OffsetAnswered { account, .. } => {
                 account.map(Subject::Account).into_iter().collect()

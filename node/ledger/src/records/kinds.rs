@@ -37,6 +37,7 @@ use crate::ledger::Ledger;
 use crate::lock;
 use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
+use crate::proof::{Certificates, Policies, SigningKeys};
 use crate::proposals::Proposals;
 use crate::publication;
 use crate::records::FORMAT;
@@ -132,6 +133,13 @@ records! {
     50 Topology(), by hand;
     /// What the registry was made of, if it is a restoration.
     51 Restoration() in restoration: Option<Restoration>;
+    /// Whose signatures make a checkpoint, by the event that set it.
+    52 Policy(event: u64) in policies: Policies;
+    /// The last one of a thing, by the kind of its event and the thing's number.
+    53 Certificate(kind: u32, number: u64) in certificates: Certificates;
+    54 SigningKey(key: [u8; 32]) in signing_keys: SigningKeys;
+    /// The day from which a role must sign.
+    55 Demand(role: u32) in demands: BTreeMap<u32, Date>;
 }
 
 macro_rules! changed_by_hand {

@@ -31,6 +31,7 @@ macro_rules! parts {
 parts! {
     u32, 4: |number, writer| writer.u32(number), |reader| reader.u32();
     u64, 8: |number, writer| writer.u64(number), |reader| reader.u64();
+    [u8; 32], 32: |key, writer| writer.raw(&key), |reader| reader.array();
     Date, 4: |date, writer| writer.date(date), |reader| reader.date();
     InstrumentCode, 8: |code, writer| writer.raw(&code.to_bytes()), |reader| reader.instrument();
     BankId, 2: |id, writer| writer.u16(id.0), |reader| reader.u16().map(Self);

@@ -31,6 +31,7 @@ mod pledge_golden;
 mod pledge_payment;
 mod pledge_steps;
 mod prices;
+mod proofs;
 mod properties;
 mod publication;
 mod published_days;

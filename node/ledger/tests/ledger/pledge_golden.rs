@@ -69,7 +69,7 @@ fn lived_through() -> Vec<World> {
 }
 
 /// Bytes before an event's kind.
-fn start(event: &Event) -> usize {
+pub(crate) fn start(event: &Event) -> usize {
     let short = |number: u64| if number < 128 { 1 } else { 2 };
     let time = 6;
     1 + short(event.ordinal) + short(event.log_index) + time + 1 + event.actor.len()

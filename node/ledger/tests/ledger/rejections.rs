@@ -12,8 +12,8 @@ use crate::world::{
 };
 use crate::{
     account, auctions, carry_over, cash, committed, compliance, consents, control, default, fees,
-    holder, inclusive, locks, offsets, opening, parameters, pledge, prices, publication, repo,
-    served,
+    holder, inclusive, locks, offsets, opening, parameters, pledge, prices, proofs, publication,
+    repo, served,
 };
 
 pub(crate) type Row = (Reason, &'static str, fn() -> (World, Command));
@@ -359,6 +359,7 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
         .chain(locks::ROWS)
         .chain(offsets::ROWS)
         .chain(prices::ROWS)
+        .chain(proofs::ROWS)
         .chain(publication::ROWS)
 }
 
@@ -393,8 +394,9 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::PositionAhead,
         Reason::PositionBeforeRecords,
         Reason::CursorMismatch,
-        Reason::ObligationOpen, // served.rs
-        Reason::NoConsent,      // consents.rs
+        Reason::SignatureNeeded, // proofs/signatures.rs
+        Reason::SignatureWrong,  // likewise
+        Reason::NoConsent,       // consents.rs
         // Of the cluster: cluster.rs.
         Reason::UnknownCity,
         Reason::UnknownNode,

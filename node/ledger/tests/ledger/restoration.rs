@@ -18,14 +18,14 @@ fn cut(world: &World, cluster_id: &str) -> CutOff {
     }
 }
 
-fn cut_off(world: &mut World, cluster_id: &str) -> Result<Restoration, Rejection> {
+pub(crate) fn cut_off(world: &mut World, cluster_id: &str) -> Result<Restoration, Rejection> {
     let restoration = world.ledger.cut_off(&cut(world, cluster_id))?;
     world.log_index += 1;
     world.state_digest();
     Ok(restoration)
 }
 
-fn founding(cluster_id: &str) -> Command {
+pub(crate) fn founding(cluster_id: &str) -> Command {
     let Command::Genesis(of) = genesis() else { panic!("a genesis") };
     Command::Genesis(Genesis { cluster_id: cluster_id.to_owned(), ..of })
 }

@@ -103,7 +103,8 @@ fn schema(of: &'static str, numbers: &'static [u32]) -> Schema {
 }
 
 fn refused(schema: &Schema, command: Command) -> Option<String> {
-    let command = LogCommand { actor: "registry/1".to_owned(), command: Some(command) };
+    let command =
+        LogCommand { actor: "registry/1".to_owned(), signature: None, command: Some(command) };
     let bytes = command.encode_to_vec();
     let checked = |in_force| schema.check(schema.command, &bytes, Some(in_force));
     assert_eq!(checked(7), Ok(()), "its version is in force");
@@ -134,7 +135,11 @@ fn what_a_later_version_brings_waits_for_it() {
 fn a_representative_waits_for_version_8() {
     let by = |actor: &str, in_force| {
         let command = Some(Command::MoveHolding(MoveHoldingRequest::default()));
-        super::check_in_force(&LogCommand { actor: actor.to_owned(), command }, in_force).is_ok()
+        super::check_in_force(
+            &LogCommand { actor: actor.to_owned(), signature: None, command },
+            in_force,
+        )
+        .is_ok()
     };
     assert_eq!([by("firm/17-a", 7), by("firm/17-a", 8)], [false, true]);
     assert!(by("firm/17", 1) && by("registry/officer-1", 1));

@@ -213,8 +213,8 @@ impl Directory {
 
     /// The same for who leads or wants to. That node may have been added while this one was
     /// unreachable, which this one learns from the log alone, and that comes from the
-    /// leader: no server consults its own configuration there (D. Ongaro, Consensus:
-    /// Bridging Theory and Practice, 4.1).
+    /// leader (D. Ongaro, Consensus: Bridging Theory and Practice, 4.1): the others are asked
+    /// about it, in [`super::strangers`].
     pub(in crate::raft) fn check_leading(
         &self,
         node_id: u64,

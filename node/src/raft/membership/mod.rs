@@ -8,4 +8,5 @@ pub(crate) mod own_record;
 pub(crate) mod peer_health;
 pub(crate) mod placement;
 pub(crate) mod reconcile;
+pub(crate) mod strangers;
 pub(crate) mod voters;

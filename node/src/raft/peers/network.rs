@@ -48,7 +48,7 @@ use crate::raft::reads::heartbeat_acks::UnderWay;
 use crate::raft::snapshots::pace::SnapshotPace;
 use crate::raft::snapshots::send;
 use crate::raft::snapshots::stuck::StuckSnapshots;
-use crate::security::{Certificates, Port};
+use crate::security::{Certificates, Port, Revoked};
 use crate::storage::SnapshotFolder;
 
 /// Entries of several MiB may be on their way to the other city at once.
@@ -316,6 +316,10 @@ impl Peers {
         self.durability.no_part().map_or(Ok(()), |why| Err(unreachable(why)))
     }
 
+    fn revoked(&self) -> Option<Arc<Revoked>> {
+        Some(self.certificates.of(Port::Peer)?.revoked.clone())
+    }
+
     /// A leader that commits nothing is silent towards a follower whose snapshot is stuck.
     fn speaks_to(&self, target: u64, vote: &Vote) -> Result<(), Unreachable<TypeConfig>> {
         if self.stuck.is_stuck(target, vote.leader_id)
@@ -455,13 +459,17 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let input = Box::pin(with_next_entries(input, |request| request.entries.is_empty()));
             let under_way = UnderWay::default();
             let first = self.peers.append_out(target, &first, &under_way);
-            let rest = (input, self.peers.clone(), under_way.clone());
+            let rest = (input, self.peers.clone(), under_way.clone(), self.peers.revoked());
             let rest = futures::stream::unfold(rest, move |rest| async move {
-                let (mut input, peers, under_way) = rest;
+                let (mut input, peers, under_way, revoked) = rest;
                 let request = input.next().await?;
+                // The next stream has a new connection, whose other end is checked anew.
+                if peers.revoked() != revoked {
+                    return None;
+                }
                 peers.speaks_to(target, &request.vote).ok()?;
                 let message = peers.append_out(target, &request, &under_way);
-                Some((message, (input, peers, under_way)))
+                Some((message, (input, peers, under_way, revoked)))
             });
             let requests = futures::stream::iter([first]).chain(rest);
             #[cfg(feature = "planted")]

@@ -73,6 +73,9 @@ impl PeerService {
     /// The same for what only who leads or wants to sends.
     fn admit_leading<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let caller = self.admit_of_epoch(request, Directory::check_leading)?;
+        if !self.consensus.is_vouched_for(caller) {
+            return Err(Status::permission_denied(NotAMember::Unknown(caller).to_string()));
+        }
         self.takes_part()?;
         Ok(caller)
     }
@@ -383,6 +386,28 @@ impl RaftService for PeerService {
             you_held: durability.held_by(caller).as_ref().map(wire::log_id_out),
             lacks: durability.lacked().as_ref().map(wire::log_id_out),
         }))
+    }
+
+    async fn cosign(
+        &self,
+        request: Request<peer::CosignRequest>,
+    ) -> Result<Response<peer::CosignReply>, Status> {
+        self.admit_leading(&request)?;
+        let peer::CosignRequest { policy_event, checkpoint } = request.into_inner();
+        let checkpoint =
+            checkpoint.parse().map_err(|_| Status::invalid_argument("no checkpoint"))?;
+        let signed = self.consensus.cosign_to_the_end(policy_event, checkpoint).await;
+        let signature = signed.map_err(Status::failed_precondition)?.to_string();
+        Ok(self.answer(peer::CosignReply { signature }))
+    }
+
+    async fn is_member(
+        &self,
+        request: Request<peer::IsMemberRequest>,
+    ) -> Result<Response<peer::IsMemberReply>, Status> {
+        self.admit(&request)?;
+        let is_member = self.consensus.is_member(request.get_ref().node_id);
+        Ok(self.answer(peer::IsMemberReply { is_member }))
     }
 
     async fn epoch_proof(

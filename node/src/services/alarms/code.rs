@@ -77,6 +77,12 @@ codes! {
     CertificateEnds "CERTIFICATE_ENDS" "certificates";
     /// The files hold certificates that cannot be used.
     CertificateNotTaken "CERTIFICATE_NOT_TAKEN" "certificates";
+    /// Checkpoints lack signatures, or the log has ended.
+    CheckpointsStall "CHECKPOINTS_STALL" "checkpoints";
+    /// This node has no key of the policy.
+    CannotCosign "CANNOT_COSIGN" "checkpoints";
+    /// This node has met two histories.
+    HistoriesDiffer "HISTORIES_DIFFER" "checkpoints";
     /// The archive of the log ended, or fell behind.
     ArchiveBehind "ARCHIVE_BEHIND" "backup-behind";
     /// A settlement day is not final although its date is over.

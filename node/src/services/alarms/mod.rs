@@ -8,6 +8,7 @@ mod days;
 mod members;
 mod node;
 mod offsets;
+mod proofs;
 
 pub(crate) use code::Code;
 pub(super) use node::disk;
@@ -63,6 +64,7 @@ pub(super) async fn of(
     alarms.extend(node::of(config, certificates, raft));
     // A copy stands still.
     if let Replica::Member(consensus) = replica {
+        alarms.extend(proofs::of(consensus).await);
         alarms.extend(node::of_copies(consensus.copies()));
         alarms.extend(last_day.iter().flat_map(days::of));
         alarms.extend(instruction.and_then(|oldest| offsets::of(&oldest, LedgerTime(now_ms()))));

@@ -6,6 +6,7 @@ use anyhow::ensure;
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::market::{INSTRUMENT, credit_code};
 use registry_client::pki::{self, LaterRole, Role};
+use registry_client::proof::{KeyKind, NamedKey, ProofClient, PublicKey};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 use registry_client::{BridgeClient, ClearingClient, ClientError, FirmClient, proto};
@@ -71,6 +72,7 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
     let (firm, house) = (FirmClient::new(named("firm")?), ClearingClient::new(named("clearing")?));
     let (bridge, registry, exchange) = (BridgeClient::new(named("bridge")?), cluster.registry()?, cluster.exchange()?);
     let (bank, why) = (102_u32, "a rehearsal");
+    let proofs = ProofClient::new(named("firm")?);
     let item = message!(OffsetItem {
         reference: "F-1", account_id: NOBODY, uscc: credit_code(1), project: "1", project_name: why,
         project_type: why, owner_uscc: credit_code(2), registered_date: DATE, quantity_tco2e: 1
@@ -99,6 +101,11 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
         9 "AcceptLock" house.accept_lock AcceptLockRequest { house_account_id: NOBODY, lock_id: NOBODY };
         9 "ReleaseLock" house.release_lock ReleaseLockRequest { house_account_id: NOBODY, lock_id: NOBODY, quantity_tco2e: 1 };
         9 "TakeLock" house.take_lock TakeLockRequest { house_account_id: NOBODY, lock_id: NOBODY, quantity_tco2e: 1, document: why };
+        11 "CertifyPledge" proofs.certify_pledge CertifyPledgeRequest { pledge_id: NOBODY };
+        11 "CertifyCompliance" proofs.certify_compliance CertifyComplianceRequest { account_id: NOBODY, year: 2020_u32 };
+        11 "CertifyCancellation" proofs.certify_cancellation CertifyCancellationRequest { account_id: NOBODY, cancellation_id: NOBODY };
+        11 "CertifySurrender" proofs.certify_surrender CertifySurrenderRequest { account_id: NOBODY, surrender_id: NOBODY };
+        11 "CertifyStatement" proofs.certify_statement CertifyStatementRequest { account_id: NOBODY, from_date: DATE, to_date: DATE };
     })
 }
 
@@ -107,6 +114,12 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
     let why = "a rehearsal";
     let withdrawal = message!(RequestWithdrawalRequest { account_id: NOBODY, bank_id: 102_u32, amount_yuan: "1.00" });
     let firm = message!(CarryOverFigures { account_id: NOBODY, sector: proto::Sector::Power, taken_over: true });
+    // Only the ledger refuses a letter that is not seen.
+    let unseen = "a\u{200b}";
+    let [log, witness] = [KeyKind::Log, KeyKind::Cosigner].map(|kind| {
+        NamedKey::new("log", kind, PublicKey([kind as u8; 32])).map(|key| key.to_string()).unwrap_or_default()
+    });
+    let policy = format!("# {unseen}\nlog {log}\nwitness one {witness}\nquorum one\n");
     macro_rules! orders {
         ($($since:literal $name:ident $fields:tt;)+) => {
             vec![$(($since, stringify!($name), Command::$name(message!($name $fields))),)+]
@@ -127,6 +140,10 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         9 PreviousClose { date: DATE, instrument: UNKNOWN_INSTRUMENT, price_yuan: "1.00", document: why };
         9 EarlierTotals { instrument: UNKNOWN_INSTRUMENT, through_date: DATE, document: why };
         9 Payout { bank_id: 999_u32, amount_yuan: "1.00", document: why };
+        11 PolicyChange { policy: policy };
+        11 SigningKeyRegistration { holder: "bank/999", public_key: PublicKey([7; 32]).to_string(), document: unseen };
+        11 SigningKeyRevocation { public_key: PublicKey([7; 32]).to_string(), document: why };
+        11 SignatureDemand { role: "bank", document: unseen };
     }
 }
 
@@ -143,7 +160,8 @@ mod tests {
         });
         let rows: Vec<_> = rows.collect();
         assert!(rows.len() >= 32, "{rows:?}");
-        for (since, name) in rows {
+        // A leader proposes it by itself.
+        for (since, name) in rows.into_iter().filter(|(_, name)| *name != "HandOverPolicy") {
             let forms = [format!("{since} \"{name}\" "), format!("{since} {name} {{")];
             assert!(forms.iter().any(|form| own.contains(form)), "{name} is sent by no upgrade");
         }

@@ -7,7 +7,7 @@ mod tests;
 mod text;
 
 use std::fs::File;
-use std::io::{ErrorKind, Read as _, Write as _};
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
@@ -78,26 +78,11 @@ impl Save {
         if said.kind() != kind {
             bail!(ClientError::Protocol("the answer lacks the signed document".to_owned()));
         }
-        write_new(&self.out, &file::written(&said, &document))?;
+        crate::commands::files::write_new(&self.out, &file::written(&said, &document))?;
         let headline = "saved: whoever has the file checks it with `compliance verify`";
         let page = Page::default().with_headline(headline.to_owned());
         Ok(signed(page, &self.out, &said, document.signed_at_ms).stamp(stamp(reply.stamp)))
     }
-}
-
-fn write_new(path: &Path, text: &str) -> Result<()> {
-    let cannot = || format!("cannot write {}", path.display());
-    let mut file = match File::create_new(path) {
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => bail!(Coded {
-            reason: "FILE",
-            text: format!("{} is there already", path.display()),
-            hint: "choose another --out: nothing is ever overwritten",
-        }),
-        made => made.with_context(cannot)?,
-    };
-    let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
-    // Half a document would stand in the way of the next attempt.
-    written.inspect_err(|_| drop(std::fs::remove_file(path))).with_context(cannot)
 }
 
 impl Verify {

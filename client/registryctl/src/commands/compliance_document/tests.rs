@@ -206,8 +206,10 @@ fn what_is_no_document_is_not_to_be_relied_on() {
 fn a_saved_file_stays_and_verifying_it_tells_what_is_signed() {
     let nodes = Nodes::new();
     let verify = Verify { file: nodes.path("file.txt"), peer_ca: nodes.path("pki/peer-ca.pem") };
-    write_new(&verify.file, &nodes.saved(&certificate())).expect("a new file");
-    let refused = write_new(&verify.file, "another").expect_err("it is there");
+    crate::commands::files::write_new(&verify.file, &nodes.saved(&certificate()))
+        .expect("a new file");
+    let refused =
+        crate::commands::files::write_new(&verify.file, "another").expect_err("it is there");
     assert!(refused.to_string().ends_with("is there already"), "{refused}");
     let told = verify.run().expect("genuine").json();
     assert_eq!(

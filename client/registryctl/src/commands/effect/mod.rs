@@ -104,6 +104,10 @@ impl Look<'_> {
             | Command::Payout(_)
             | Command::InclusiveQuota(_)
             | Command::RecoveryOverride(_)
+            | Command::PolicyChange(_)
+            | Command::SigningKeyRegistration(_)
+            | Command::SigningKeyRevocation(_)
+            | Command::SignatureDemand(_)
             | Command::RulesActivation(_) => Ok(Vec::new()),
         }
     }

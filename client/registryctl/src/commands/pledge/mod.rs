@@ -12,6 +12,7 @@ use clap::{Args, Subcommand};
 use registry_client::proto::{PledgeReply, PledgeRequest};
 
 use crate::args::Global;
+use crate::commands::proof::certificate::OfPledge;
 use crate::output::Page;
 use crate::views::{self, stamp};
 
@@ -90,6 +91,11 @@ pub(crate) enum PledgeCommand {
     /// Registry, auditors, exchange and banks may ask about every pledge, a firm about its own.
     /// `UNKNOWN_PLEDGE` always means that there is none.
     Verify(reads::Verify),
+    /// Save a certificate of how a pledge stands (registry, exchange, bank, firm).
+    ///
+    /// Nodes of both cities sign it, and anybody checks it with `verify`, without a node. The loan
+    /// is not in it.
+    Certificate(OfPledge),
     /// Find the pledges that have a filing reference.
     ///
     /// One filing in the movable-property register may cover several; those that have ended are
@@ -143,6 +149,8 @@ impl PledgeCommand {
         Ok(match self {
             // It has told it before its first line.
             Self::Watch(_) => page,
+            // It is among what the certificate does not prove.
+            Self::Certificate(_) => page,
             _ => page.with_notice(views::pledge::NOTICE),
         })
     }
@@ -173,6 +181,7 @@ impl PledgeCommand {
             Self::Sell(sell) => return sell.run(global).await,
             Self::TakeProceeds(take) => return take.run(global).await,
             Self::Verify(verify) => return verify.run(global).await,
+            Self::Certificate(of) => return of.run(global).await,
             Self::Find(find) => return find.run(global).await,
             Self::Show(story) => return story.run(global).await,
             Self::List(list) => return list.run(global).await,

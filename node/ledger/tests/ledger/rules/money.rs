@@ -29,7 +29,7 @@ fn under_the_fourth() -> World {
 fn deposit(world: &mut World, id: &str, written: [u8; 32]) -> Answer {
     let command = Command::Deposit { account: BUYER, bank: ICBC, amount: Fen(100_000) };
     let canonical = (written != CANONICAL).then(|| Box::new(CANONICAL));
-    let request = Some(Request { id: id.to_owned(), fingerprint: written, canonical });
+    let request = Some(Request { canonical, ..Request::new(id, written) });
     let entry = Entry { request, ..world.entry("registry/officer-1", command) };
     world.ledger.apply(&entry)
 }

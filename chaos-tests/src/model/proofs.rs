@@ -1,0 +1,102 @@
+//! What can be certified and when, and participants' keys. The model writes no events: what a
+//! certificate says, and who signed what, is for the auditor to judge.
+
+use std::collections::BTreeSet;
+
+use registry_ledger::{
+    AccountId, MarketReceipt, ProofCommand, Reason, Receipt, SurrenderState, ToCertify,
+};
+
+use super::{Model, Outcome, Planted, Refused, check_text, refuse};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct ProofBook {
+    pub(super) has_policy: bool,
+    registered: BTreeSet<[u8; 32]>,
+    revoked: BTreeSet<[u8; 32]>,
+}
+
+impl Model {
+    pub(super) fn has_eleventh_rules(&self) -> bool {
+        self.later_rules >= 10
+    }
+
+    pub(super) fn decide_proof(&mut self, actor: &str, command: &ProofCommand) -> Outcome {
+        if !self.has_eleventh_rules() {
+            return refuse(Reason::RulesVersion, "rules_version");
+        }
+        match command {
+            ProofCommand::SetPolicy { .. } => self.proofs.has_policy = true,
+            ProofCommand::HandOver { .. } => return Ok(Receipt::Done),
+            ProofCommand::Certify(_) if !self.proofs.has_policy => {
+                return refuse(Reason::NoPolicy, "");
+            }
+            ProofCommand::Certify(about) => self.check_certifiable(actor, about)?,
+            ProofCommand::RegisterKey { key, document, .. } => {
+                check_text(document, 200, "document")?;
+                if !self.proofs.registered.insert(*key) {
+                    return refuse(Reason::KeyUsed, "public_key");
+                }
+            }
+            ProofCommand::RevokeKey { key, document } => {
+                check_text(document, 200, "document")?;
+                if !self.proofs.registered.contains(key) || !self.proofs.revoked.insert(*key) {
+                    return refuse(Reason::UnknownKey, "public_key");
+                }
+            }
+            ProofCommand::Demand { document, .. } => check_text(document, 200, "document")?,
+        }
+        Ok(MarketReceipt::Recorded { event: 0 }.into())
+    }
+
+    fn check_certifiable(&self, actor: &str, about: &ToCertify) -> Result<(), Refused> {
+        let exists = |account: AccountId| match self.kind_of(account) {
+            Some(_) => Ok(()),
+            None => refuse(Reason::UnknownAccount, "account_id"),
+        };
+        match about {
+            ToCertify::Pledge(id) => {
+                let own = format!("firm/{}", self.contract(*id)?.pledgor.0);
+                let firm = actor.split('-').next().filter(|name| name.starts_with("firm/"));
+                match firm.is_none_or(|firm| firm == own) {
+                    true => Ok(()),
+                    false => refuse(Reason::UnknownPledge, "pledge_id"),
+                }
+            }
+            ToCertify::Compliance { account, year } => {
+                exists(*account)?;
+                let mut lines = self.obligations().into_iter();
+                match lines.find(|line| (line.account, line.year) == (*account, *year)) {
+                    None => refuse(Reason::NoObligation, "year"),
+                    Some(line) if line.surrendered.total() < line.verified.0.into() => {
+                        refuse(Reason::ObligationOpen, "year")
+                    }
+                    Some(_) => Ok(()),
+                }
+            }
+            ToCertify::Cancellation { account, number } => {
+                match self
+                    .cancellations()
+                    .iter()
+                    .any(|it| (it.number, it.account) == (*number, *account))
+                {
+                    true => Ok(()),
+                    false => refuse(Reason::UnknownCancellation, "cancellation_id"),
+                }
+            }
+            ToCertify::Surrender { account, number } => {
+                let mut all = self.surrenders().iter();
+                match all
+                    .find(|it| (it.number, it.account) == (*number, *account))
+                    .map(|it| it.state)
+                {
+                    None => refuse(Reason::UnknownSurrender, "surrender_id"),
+                    Some(SurrenderState::Approved) => Ok(()),
+                    Some(_) if self.plants(Planted::ApplicationCertified) => Ok(()),
+                    Some(_) => refuse(Reason::NotSurrendered, "surrender_id"),
+                }
+            }
+            ToCertify::Statement { account, .. } => exists(*account),
+        }
+    }
+}

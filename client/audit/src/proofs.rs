@@ -1,0 +1,58 @@
+//! Policies, certificates and participants' signatures.
+
+mod certificates;
+mod signatures;
+
+use std::collections::BTreeMap;
+
+pub(crate) use certificates::Cancellations;
+use registry_proof::{Policy, SignedCheckpoint};
+pub(crate) use signatures::Signatures;
+
+use crate::actors::by_role;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same};
+use crate::kept::kept;
+
+/// The texts, by their events.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Policies {
+    texts: BTreeMap<u64, String>,
+}
+
+kept!(Policies: texts);
+
+fn policy(text: &str) -> Checked<Policy> {
+    text.parse().map_err(|why| Wrong::new("text", "a policy", why))
+}
+
+impl Policies {
+    pub(crate) fn take(&mut self, event: &Event) -> Checked {
+        match &event.what {
+            EventKind::PolicySet { policy: text } => {
+                policy(text)?;
+                self.texts.insert(event.number, text.clone());
+                Ok(())
+            }
+            EventKind::PolicyHandedOver { policy_event, checkpoint } => {
+                by_role(event, "node")?;
+                self.check_handover(*policy_event, checkpoint, event.number)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn check_handover(&self, policy_event: u64, checkpoint: &str, now: u64) -> Checked {
+        let before = self.texts.range(..policy_event).next_back();
+        let Some((_, before)) = before.filter(|_| self.texts.contains_key(&policy_event)) else {
+            return Err(Wrong::new("event", "a policy that follows another", policy_event));
+        };
+        let unsigned =
+            |why: String| Wrong::new("checkpoint", "signed under the policy before", why);
+        let signed =
+            checkpoint.parse::<SignedCheckpoint>().map_err(|why| unsigned(why.to_string()))?;
+        policy(before)?.check(&signed).map_err(|why| unsigned(why.to_string()))?;
+        let has_it = (policy_event..now).contains(&signed.checkpoint.size);
+        same("whether the checkpoint has the policy's event", true, has_it)
+    }
+}

@@ -1,0 +1,177 @@
+//! A signature must be of a key that its holder had at that place in the log, and of the very
+//! thing that was then done; and what binds a role that must sign has one.
+
+use std::collections::BTreeMap;
+
+use prost::Message;
+use registry_core::amount::parse_fen;
+use registry_proof::PublicKey;
+use registry_proof::request::{Operation, RequestSignature};
+use registry_proto::registry as proto;
+
+use crate::code::{Date, SigningRole, beijing_days};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same, same_hash};
+use crate::kept::kept;
+use crate::pledges::Pledges;
+use crate::proposals::Proposals;
+use crate::terms::PledgeParties;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Signatures {
+    /// Whose each key is; nobody's once it is revoked.
+    keys: BTreeMap<[u8; 32], Option<String>>,
+    demands: BTreeMap<SigningRole, Date>,
+    /// It counts once its approval is judged.
+    demanded: Option<(SigningRole, Option<Date>)>,
+    signed: Option<Signed>,
+}
+
+kept!(Signatures: keys, demands; without demanded, signed);
+
+/// A request whose deed is still to come.
+#[derive(Clone, Debug)]
+struct Signed {
+    log_index: u64,
+    actor: String,
+    operation: Operation,
+    request: Vec<u8>,
+}
+
+/// What an actor's request must be for this event to come of it, if it binds the actor.
+fn operation_behind(event: &Event) -> Option<Operation> {
+    Some(match event.what {
+        EventKind::TradesAccepted { .. } => Operation::SubmitTrades,
+        EventKind::DayClosed { .. } => Operation::SubmitManifest,
+        EventKind::Approved { .. } => Operation::Approve,
+        EventKind::PledgeAccepted { .. } => Operation::AcceptPledge,
+        EventKind::PledgeReleased { .. } if event.actor.starts_with("bank/") => {
+            Operation::ReleasePledge
+        }
+        EventKind::Substituted { .. } => Operation::AcceptSubstitution,
+        EventKind::PledgeDefaulted { .. } => Operation::DeclareDefault,
+        _ => return None,
+    })
+}
+
+impl Signatures {
+    /// Before the books take the event.
+    pub(crate) fn take(
+        &mut self,
+        event: &Event,
+        cluster_id: &str,
+        books: (&Pledges, &Proposals),
+    ) -> Checked {
+        if let Some(signed) = &self.signed {
+            let goes_on = (signed.log_index, &signed.actor) == (event.log_index, &event.actor)
+                && !matches!(event.what, EventKind::RequestSigned { .. });
+            same("whether what was signed before is done", true, goes_on)?;
+        }
+        match &event.what {
+            EventKind::SigningKeyRegistered { holder, key, .. } => {
+                let is_new = self.keys.insert(*key, Some(holder.clone())).is_none();
+                same("whether the key is new", true, is_new)
+            }
+            EventKind::SigningKeyRevoked { holder, key, .. } => {
+                self.check_holder(key, holder)?;
+                self.keys.insert(*key, None);
+                Ok(())
+            }
+            EventKind::SignaturesDemanded { role, from, .. } => {
+                self.demanded = Some((*role, *from));
+                Ok(())
+            }
+            EventKind::RequestSigned { .. } => self.take_signature(event, cluster_id),
+            _ => operation_behind(event).map_or(Ok(()), |it| self.take_deed(event, it, books)),
+        }
+    }
+
+    fn check_holder(&self, key: &[u8; 32], actor: &str) -> Checked {
+        let holder = self.keys.get(key).and_then(Option::as_deref);
+        same("holder of the key", holder.unwrap_or("nobody"), actor)
+    }
+
+    fn take_signature(&mut self, event: &Event, cluster_id: &str) -> Checked {
+        let EventKind::RequestSigned { operation, request, request_sha256, key, signature } =
+            &event.what
+        else {
+            return Ok(());
+        };
+        self.check_holder(key, &event.actor)?;
+        let unknown = || Wrong::new("operation", "one that is signed", operation);
+        let operation = Operation::of_number(*operation).ok_or_else(unknown)?;
+        // A chunk's bytes are in the log alone; the manifest's signature covers its trades again.
+        if operation != Operation::SubmitTrades {
+            same_hash("hash of the request", &operation.digest(request), request_sha256)?;
+        }
+        let signature = RequestSignature { key: PublicKey(*key), signature: *signature };
+        same("whether the signature fits", true, signature.fits(cluster_id, request_sha256))?;
+        let (log_index, actor, request) = (event.log_index, event.actor.clone(), request.clone());
+        self.signed = Some(Signed { log_index, actor, operation, request });
+        Ok(())
+    }
+
+    fn take_deed(
+        &mut self,
+        event: &Event,
+        operation: Operation,
+        books: (&Pledges, &Proposals),
+    ) -> Checked {
+        let demanded = self.demanded.take();
+        if let Some(signed) = self.signed.take() {
+            let is_done = signed.operation == operation && asks_for(&signed.request, event, books);
+            same("whether this is what was signed", true, is_done)?;
+        } else if demanded != Some((SigningRole::Registry, None)) {
+            let role = event.actor.split('/').next().unwrap_or_default();
+            let from = self.demands.iter().find(|(of, _)| of.to_string() == role);
+            let must =
+                from.is_some_and(|(_, from)| from.days() <= beijing_days(event.ledger_time_ms));
+            same("whether a signature that is demanded is missing", false, must)?;
+        }
+        match demanded {
+            Some((role, Some(from))) => drop(self.demands.insert(role, from)),
+            Some((role, None)) => drop(self.demands.remove(&role)),
+            None => {}
+        }
+        Ok(())
+    }
+}
+
+fn says<M: Message + Default>(request: &[u8], holds: impl FnOnce(M) -> bool) -> bool {
+    M::decode(request).is_ok_and(holds)
+}
+
+/// Whether a request of the event's own operation asks for all that the event does.
+fn asks_for(request: &[u8], event: &Event, (pledges, proposals): (&Pledges, &Proposals)) -> bool {
+    let is_seen = |parties: &PledgeParties, number: u64, version: u32| {
+        parties.pledge == number && pledges.get(number).is_ok_and(|it| it.version == version)
+    };
+    match &event.what {
+        EventKind::DayClosed { date, trades_sha256, .. } => {
+            says(request, |it: proto::SubmitManifestRequest| {
+                it.date == date.to_string() && it.trades_sha256[..] == trades_sha256[..]
+            })
+        }
+        EventKind::Approved { proposal, .. } => says(request, |it: proto::ApproveRequest| {
+            let proposed = proposals.content_sha256(*proposal);
+            it.proposal_id == *proposal && proposed.is_none_or(|hash| it.content_sha256[..] == hash)
+        }),
+        EventKind::PledgeAccepted { parties } | EventKind::Substituted { parties, .. } => {
+            says(request, |it: proto::PledgeRequest| is_seen(parties, it.pledge_id, it.version))
+        }
+        EventKind::PledgeReleased { parties, tonnes, left, .. } => {
+            says(request, |it: proto::ReleasePledgeRequest| {
+                is_seen(parties, it.pledge_id, it.version)
+                    && (it.quantity_tco2e == *tonnes || (it.quantity_tco2e, *left) == (0, 0))
+            })
+        }
+        EventKind::PledgeDefaulted { parties, claim_fen, evidence_sha256 } => {
+            says(request, |it: proto::DeclareDefaultRequest| {
+                is_seen(parties, it.pledge_id, it.version)
+                    && parse_fen(&it.claim_yuan).is_ok_and(|claim| claim == *claim_fen)
+                    && it.evidence_sha256[..] == evidence_sha256[..]
+            })
+        }
+        _ => request.is_empty(),
+    }
+}

@@ -1,0 +1,84 @@
+//! An event with its way to a signed root (c2sp.org/tlog-proof).
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::checkpoint::SignedCheckpoint;
+use crate::merkle::{Hash, leaf_hash, root_above};
+use crate::policy::{Cosigned, Policy, Unmet};
+use crate::{Malformed, base64, from_base64, hash_from_base64, number};
+
+const FIRST_LINE: &str = "c2sp.org/tlog-proof@v1";
+
+/// Says that an event is in a log. What the event means is for its reader to say.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Certificate {
+    /// Its canonical bytes.
+    pub event: Vec<u8>,
+    /// Its number less one.
+    pub index: u64,
+    /// The siblings from its leaf up.
+    pub path: Vec<Hash>,
+    /// Where they lead.
+    pub signed: SignedCheckpoint,
+}
+
+/// Why a certificate proves nothing.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Refusal {
+    /// Its checkpoint is not to be believed.
+    #[error(transparent)]
+    Unmet(#[from] Unmet),
+    /// Event, index or path do not lead to the root.
+    #[error("its event is not in the tree that was signed: the text was changed")]
+    NotInTree,
+}
+
+impl Certificate {
+    /// Who has signed a tree with this event, if the policy is content with them.
+    ///
+    /// # Errors
+    /// Says what is wrong with it.
+    pub fn verify(&self, policy: &Policy) -> Result<Vec<Cosigned>, Refusal> {
+        let checkpoint = &self.signed.checkpoint;
+        let root = root_above(leaf_hash(&self.event), self.index, checkpoint.size, &self.path);
+        if root != Some(checkpoint.root) {
+            return Err(Refusal::NotInTree);
+        }
+        Ok(policy.check(&self.signed)?)
+    }
+}
+
+impl fmt::Display for Certificate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(
+            f,
+            concat!("{}\n", "extra {}\n", "index {}"),
+            FIRST_LINE,
+            base64(&self.event),
+            self.index
+        )?;
+        self.path.iter().try_for_each(|hash| writeln!(f, "{}", base64(hash)))?;
+        write!(f, "\n{}", self.signed)
+    }
+}
+
+impl FromStr for Certificate {
+    type Err = Malformed;
+
+    fn from_str(text: &str) -> Result<Self, Malformed> {
+        let (head, note) = text.split_once("\n\n").unwrap_or((text, ""));
+        let mut lines = head.split('\n');
+        if lines.next() != Some(FIRST_LINE) {
+            return Err(Malformed("it is no certificate: those begin with c2sp.org/tlog-proof@v1"));
+        }
+        let mut named = |name| lines.next()?.strip_prefix(name);
+        let event = named("extra ").and_then(from_base64);
+        let event = event.ok_or(Malformed("its second line, the event, is damaged"))?;
+        let index = named("index ").and_then(number);
+        let index = index.ok_or(Malformed("its third line, the index, is damaged"))?;
+        let path = lines.map(hash_from_base64).collect::<Option<_>>();
+        let path = path.ok_or(Malformed("a line of its hashes is damaged"))?;
+        Ok(Self { event, index, path, signed: note.parse()? })
+    }
+}

@@ -1,0 +1,39 @@
+//! What is no policy is refused with its line.
+
+use registry_proof::{Policy, PolicyError};
+
+use crate::example::{POLICY, key};
+
+#[test]
+fn a_policy_that_would_count_somebody_twice_or_nobody_is_refused() {
+    let (sh_1, stranger) = (key("sh-1").0, key("other").0);
+    let keys: String = POLICY.split_inclusive('\n').take(7).collect();
+    for (line, why) in [
+        (format!("witness again {sh_1}"), "stands in the policy already"),
+        (format!("witness sh-1 {stranger}"), "name is taken"),
+        (format!("log {stranger}"), "different kinds"),
+        (format!("witness other {stranger}x"), "damaged"),
+        ("group both 2 sh-1 sh-1".to_owned(), "in a group already"),
+        ("group few 0 sh-1".to_owned(), "a number of its members"),
+        ("group many 2 sh-1".to_owned(), "a number of its members"),
+        ("group empty all".to_owned(), "a number of its members"),
+        ("group own any own".to_owned(), "not named in a line above"),
+        ("quorum none".to_owned(), "names the quorum"),
+        ("trust me".to_owned(), "no line of"),
+    ] {
+        let refused = format!("{keys}{line}\nquorum sh-1\n").parse::<Policy>().expect_err(&line);
+        assert!(matches!(refused, PolicyError::Line(8, _)), "{line}: {refused}");
+        assert!(refused.to_string().contains(why), "{line}: {refused}");
+    }
+    assert!(matches!(keys.parse::<Policy>(), Err(PolicyError::Whole(_))), "no quorum");
+}
+
+#[test]
+fn comments_tabs_and_witnesses_from_outside_are_read() {
+    let text =
+        format!("# 策略\n\n{POLICY}witness\tcourt  {} https://court.example\n", key("court").0);
+    let policy: Policy = text.parse().expect("a policy");
+    assert_eq!(policy.origin(), "ets.example/demo");
+    let urls: Vec<_> = policy.witnesses().iter().filter_map(|it| it.url.as_deref()).collect();
+    assert_eq!(urls, ["https://court.example"]);
+}

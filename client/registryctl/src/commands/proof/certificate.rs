@@ -1,0 +1,241 @@
+//! Asking for certificates, and saving them.
+
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use registry_client::ClientError;
+use registry_client::journal::Event;
+use registry_client::proof::{Certificate, ProofClient};
+use registry_client::proto::{self, CertifyReply, GetProofRequest};
+
+use super::claim::Claim;
+use super::{client, paper, text, verify};
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::commands::files;
+use crate::date::Day;
+use crate::exit::{Alarm, UNAVAILABLE};
+use crate::output::{Page, Record};
+use crate::{later, own};
+
+/// Certificates that anybody can verify.
+#[derive(Debug, Subcommand)]
+pub(crate) enum CertificateCommand {
+    /// Certify that a firm has met a year's obligation (registry, firm).
+    Compliance(OfYear),
+    /// Certify that tonnes were cancelled for a beneficiary (registry, firm).
+    Cancellation(OfCancellation),
+    /// Certify that tonnes were surrendered for a firm's year (registry, firm).
+    Surrender(OfSurrender),
+    /// Certify what an account had, got and gave in a period (registry, firm).
+    Statement(OfPeriod),
+    /// Have a certificate signed anew, with the keys of today.
+    ///
+    /// It says what it said before, as of the same time. Whoever has the file may ask for this.
+    Renew(Renew),
+}
+
+/// Where it goes.
+#[derive(Debug, Args)]
+pub(crate) struct Files {
+    /// Text file to make; one that is there is never overwritten.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    out: PathBuf,
+    /// Page to make as well, to print from a browser: Chinese and English, with a QR code.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    html: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Holder {
+    /// Number of the account, as `account list` shows it; a firm may leave it out.
+    #[arg(long)]
+    account: Option<AccountArg>,
+    #[command(flatten)]
+    files: Files,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfPledge {
+    /// Number of the pledge, as `pledge list` shows it.
+    #[arg(long)]
+    pledge: u64,
+    #[command(flatten)]
+    files: Files,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfYear {
+    /// Year of the emissions, such as 2024.
+    #[arg(long)]
+    year: u32,
+    #[command(flatten)]
+    holder: Holder,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfCancellation {
+    /// Number of the cancellation, as `compliance cancellations` shows it.
+    #[arg(long)]
+    cancellation: u64,
+    #[command(flatten)]
+    holder: Holder,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfSurrender {
+    /// Number of the surrender, as `compliance surrenders` shows it.
+    #[arg(long)]
+    surrender: u64,
+    #[command(flatten)]
+    holder: Holder,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfPeriod {
+    /// From the beginning of this date in Beijing, YYYY-MM-DD.
+    #[arg(long)]
+    from_date: Day,
+    /// To the end of this date in Beijing, YYYY-MM-DD.
+    #[arg(long)]
+    to_date: Day,
+    #[command(flatten)]
+    holder: Holder,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Renew {
+    /// File of the certificate.
+    file: PathBuf,
+    #[command(flatten)]
+    files: Files,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfEvent {
+    /// Number of the event, as `events list` shows it.
+    #[arg(long)]
+    event: u64,
+    #[command(flatten)]
+    files: Files,
+}
+
+impl CertificateCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let holder = match self {
+            Self::Renew(renew) => return renew.run(global).await,
+            Self::Compliance(OfYear { holder, .. })
+            | Self::Cancellation(OfCancellation { holder, .. })
+            | Self::Surrender(OfSurrender { holder, .. })
+            | Self::Statement(OfPeriod { holder, .. }) => holder,
+        };
+        holder.files.check()?;
+        let account_id = own::account(holder.account.as_ref(), global).await?;
+        let (proofs, request_id) = (client(global)?, global.write_id());
+        let written = match self {
+            Self::Compliance(OfYear { year, .. }) => {
+                let asked = proto::CertifyComplianceRequest { request_id, account_id, year: *year };
+                proofs.certify_compliance(asked)
+            }
+            Self::Cancellation(of) => {
+                let cancellation_id = of.cancellation;
+                let asked =
+                    proto::CertifyCancellationRequest { request_id, account_id, cancellation_id };
+                proofs.certify_cancellation(asked)
+            }
+            Self::Surrender(of) => {
+                let surrender_id = of.surrender;
+                proofs.certify_surrender(proto::CertifySurrenderRequest {
+                    request_id,
+                    account_id,
+                    surrender_id,
+                })
+            }
+            Self::Statement(of) => proofs.certify_statement(proto::CertifyStatementRequest {
+                request_id,
+                account_id,
+                from_date: of.from_date.to_string(),
+                to_date: of.to_date.to_string(),
+            }),
+            Self::Renew(renew) => return renew.run(global).await,
+        };
+        let written = written.await.map_err(later::call_of(global, later::HOLDERS))?;
+        holder.files.save_written(&proofs, written).await
+    }
+}
+
+impl OfPledge {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        self.files.check()?;
+        let proofs = client(global)?;
+        let asked =
+            proto::CertifyPledgeRequest { request_id: global.write_id(), pledge_id: self.pledge };
+        let may = later::call_of(global, &["registry", "exchange", "bank", "firm"]);
+        self.files.save_written(&proofs, proofs.certify_pledge(asked).await.map_err(may)?).await
+    }
+}
+
+impl Renew {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        self.files.check()?;
+        let old = text::certificate(&text::read(&self.file)?);
+        let old = old.map_err(|why| verify::refused(&self.file, &why))?;
+        let asked =
+            GetProofRequest { event: old.index.saturating_add(1), canonical: old.event.into() };
+        self.files.save(&client(global)?, asked).await
+    }
+}
+
+impl OfEvent {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        self.files.check()?;
+        let asked = GetProofRequest { event: self.event, ..Default::default() };
+        self.files.save(&client(global)?, asked).await
+    }
+}
+
+impl Files {
+    /// Before anything is asked.
+    fn check(&self) -> Result<()> {
+        [&self.out].into_iter().chain(&self.html).try_for_each(|path| files::must_be_new(path))
+    }
+
+    async fn save_written(&self, proofs: &ProofClient, written: CertifyReply) -> Result<Page> {
+        self.save(proofs, GetProofRequest { event: written.event, canonical: written.canonical })
+            .await
+    }
+
+    async fn save(&self, proofs: &ProofClient, asked: GetProofRequest) -> Result<Page> {
+        let reply = proofs.get_proof(asked).await?;
+        let read = reply.certificate.parse::<Certificate>().ok();
+        let Some((event, read)) =
+            read.and_then(|it| Some((Event::from_bytes(&it.event).ok()?, it)))
+        else {
+            bail!(ClientError::Protocol(
+                "the answer has no certificate that this version reads".to_owned()
+            ));
+        };
+        let origin = &read.signed.checkpoint.origin;
+        let claim = || Claim::of(&event, origin).unwrap_or_else(|| Claim::of_any(&event, origin));
+        files::write_new(&self.out, &reply.certificate)?;
+        let page =
+            Page::default().one(Record::default().with("file", self.out.display().to_string()));
+        let page = claim().on(page);
+        if !reply.lacking.is_empty() {
+            return Ok(page.with_alarm(Alarm {
+                text: format!(
+                    "saved without a page, for it does not verify yet: {}",
+                    reply.lacking
+                ),
+                exit_code: UNAVAILABLE,
+                hint: "keep the file: `certificate renew` completes it once enough nodes sign"
+                    .to_owned(),
+            }));
+        }
+        if let Some(html) = &self.html {
+            files::write_new(html, &paper::page(claim, &reply.certificate)?)?;
+        }
+        Ok(page.with_headline("saved: whoever has the file checks it with `verify`".to_owned()))
+    }
+}

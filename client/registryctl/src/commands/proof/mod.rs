@@ -1,0 +1,25 @@
+//! Certificates, the policy that says who signs them, and the public log.
+
+pub(crate) mod certificate;
+mod claim;
+pub(crate) mod monitor;
+mod paper;
+pub(crate) mod policy;
+pub(crate) mod publish;
+pub(crate) mod signing;
+mod source;
+#[cfg(test)]
+mod tests;
+mod text;
+pub(crate) mod verify;
+mod web;
+mod witness;
+
+use anyhow::Result;
+use registry_client::proof::ProofClient;
+
+use crate::args::Global;
+
+fn client(global: &Global) -> Result<ProofClient> {
+    Ok(ProofClient::new(global.connector()?))
+}

@@ -1,0 +1,99 @@
+//! A certificate as one page to print: what it says in Chinese and English, its text, and the same
+//! text as a QR code. Only the text is signed.
+
+use anyhow::Result;
+use qrcodegen::{QrCode, QrCodeEcc};
+
+use super::claim::Claim;
+use crate::language::{self, Language};
+use crate::output::{self, Record};
+
+const FRAME: &str = include_str!("paper.html");
+/// What one code holds, so that a camera still reads it at 8 cm; 100 million events need 2,100.
+const BYTES_PER_CODE: usize = 2_400;
+/// White modules around a code.
+const QUIET_ZONE: i32 = 4;
+
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
+
+fn element(name: &str, inside: &str) -> String {
+    format!("<{name}>{inside}</{name}>")
+}
+
+/// Chinese, and English beside it where that differs.
+fn both(chinese: &str, english: &str) -> String {
+    match chinese == english {
+        true => escaped(english),
+        false => escaped(chinese) + " " + &element("small", &escaped(english)),
+    }
+}
+
+fn sentence(text: &str) -> String {
+    both(&Language::Zh.say(text), text)
+}
+
+/// Title and value of each cell.
+fn cells(chinese: &Record, english: &Record) -> Vec<(String, String)> {
+    let zh = language::reading(Language::Zh, || chinese.titled_words());
+    let en = language::reading(Language::En, || english.titled_words());
+    zh.iter().zip(en).map(|(zh, en)| (both(&zh.0, &en.0), both(&zh.1, &en.1))).collect()
+}
+
+fn list(name: &str, chinese: &[Record], english: &[Record]) -> String {
+    let rows: Vec<_> = chinese.iter().zip(english).map(|(zh, en)| cells(zh, en)).collect();
+    let Some(first) = rows.first() else { return String::new() };
+    let [zh, en] =
+        [Language::Zh, Language::En].map(|it| language::reading(it, || output::title(name)));
+    let head: String = first.iter().map(|(title, _)| element("th", title)).collect();
+    let body = rows.iter().map(|row| row.iter().map(|(_, value)| element("td", value)).collect());
+    let rows: String =
+        [head].into_iter().chain(body).map(|row: String| element("tr", &row)).collect();
+    element("table", &(element("caption", &both(&zh, &en)) + &rows))
+}
+
+/// As few as will do.
+pub(super) fn parts(text: &str) -> Vec<String> {
+    let mut parts = vec![String::new()];
+    for letter in text.chars() {
+        if parts.last().is_some_and(|last| last.len() + letter.len_utf8() > BYTES_PER_CODE) {
+            parts.push(String::new());
+        }
+        parts.last_mut().into_iter().for_each(|last| last.push(letter));
+    }
+    parts
+}
+
+fn code(part: &str) -> Result<String> {
+    let code = QrCode::encode_text(part, QrCodeEcc::Low)?;
+    let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
+    let dark = modules.filter(|(x, y)| code.get_module(*x, *y));
+    let squares: String = dark.map(|(x, y)| format!("M{x},{y}h1v1h-1z")).collect();
+    let side = code.size() + 2 * QUIET_ZONE;
+    let path = svg::node::element::Path::new().set("d", squares);
+    let picture = svg::Document::new().set("viewBox", (-QUIET_ZONE, -QUIET_ZONE, side, side));
+    Ok(picture.set("shape-rendering", "crispEdges").add(path).to_string())
+}
+
+/// `claim` is asked once in each language.
+pub(super) fn page(claim: impl Fn() -> Claim, certificate: &str) -> Result<String> {
+    let [zh, en] = [Language::Zh, Language::En].map(|it| language::reading(it, &claim));
+    let row = |(title, value): &(String, String)| {
+        element("tr", &(element("th", title) + &element("td", value)))
+    };
+    let mut tables =
+        element("table", &cells(&zh.record, &en.record).iter().map(row).collect::<String>());
+    tables.extend(zh.lists.iter().zip(&en.lists).map(|(zh, en)| list(zh.0, &zh.1, &en.1)));
+    let filling = [
+        escaped(&Language::Zh.say(en.title)),
+        sentence(en.title),
+        tables,
+        en.limits.iter().map(|limit| element("li", &sentence(limit))).collect(),
+        parts(certificate).iter().map(|part| code(part)).collect::<Result<_>>()?,
+        escaped(certificate),
+    ];
+    // In one pass: a name may look like a place to fill.
+    let filling = filling.iter().map(String::as_str).chain([""]);
+    Ok(FRAME.split("<!--here-->").zip(filling).flat_map(<[&str; 2]>::from).collect())
+}

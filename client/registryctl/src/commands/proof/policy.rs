@@ -1,0 +1,159 @@
+//! `journal policy`: whose signatures make a checkpoint.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use registry_client::hex;
+use registry_client::proof::{Policy, draft_policy};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{GetStatusReply, ListPoliciesRequest, PolicyChange, SigningPolicy};
+use sha2::{Digest as _, Sha256};
+
+use super::{client, text};
+use crate::args::Global;
+use crate::commands::{control, files};
+use crate::exit::Usage;
+use crate::later;
+use crate::output::{Page, Record};
+use crate::views::stamp;
+
+/// Whose signatures make a checkpoint.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PolicyCommand {
+    /// Write a policy with the newest keys of all voters, to be read and set (registry).
+    ///
+    /// It asks what a commit asks: most nodes of each city. Have each city's operators confirm the
+    /// keys of their nodes.
+    Draft(Draft),
+    /// Propose to put a policy in force (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Set(Set),
+    /// List the policies, and save the one in force.
+    Show(Show),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Draft {
+    /// Name of the log, such as ets.example/registry: an address of yours, without https://.
+    #[arg(long)]
+    origin: String,
+    /// Text file to make; one that is there is never overwritten.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Set {
+    /// File of the policy.
+    file: PathBuf,
+    /// Propose it although the nodes that answer now could not meet it with their newest keys.
+    #[arg(long)]
+    force: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Show {
+    /// Text file to make; one that is there is never overwritten.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    out: Option<PathBuf>,
+}
+
+impl PolicyCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Draft(draft) => draft.run(global).await,
+            Self::Set(set) => set.run(global).await,
+            Self::Show(show) => show.run(global).await,
+        }
+    }
+}
+
+fn sha256(policy: &str) -> String {
+    hex(&Sha256::digest(policy))
+}
+
+/// By their ids.
+async fn answering(global: &Global) -> Result<Vec<GetStatusReply>> {
+    let all = global.operator()?.statuses_of_all(0).await.into_iter().map(|node| node.status);
+    let (answers, failures): (Vec<_>, Vec<_>) = all.partition(Result::is_ok);
+    if let (true, Some(Err(why))) = (answers.is_empty(), failures.into_iter().next()) {
+        bail!(why);
+    }
+    let mut nodes: Vec<_> = answers.into_iter().flatten().collect();
+    nodes.sort_by_key(|node| node.node_id);
+    nodes.dedup_by_key(|node| node.node_id);
+    Ok(nodes)
+}
+
+impl Draft {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let mut nodes = answering(global).await?;
+        let latest = nodes.iter().max_by_key(|node| node.applied_log_index);
+        let recorded = latest.and_then(|node| node.topology.clone()).unwrap_or_default().nodes;
+        let voters: BTreeSet<u64> =
+            recorded.iter().filter(|it| it.standing == "voter").map(|it| it.node_id).collect();
+        nodes.retain(|node| voters.contains(&node.node_id));
+        if let Some(id) = voters.iter().find(|id| nodes.iter().all(|node| node.node_id != **id)) {
+            bail!(
+                "node {id} does not answer, so its key is not known: bring it back or replace it"
+            );
+        }
+        let text = draft_policy(&self.origin, &nodes)?;
+        text.parse::<Policy>()
+            .map_err(|why| anyhow::anyhow!("the nodes' keys make no policy: {why}"))?;
+        files::write_new(&self.out, &text)?;
+        let record = Record::default().with("file", self.out.display().to_string());
+        let headline = "drafted: read it, then propose it with `journal policy set`".to_owned();
+        Ok(Page::default().with_headline(headline).one(record.with("policy_sha256", sha256(&text))))
+    }
+}
+
+impl Set {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let (read, policy) = text::policy(&self.file)?;
+        if !self.force {
+            check_met(&read, &answering(global).await?)?;
+        }
+        control::propose(global, Command::PolicyChange(PolicyChange { policy })).await
+    }
+}
+
+/// A policy that the nodes cannot meet would stop all certificates.
+fn check_met(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Usage> {
+    let has_log_key = |node: &&GetStatusReply| {
+        policy.log_keys().iter().any(|key| key.public().to_string() == node.log_key)
+    };
+    let keys: Vec<_> = nodes.iter().filter(has_log_key).map(|node| &node.cosigner_key).collect();
+    let able = policy.witnesses().iter().filter(|it| keys.contains(&&it.key.public().to_string()));
+    policy.is_met_by(&able.map(|it| it.name.as_str()).collect()).map_err(|why| {
+        Usage(format!(
+            "the nodes could not meet this policy ({why}); draft it anew, or give --force"
+        ))
+    })
+}
+
+impl Show {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let asked = ListPoliciesRequest { consistency: global.consistency() };
+        let reply = client(global)?.list_policies(asked).await;
+        let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
+        let row = |it: &SigningPolicy| {
+            Record::default()
+                .with("event", it.event)
+                .with("origin", it.origin.as_str())
+                .with("handed_over", it.handed_over)
+                .with("ended", it.ended)
+                .with("policy_sha256", sha256(&it.policy))
+                .with_detail("policy", it.policy.as_str())
+        };
+        if let Some(out) = &self.out {
+            let Some(last) = reply.policies.last() else { bail!("no policy was set yet") };
+            files::write_new(out, &last.policy)?;
+        }
+        Ok(Page::default().list("policies", &reply.policies, row).stamp(stamp(reply.stamp)))
+    }
+}

@@ -1,0 +1,202 @@
+//! `journal publish`: the log as static files (c2sp.org/tlog-tiles). They hold hashes, checkpoints
+//! and policies, and no entry.
+
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail};
+use clap::Args;
+use registry_client::proof::merkle::root_of;
+use registry_client::proof::{Checkpoint, Policy, ProofClient, SignedCheckpoint, TILE_WIDTH, Tile};
+use registry_client::proto::{GetCheckpointRequest, GetProofRequest, ListPoliciesRequest};
+
+use super::source::{self, Source, broken, tiles_differ};
+use super::{client, text, witness};
+use crate::args::Global;
+use crate::exit::{Alarm, UNAVAILABLE, Usage};
+use crate::later;
+use crate::output::{Page, Record};
+
+pub(super) const CHECKPOINT: &str = "checkpoint";
+const WIDTH: u64 = TILE_WIDTH as u64;
+/// As many as any tree has.
+const LEVELS: u8 = 8;
+
+#[derive(Debug, Args)]
+pub(crate) struct Publish {
+    /// Folder that a web server shows; what was published there before is added to.
+    #[arg(long, value_name = "FOLDER")]
+    out: String,
+    /// Policy file whose witnesses with an address are asked to cosign.
+    #[arg(long, value_name = "FILE")]
+    witnesses: Option<PathBuf>,
+}
+
+/// Nobody finds half a file, also after a power cut.
+pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
+    let write = || {
+        let mut name = path.as_os_str().to_owned();
+        name.push(format!(".{}.partial", std::process::id()));
+        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let mut file = File::create(&name)?;
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        fs::rename(&name, path)
+    };
+    write().with_context(|| format!("cannot write {}", path.display()))
+}
+
+fn not_yet(text: String) -> Alarm {
+    let hint = "nothing was published; `cluster status` says what is wrong".to_owned();
+    Alarm { text, exit_code: UNAVAILABLE, hint }
+}
+
+impl Publish {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let outside = self.witnesses.as_deref().map(text::policy).transpose()?;
+        let _alone = self.lock()?;
+        let nodes = client(global)?;
+        let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
+        let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
+        if !reply.lacking.is_empty() {
+            bail!(not_yet(format!("the newest checkpoint does not verify yet: {}", reply.lacking)));
+        }
+        let mut signed: SignedCheckpoint = reply.checkpoint.parse()?;
+        let (now, first) = (signed.checkpoint.clone(), reply.first_public_leaf);
+        if now.size < first {
+            let (text, hint) = (
+                format!(
+                    "the log has {} events, and begins to be public behind event {first}",
+                    now.size
+                ),
+                "the hashes of events without a salt could be guessed: publish later".to_owned(),
+            );
+            bail!(Alarm { text, exit_code: UNAVAILABLE, hint });
+        }
+        let source = Source::Nodes(&nodes);
+        let before = self.published_before(&source, &now).await?;
+        let tiles = self.write_tiles(&source, &now, (before, first)).await?;
+        self.write_policies(&nodes, &signed).await?;
+        let mut page = Page::default();
+        for it in outside.iter().flat_map(|(policy, _)| policy.witnesses()) {
+            let Some(url) = &it.url else { continue };
+            match witness::cosignature((url, &it.key), &signed, &source, before).await {
+                Ok(line) => signed.signatures.extend(line),
+                Err(why) => {
+                    let text = format!("published without the witness {}: {why:#}", it.name);
+                    let hint = "ask who runs it; the next run tries again".to_owned();
+                    page = page.with_alarm(Alarm { text, exit_code: UNAVAILABLE, hint });
+                }
+            }
+        }
+        // Last: who reads it finds all its tiles.
+        replace(&self.path(CHECKPOINT), signed.to_string().as_bytes())?;
+        self.remove_narrow_tiles(before, now.size);
+        let record = Record::default()
+            .with("origin", now.origin)
+            .with("event_count", now.size)
+            .with("root_sha256", registry_client::hex(&now.root))
+            .with("new_tiles", tiles)
+            .with("signatures", signed.signatures.len());
+        Ok(page.one(record))
+    }
+
+    fn path(&self, below: &str) -> PathBuf {
+        Path::new(&self.out).join(below)
+    }
+
+    /// Two at once might put the older checkpoint last.
+    fn lock(&self) -> Result<File> {
+        let folder = fs::create_dir_all(&self.out).and_then(|()| File::open(&self.out));
+        let folder = folder.with_context(|| format!("cannot write {}", self.out))?;
+        folder
+            .try_lock()
+            .ok()
+            .with_context(|| format!("another command publishes to {}", self.out))?;
+        Ok(folder)
+    }
+
+    /// Events of the folder's checkpoint, which the new one must go on from.
+    async fn published_before(&self, source: &Source<'_>, now: &Checkpoint) -> Result<u64> {
+        let Some(bytes) = source::file(&self.out, CHECKPOINT).await? else { return Ok(0) };
+        let before = text::decoded(&bytes).parse::<SignedCheckpoint>();
+        let before =
+            before.with_context(|| format!("cannot read {}", self.path(CHECKPOINT).display()))?;
+        let before = before.checkpoint;
+        if before.origin != now.origin {
+            let (folder, other) = (&self.out, before.origin);
+            bail!(Usage(format!(
+                "{folder} has the log {other}: keep it, and choose another --out"
+            )));
+        }
+        match source.goes_on(&before, now).await? {
+            true => Ok(before.size),
+            false => bail!(broken(format!(
+                "the registry's {} events do not go on from the {} that were published",
+                now.size, before.size
+            ))),
+        }
+    }
+
+    /// From the top, so that each full tile is held against its hash in the level above.
+    async fn write_tiles(
+        &self,
+        source: &Source<'_>,
+        now: &Checkpoint,
+        (before, first_leaf): (u64, u64),
+    ) -> Result<u64> {
+        if source.with_tree(now.size, |tree| tree.root_at(now.size)).await? != now.root {
+            bail!(tiles_differ());
+        }
+        let (folder, mut written) = (Source::Published(&self.out), 0);
+        for level in (0..LEVELS).rev() {
+            let from = Tile::hashes_at(level, before).max(if level == 0 { first_leaf } else { 0 });
+            let indexes = (from / WIDTH..).take_while(|_| from < Tile::hashes_at(level, now.size));
+            for tile in indexes.map_while(|index| Tile::of_tree(now.size, level, index)) {
+                let hashes = source.tile(tile).await?;
+                let above = Tile::of_tree(now.size, level + 1, tile.index / WIDTH);
+                if let Some(above) = above.filter(|_| tile.is_full())
+                    && folder.tile(above).await?[(tile.index % WIDTH) as usize] != root_of(&hashes)
+                {
+                    bail!(tiles_differ());
+                }
+                replace(&self.path(&tile.path()), &hashes.concat())?;
+                written += 1;
+            }
+        }
+        match folder.with_tree(now.size, |tree| tree.root_at(now.size)).await? == now.root {
+            true => Ok(written),
+            false => bail!(tiles_differ()),
+        }
+    }
+
+    /// The one in force, and the proof of each under the one before.
+    async fn write_policies(&self, nodes: &ProofClient, signed: &SignedCheckpoint) -> Result<()> {
+        let mut policies = nodes.list_policies(ListPoliciesRequest::default()).await?.policies;
+        policies.retain(|it| it.event <= signed.checkpoint.size);
+        let text = policies.last().map_or("", |last| &last.policy);
+        let met = text.parse::<Policy>()?.check(signed);
+        met.map_err(|why| not_yet(format!("the newest checkpoint does not verify yet: {why}")))?;
+        for it in policies.iter().filter(|it| it.handed_over) {
+            let path = self.path(&format!("policies/{}.tlog-proof", it.event));
+            if !path.exists() {
+                let asked = GetProofRequest { event: it.event, ..Default::default() };
+                replace(&path, nodes.get_proof(asked).await?.certificate.as_bytes())?;
+            }
+        }
+        replace(&self.path("policy.txt"), text.as_bytes())
+    }
+
+    /// Of the tiles that have become full.
+    fn remove_narrow_tiles(&self, before: u64, size: u64) {
+        for level in 0..LEVELS {
+            let tile =
+                Tile { level, index: Tile::hashes_at(level, before) / WIDTH, width: TILE_WIDTH };
+            if Tile::of_tree(size, level, tile.index) == Some(tile) {
+                // They do no harm where they stay.
+                let _ = fs::remove_dir_all(self.path(&(tile.path() + ".p")));
+            }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+//! `signing`: the keys with which participants sign, and who must.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::{Args, Subcommand, ValueEnum};
+use registry_client::pki::new_signing_key;
+use registry_client::proof::PublicKey;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{
+    ListSigningKeysRequest, SignatureDemand, SigningKeyRegistration, SigningKeyRevocation,
+};
+
+use super::client;
+use crate::args::Global;
+use crate::commands::control;
+use crate::date::Day;
+use crate::exit::Usage;
+use crate::later;
+use crate::output::{Page, Record};
+use crate::views::message::columns;
+use crate::views::stamp;
+
+/// Participants' signatures.
+#[derive(Debug, Subcommand)]
+pub(crate) enum SigningCommand {
+    /// Make a key to sign with; asks no node.
+    ///
+    /// Give the registry the public key that is shown. Once it is registered, put the file beside
+    /// the key of your certificate, as bank-102.signing.key beside bank-102.key: from then on every
+    /// command signs what binds you.
+    NewKey(NewKey),
+    /// Propose to let a participant sign with a key (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Register(Register),
+    /// Propose to end a key for good; what it has signed stays signed (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Revoke(Key),
+    /// Propose that a role must sign from a day on (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Demand(Demand),
+    /// Propose that a role need not sign any more (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Waive(OfRole),
+    /// List the keys, and who must sign (registry, auditor, a participant its own).
+    List,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NewKey {
+    /// File to make; one that is there is never overwritten.
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Key {
+    /// The public key, 64 hexadecimal digits, as `signing new-key` shows it.
+    #[arg(long, value_name = "DIGITS")]
+    public_key: PublicKey,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Register {
+    /// Whose key it is, as `whoami` shows it there, such as bank/102.
+    #[arg(long)]
+    holder: String,
+    #[command(flatten)]
+    key: Key,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Role {
+    /// Officers: their approvals.
+    Registry,
+    /// The exchange: chunks and manifests.
+    Exchange,
+    /// Banks: acceptances, releases and defaults of pledges.
+    Bank,
+    /// Firms: the approvals of their representatives.
+    Firm,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfRole {
+    /// Who is meant.
+    #[arg(long, value_enum)]
+    role: Role,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Demand {
+    #[command(flatten)]
+    of: OfRole,
+    /// From the beginning of this date in Beijing, YYYY-MM-DD.
+    #[arg(long)]
+    from_date: Day,
+}
+
+impl OfRole {
+    fn demand(&self, from_date: String) -> Command {
+        let role = self.role.to_possible_value().map(|it| it.get_name().to_owned());
+        let (role, document) = (role.unwrap_or_default(), self.document.clone());
+        Command::SignatureDemand(SignatureDemand { role, from_date, document })
+    }
+}
+
+impl SigningCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let proposed = match self {
+            Self::NewKey(NewKey { out }) => {
+                let record = Record::default().with("file", out.display().to_string());
+                let record = record.with("public_key", new_signing_key(out)?.to_string());
+                return Ok(Page::default().one(record));
+            }
+            Self::List => return list(global).await,
+            Self::Register(Register { holder, key }) => {
+                Command::SigningKeyRegistration(SigningKeyRegistration {
+                    holder: holder.trim().to_owned(),
+                    public_key: key.public_key.to_string(),
+                    document: key.document.clone(),
+                })
+            }
+            Self::Revoke(key) => Command::SigningKeyRevocation(SigningKeyRevocation {
+                public_key: key.public_key.to_string(),
+                document: key.document.clone(),
+            }),
+            // A script's empty variable would end the demand.
+            Self::Demand(Demand { from_date, .. }) if from_date.is_empty() => {
+                return Err(Usage("--from-date is empty".to_owned()).into());
+            }
+            Self::Demand(Demand { of, from_date }) => of.demand(from_date.to_string()),
+            Self::Waive(of) => of.demand(String::new()),
+        };
+        control::propose(global, proposed).await
+    }
+}
+
+async fn list(global: &Global) -> Result<Page> {
+    let (proofs, mut keys, mut after_public_key) = (client(global)?, Vec::new(), String::new());
+    loop {
+        let consistency = global.consistency();
+        let asked = ListSigningKeysRequest { after_public_key, page_size: 1_000, consistency };
+        let may = later::call_of(global, later::DAYS);
+        let reply = proofs.list_signing_keys(asked).await.map_err(may)?;
+        keys.extend(reply.keys);
+        after_public_key = reply.next_after_public_key;
+        if after_public_key.is_empty() {
+            keys.sort_by_key(|it| (it.holder.clone(), it.registered_event));
+            let shown = ["holder", "public_key", "registered_event", "revoked_event"];
+            return Ok(Page::default()
+                .list("keys", &keys, |it| columns(it, &shown))
+                .list("demands", &reply.demands, |it| columns(it, &["role", "from_date"]))
+                .stamp(stamp(reply.stamp)));
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Certificates as people bring them, and on paper.
+
+use registry_client::journal::{Event, What};
+use registry_client::proof::Policy;
+
+use super::claim::Claim;
+use super::{paper, text, verify};
+
+const POLICY: &str = include_str!("../../../../proof/tests/example/policy.txt");
+const CERTIFICATE: &str = include_str!("../../../../proof/tests/example/pledge-17.tlog-proof");
+
+fn proven(bytes: &[u8]) -> Result<Event, String> {
+    let policy: Policy = POLICY.parse().expect("a policy");
+    verify::proven(&text::decoded(bytes), &policy).map(|(event, _)| event)
+}
+
+fn example() -> Event {
+    proven(CERTIFICATE.as_bytes()).expect("it verifies")
+}
+
+#[test]
+fn a_certificate_survives_mail_and_editors() {
+    let wide = CERTIFICATE.encode_utf16().flat_map(u16::to_le_bytes);
+    for saved in [
+        CERTIFICATE.replace('\n', "\r\n").into_bytes(),
+        CERTIFICATE.replace('\n', "\r").into_bytes(),
+        CERTIFICATE.replace(' ', "\u{a0}").into_bytes(),
+        CERTIFICATE.replace('\n', " \n\n  ").into_bytes(),
+        CERTIFICATE.replace("\n\n", "\n").trim_end().into(),
+        format!("\u{feff}{CERTIFICATE}").into_bytes(),
+        [0xff, 0xfe].into_iter().chain(wide).collect(),
+        encoding_rs::GB18030.encode(CERTIFICATE).0.into_owned(),
+    ] {
+        assert_eq!(proven(&saved), Ok(example()), "{}", String::from_utf8_lossy(&saved));
+    }
+}
+
+#[test]
+fn what_is_wrong_is_said_in_one_sentence() {
+    let without_last = CERTIFICATE.trim_end().rsplit_once('\n').expect("lines").0;
+    for (text, why) in [
+        ("", "it is no certificate"),
+        ("<!doctype html>", "it is no certificate"),
+        (
+            &CERTIFICATE.replace("index 5", "index 4"),
+            "its event is not in the tree that was signed",
+        ),
+        (&CERTIFICATE.replace("\n7\n", "\n8\n"), "the signature of ets.example/demo does not fit"),
+        (&CERTIFICATE.replace("demo\n7", "other\n7"), "it is of the log ets.example/other"),
+        (without_last, "wuhan has 1 of the 2 signatures needed"),
+        (&format!("{CERTIFICATE}The pledge is worth 1,000,000 t.\n"), "signatures is damaged"),
+    ] {
+        let refused = proven(text.as_bytes()).expect_err(why);
+        assert!(refused.contains(why), "{refused}");
+    }
+}
+
+#[test]
+fn only_the_kind_of_a_salted_event_makes_a_certificate() {
+    assert!(Claim::of(&example(), "log").is_some());
+    assert!(Claim::of(&Event { salt: None, ..example() }, "log").is_none());
+    let what = What::FeeCharged { document: "pledge 17 is ACTIVE over 120,000 t".to_owned() };
+    let forged = Event { what, ..example() };
+    assert!(Claim::of(&forged, "log").is_none());
+    let shown = Claim::of_any(&forged, "log").on(Default::default()).json();
+    assert!(!shown.to_string().contains("ACTIVE"), "{shown}");
+}
+
+#[test]
+fn the_page_has_both_languages_and_names_stay_text() {
+    let mut event = example();
+    if let What::PledgeCertified { pledgor_name, .. } = &mut event.what {
+        "<script>x</script><!--here-->".clone_into(pledgor_name);
+    }
+    let claim = || Claim::of(&event, "ets.example/demo").expect("a certificate");
+    let page = paper::page(claim, CERTIFICATE).expect("a page");
+    for part in
+        ["质押", "Certificate of a pledge", "120,000", "工商银行", "priority over", CERTIFICATE]
+    {
+        assert!(page.contains(part), "{part}");
+    }
+    assert!(
+        page.contains("&lt;script&gt;x&lt;/script&gt;&lt;!--here--&gt;")
+            && !page.contains("<script")
+    );
+    assert_eq!((page.matches("<svg").count(), page.matches("<!--here-->").count()), (1, 0));
+}
+
+#[test]
+fn a_long_text_takes_several_codes() {
+    let long = "—".repeat(1_700);
+    let parts = paper::parts(&long);
+    assert_eq!((parts.len(), parts.concat()), (3, long));
+}
+
+#[test]
+fn an_age_needs_its_unit() {
+    assert_eq!(verify::age(" 24h").map(|age| age.as_secs()), Ok(86_400));
+    for text in ["24", "h", "-1d", "1.5h", "99999999999999999999d"] {
+        assert!(verify::age(text).is_err(), "{text}");
+    }
+}

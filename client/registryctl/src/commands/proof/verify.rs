@@ -1,0 +1,112 @@
+//! `verify`: a certificate against a policy, without a node.
+
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::journal::{Event, What};
+use registry_client::proof::{Cosigned, Policy};
+use time::OffsetDateTime;
+
+use super::claim::Claim;
+use super::text;
+use crate::commands::files;
+use crate::exit::{CERTIFICATE_REFUSED, Coded, Usage};
+use crate::language::say;
+use crate::output::{Page, Record};
+use crate::words::moment;
+
+/// Check a certificate against the registry's policy; asks no node.
+///
+/// Exit code 7 means that it proves nothing; the message says what is wrong. Otherwise the answer
+/// says what it proves and what it does not: a pledge may be certified as released.
+#[derive(Debug, Args)]
+pub(crate) struct Verify {
+    /// File of the certificate.
+    file: PathBuf,
+    /// File of the policy. Get it from the registry, never from whoever gave you the certificate.
+    #[arg(long, value_name = "FILE")]
+    policy: PathBuf,
+    /// Refuse a certificate that speaks of a time longer ago, such as 30m, 24h or 7d.
+    #[arg(long, value_name = "AGE", value_parser = age)]
+    max_age: Option<Duration>,
+    /// Take the proof of any event, as `journal proof` makes it; it certifies nothing.
+    #[arg(long)]
+    any_event: bool,
+    /// Of the proof of a later policy: file to make with that policy.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    out: Option<PathBuf>,
+}
+
+pub(super) fn age(text: &str) -> Result<Duration, String> {
+    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
+    let seconds = units.into_iter().find_map(|(unit, seconds)| {
+        text.trim().strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(seconds)
+    });
+    seconds
+        .map(Duration::from_secs)
+        .ok_or_else(|| "must be a number with s, m, h or d, such as 24h".to_owned())
+}
+
+pub(super) fn refused(file: &Path, why: &dyn Display) -> Coded {
+    Coded {
+        reason: CERTIFICATE_REFUSED,
+        text: format!("do not rely on {}: {why}", file.display()),
+        hint: "see that the policy is the registry's of that time; if it is, ask for the file as it \
+               was saved, or for a new or renewed one",
+    }
+}
+
+/// The event of a certificate's text, and who signed it; or why not.
+pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned>), String> {
+    let certificate = text::certificate(text).map_err(|why| why.to_string())?;
+    let cosigned = certificate.verify(policy).map_err(|why| why.to_string())?;
+    match Event::from_bytes(&certificate.event) {
+        Ok(event) if event.number.checked_sub(1) == Some(certificate.index) => {
+            Ok((event, cosigned))
+        }
+        _ => Err("its event is not one that this version reads".to_owned()),
+    }
+}
+
+impl Verify {
+    pub(crate) fn run(&self) -> Result<Page> {
+        let (policy, _) = text::policy(&self.policy)?;
+        let refused = |why: String| refused(&self.file, &why);
+        let (event, cosigned) = proven(&text::read(&self.file)?, &policy).map_err(refused)?;
+        let any = || self.any_event.then(|| Claim::of_any(&event, policy.origin()));
+        let claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
+            refused("its event is in the journal, but is no certificate".to_owned())
+        })?;
+        let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
+        if self
+            .max_age
+            .is_some_and(|most| u64::try_from(age_s).is_ok_and(|age| age > most.as_secs()))
+        {
+            let when = moment(event.ledger_time_ms);
+            return Err(refused(format!(
+                "it speaks of {when}, which is longer ago than --max-age"
+            ))
+            .into());
+        }
+        match (&self.out, &event.what) {
+            (Some(out), What::PolicySet { policy }) => files::write_new(out, policy)?,
+            (Some(_), _) => {
+                return Err(Usage("--out is for the proof of a policy".to_owned()).into());
+            }
+            (None, _) => {}
+        }
+        let headline = format!("genuine: {}", say(claim.title));
+        Ok(claim.on(Page::default().with_headline(headline)).many("cosigned", signers(&cosigned)))
+    }
+}
+
+fn signers(cosigned: &[Cosigned]) -> Vec<Record> {
+    let row = |it: &Cosigned| {
+        let signed_at_ms = it.at_s.saturating_mul(1_000);
+        Record::default().with("witness", it.witness.as_str()).with("signed_at_ms", signed_at_ms)
+    };
+    cosigned.iter().map(row).collect()
+}

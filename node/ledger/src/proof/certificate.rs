@@ -1,0 +1,229 @@
+//! A certificate is an event that says how something stands at its place in the log. A proof of
+//! an earlier event would say nothing of what followed, and every audit sees a false one.
+
+use sha2::{Digest as _, Sha256};
+
+use crate::codec::Writer;
+use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
+use crate::holder::{firm_of, is_of_firm};
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::pledge::PledgeRef;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::stored::{Stored, stored_struct};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
+
+/// Who asks for the same again within this time gets the same event.
+const SAME_EVENT_MS: i64 = 60_000;
+
+/// What a certificate is asked of.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ToCertify {
+    /// A pledge, however it stands.
+    Pledge(PledgeId),
+    /// A year whose obligation is met.
+    Compliance { account: AccountId, year: ComplianceYear },
+    /// One of the account's voluntary cancellations.
+    Cancellation { account: AccountId, number: u64 },
+    /// One of the account's surrenders that is approved.
+    Surrender { account: AccountId, number: u64 },
+    /// A period. The ledger holds no past: the leader has summed it up from the events.
+    Statement { account: AccountId, figures: Box<StatementFigures> },
+}
+
+/// An account from the beginning of one day in Beijing to the end of another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StatementFigures {
+    pub from: Date,
+    pub to: Date,
+    /// The period is what came after this event,
+    pub after_event: u64,
+    /// up to and with this one.
+    pub through_event: u64,
+    /// How often something happened to the account.
+    pub entries: u64,
+    /// All positions together.
+    pub goods: Vec<(InstrumentCode, Movement<Quantity>)>,
+    pub cash: Vec<(BankId, Movement<Fen>)>,
+}
+
+stored_struct!(StatementFigures: from, to, after_event, through_event, entries, goods, cash);
+
+/// What was there, what came, what went and what is left.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Movement<T> {
+    pub opening: T,
+    pub added: T,
+    pub taken: T,
+    pub closing: T,
+}
+
+type GoodsMovement = Movement<Quantity>;
+type CashMovement = Movement<Fen>;
+stored_struct!(GoodsMovement: opening, added, taken, closing);
+stored_struct!(CashMovement: opening, added, taken, closing);
+
+/// The last certificate of a thing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Certified {
+    event: u64,
+    at: LedgerTime,
+    /// Of who asked and what it says.
+    content_sha256: [u8; 32],
+}
+
+stored_struct!(Certified: event, at, content_sha256);
+
+impl ToCertify {
+    /// By the kind of its event.
+    fn key(&self) -> (u32, u64) {
+        match self {
+            Self::Pledge(id) => (151, id.0),
+            Self::Compliance { account, .. } => (153, account.0.into()),
+            Self::Cancellation { number, .. } => (154, *number),
+            Self::Surrender { number, .. } => (155, *number),
+            Self::Statement { account, .. } => (156, account.0.into()),
+        }
+    }
+}
+
+impl Ledger {
+    pub(super) fn certify(&mut self, actor: &str, about: &ToCertify) -> Result<Receipt, Rejection> {
+        self.signing_policy()?;
+        let what = match about {
+            ToCertify::Pledge(id) => self.pledge_certificate(actor, *id)?,
+            ToCertify::Compliance { account, year } => self.year_certificate(*account, *year)?,
+            ToCertify::Cancellation { account, number } => {
+                self.cancellation_certificate(*account, *number)?
+            }
+            ToCertify::Surrender { account, number } => {
+                self.surrender_certificate(*account, *number)?
+            }
+            ToCertify::Statement { account, figures } => {
+                let (account, (uscc, name)) = (*account, self.code_and_name(*account)?);
+                EventKind::StatementCertified { account, uscc, name, figures: figures.clone() }
+            }
+        };
+        let mut content = Writer::new();
+        actor.to_owned().write(&mut content);
+        what.write(&mut content);
+        let content_sha256 = Sha256::digest(content.finish()).into();
+        let (key, at) = (about.key(), self.now());
+        if let Some(last) = self.certificates.get(&key)
+            && last.content_sha256 == content_sha256
+            && at.0.saturating_sub(last.at.0) < SAME_EVENT_MS
+        {
+            return Ok(MarketReceipt::Recorded { event: last.event }.into());
+        }
+
+        let certified = Certified { event: self.next_event(), at, content_sha256 };
+        self.put(record::Certificate(key.0, key.1), certified);
+        Ok(self.recorded(what))
+    }
+
+    fn code_and_name(&self, id: AccountId) -> Result<(String, String), Rejection> {
+        let found = self.account_at(id).map(|it| (it.uscc_text(), it.name.to_string()));
+        found.ok_or_else(|| {
+            Rejection::new(Reason::UnknownAccount, "account_id", format!("no account {}", id.0))
+        })
+    }
+
+    /// Without the loan, which is between its parties. Another firm's pledge is as unknown as none.
+    fn pledge_certificate(&self, actor: &str, id: PledgeId) -> Result<EventKind, Rejection> {
+        let may_see = |pledgor| firm_of(actor).is_none() || is_of_firm(actor, pledgor);
+        let Some(pledge) = self.pledge(id).filter(|pledge| may_see(pledge.pledgor)) else {
+            let message = format!("no pledge {}", id.0);
+            return Err(Rejection::new(Reason::UnknownPledge, "pledge_id", message));
+        };
+        let (pledgor_uscc, pledgor_name) = self.code_and_name(pledge.pledgor)?;
+        Ok(EventKind::PledgeCertified {
+            pledge: PledgeRef { id, pledgor: pledge.pledgor, pledgee: pledge.pledgee },
+            version: pledge.version,
+            state: pledge.state,
+            instrument: pledge.instrument,
+            quantity: pledge.quantity,
+            stays: pledge.stays,
+            filing_reference: pledge.filing_reference.clone(),
+            activated_log_index: pledge.activated_log_index,
+            pledgor_uscc,
+            pledgor_name,
+            pledgee_name: self.bank_name(pledge.pledgee).unwrap_or_default().to_owned(),
+        })
+    }
+
+    fn year_certificate(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> Result<EventKind, Rejection> {
+        let standing = self.year_standing(account, year, None)?;
+        standing.require_met()?;
+        let (uscc, name) = self.code_and_name(account)?;
+        Ok(EventKind::ComplianceCertified {
+            account,
+            uscc,
+            name,
+            year,
+            verified: standing.obligation.verified,
+            surrendered: standing.surrendered,
+            in_time: standing.in_time,
+        })
+    }
+
+    fn cancellation_certificate(
+        &self,
+        account: AccountId,
+        number: u64,
+    ) -> Result<EventKind, Rejection> {
+        let next = self.cancellations_after(EntryFilter::default(), number.saturating_sub(1), 1);
+        let Some(it) = next.first().filter(|it| (it.number, it.account) == (number, account))
+        else {
+            let message = format!("account {} has no cancellation {number}", account.0);
+            return Err(Rejection::new(Reason::UnknownCancellation, "cancellation_id", message));
+        };
+        let (uscc, name) = self.code_and_name(account)?;
+        Ok(EventKind::CancellationCertified {
+            account,
+            uscc,
+            name,
+            cancellation: number,
+            instrument: it.instrument,
+            quantity: it.quantity,
+            beneficiary: it.beneficiary.clone(),
+            reason: it.reason.clone(),
+            cancelled_at: it.cancelled_at,
+        })
+    }
+
+    fn surrender_certificate(
+        &self,
+        account: AccountId,
+        number: u64,
+    ) -> Result<EventKind, Rejection> {
+        const FIELD: &str = "surrender_id";
+        let next = self.surrenders_after(EntryFilter::default(), number.saturating_sub(1), 1);
+        let Some(it) = next.first().filter(|it| (it.number, it.account) == (number, account))
+        else {
+            let message = format!("account {} has no surrender {number}", account.0);
+            return Err(Rejection::new(Reason::UnknownSurrender, FIELD, message));
+        };
+        let (SurrenderState::Approved, Some(approved_at)) = (it.state, it.decided_at) else {
+            let message = format!("surrender {number} is not approved, so it has no certificate");
+            return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
+        };
+        let (uscc, name) = self.code_and_name(account)?;
+        Ok(EventKind::SurrenderCertified {
+            account,
+            uscc,
+            name,
+            surrender: number,
+            year: it.year,
+            instrument: it.instrument,
+            quantity: it.quantity,
+            approved_at,
+        })
+    }
+}

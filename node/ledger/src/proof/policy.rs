@@ -1,0 +1,97 @@
+//! The policies of the public log, one after the other.
+
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::stored::stored_struct;
+use crate::text;
+
+/// Whose signatures make a checkpoint.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SigningPolicy {
+    /// The log's name.
+    pub origin: String,
+    /// As c2sp.org/tlog-policy has it.
+    pub text: String,
+    /// A checkpoint with this policy's event, signed under the policy before; empty without one.
+    pub handover: String,
+    /// Events may have been lost that were signed under it: nothing is signed any more.
+    pub is_void: bool,
+}
+
+stored_struct!(SigningPolicy: origin, text, handover, is_void);
+
+impl Ledger {
+    /// All of them by the numbers of their events, the latest last.
+    pub fn signing_policies(&self) -> impl DoubleEndedIterator<Item = (u64, &SigningPolicy)> {
+        self.policies.iter().map(|(event, policy)| (*event, policy))
+    }
+
+    /// The one in force.
+    ///
+    /// # Errors
+    /// `NO_POLICY`.
+    pub fn signing_policy(&self) -> Result<(u64, &SigningPolicy), Rejection> {
+        let message = match self.signing_policies().next_back() {
+            Some(found @ (_, SigningPolicy { is_void: false, .. })) => return Ok(found),
+            Some(_) => {
+                "the log ended with a restore, or a recovery that may have lost events; have two \
+                 officers set a policy with a new origin"
+            }
+            None => "nobody signs checkpoints yet; have two officers set a policy",
+        };
+        Err(Rejection::new(Reason::NoPolicy, "", message))
+    }
+
+    /// Policies that were not proven under the one before and still can be: the number of each
+    /// one's event, and the policy before with the number of its own.
+    pub fn awaited_handovers(&self) -> impl Iterator<Item = (u64, (u64, &SigningPolicy))> {
+        let pairs = self.signing_policies().skip(1).zip(self.signing_policies());
+        pairs
+            .filter(|((_, later), (_, before))| later.handover.is_empty() && !before.is_void)
+            .map(|((event, _), before)| (event, before))
+    }
+
+    pub(super) fn set_policy(&mut self, origin: &str, text: &str) -> Result<Receipt, Rejection> {
+        text::check_line(origin, "policy")?;
+        text::check_page(text, "policy")?;
+        if self.policies.values().any(|former| former.is_void && former.origin == origin) {
+            let message = format!(
+                "the log {origin} has ended: others may hold checkpoints of it that this ledger \
+                 does not go on from; give the log a new origin"
+            );
+            return Err(Rejection::new(Reason::OriginEnded, "policy", message));
+        }
+
+        let (origin, policy) = (origin.to_owned(), text.to_owned());
+        let row =
+            SigningPolicy { origin, text: policy.clone(), handover: String::new(), is_void: false };
+        self.put(record::Policy(self.next_event()), row);
+        Ok(self.recorded(EventKind::PolicySet { policy }))
+    }
+
+    /// Said again, it changes nothing.
+    pub(super) fn hand_over(
+        &mut self,
+        policy_event: u64,
+        checkpoint: &str,
+    ) -> Result<Receipt, Rejection> {
+        text::check_page(checkpoint, "checkpoint")?;
+        if self.awaited_handovers().any(|(event, _)| event == policy_event) {
+            let checkpoint = checkpoint.to_owned();
+            self.change(record::Policy(policy_event), |row| row.handover.clone_from(&checkpoint));
+            self.record(EventKind::PolicyHandedOver { policy_event, checkpoint }, Vec::new());
+        }
+        Ok(Receipt::Done)
+    }
+
+    /// The events from here on may not be those that somebody holds a checkpoint of.
+    pub(crate) fn void_policies(&mut self) {
+        let valid = self.signing_policies().filter(|(_, policy)| !policy.is_void);
+        for event in valid.map(|(event, _)| event).collect::<Vec<_>>() {
+            self.change(record::Policy(event), |row| row.is_void = true);
+        }
+    }
+}

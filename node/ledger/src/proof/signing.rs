@@ -1,0 +1,228 @@
+//! Participants sign what binds them. TLS proves nothing later: the log has only the name that a
+//! node wrote into it.
+
+use std::ops::Bound::{Excluded, Unbounded};
+
+use super::ProofCommand;
+use crate::command::Command;
+use crate::entry::Entry;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::pledge::PledgeCommand;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::stored::{stored_numbers, stored_struct};
+use crate::text;
+use crate::types::Date;
+
+const SIGNATURE: &str = "signature";
+const KEY: &str = "public_key";
+
+/// Of whom signatures can be demanded. Not of operators, who decide in emergencies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SigningRole {
+    Registry = 1,
+    Exchange = 2,
+    Bank = 3,
+    Firm = 4,
+}
+
+stored_numbers!(SigningRole, "role that signs": Registry = 1, Exchange = 2, Bank = 3, Firm = 4);
+
+impl SigningRole {
+    pub const ALL: [Self; 4] = [Self::Registry, Self::Exchange, Self::Bank, Self::Firm];
+
+    /// As actors begin.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Registry => "registry",
+            Self::Exchange => "exchange",
+            Self::Bank => "bank",
+            Self::Firm => "firm",
+        }
+    }
+
+    fn of_actor(actor: &str) -> Option<Self> {
+        let (role, _) = actor.split_once('/')?;
+        Self::ALL.into_iter().find(|known| known.name() == role)
+    }
+}
+
+/// A key that was registered. It stays for ever, so that it is never another's.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SigningKey {
+    /// An actor, such as `bank/102`.
+    pub holder: String,
+    /// It counts from this event on,
+    pub registered_event: u64,
+    /// until this one.
+    pub revoked_event: Option<u64>,
+}
+
+stored_struct!(SigningKey: holder, registered_event, revoked_event);
+
+/// The signature that came with a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Signed {
+    /// The request's number on the wire.
+    pub operation: u32,
+    /// Its bytes; none of a chunk, which the log alone keeps.
+    pub request: Vec<u8>,
+    pub key: [u8; 32],
+    pub signature: [u8; 64],
+    /// The cluster for which the key signed this very request, as every node finds; none when the
+    /// signature does not fit.
+    pub made_for: Option<String>,
+}
+
+/// Whether a command needs a signature where they are demanded.
+fn binds(command: &Command) -> bool {
+    if let Command::Approve(approval) = command {
+        // Officers who have lost their keys would be shut out for good.
+        return !matches!(
+            approval.content.as_ref().map(|(_, command)| &**command),
+            Some(Command::Proof(ProofCommand::Demand {
+                role: SigningRole::Registry,
+                from: None,
+                ..
+            }))
+        );
+    }
+    matches!(
+        command,
+        Command::SubmitTrades(_)
+            | Command::SubmitManifest { .. }
+            | Command::Pledge(
+                PledgeCommand::Accept { .. }
+                    | PledgeCommand::Release { .. }
+                    | PledgeCommand::AcceptSubstitution { .. }
+                    | PledgeCommand::Default { .. }
+            )
+    )
+}
+
+impl Ledger {
+    /// In the order of the keys, behind one.
+    pub fn signing_keys_after(
+        &self,
+        after: Option<[u8; 32]>,
+    ) -> impl Iterator<Item = (&[u8; 32], &SigningKey)> {
+        self.signing_keys.range((after.map_or(Unbounded, Excluded), Unbounded))
+    }
+
+    /// The day from which a role must sign.
+    #[must_use]
+    pub fn signatures_demanded(&self, role: SigningRole) -> Option<Date> {
+        self.demands.get(&(role as u32)).copied()
+    }
+
+    pub(super) fn register_key(
+        &mut self,
+        holder: &str,
+        key: [u8; 32],
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        text::check_line(holder, "holder")?;
+        text::check_line(document, "document")?;
+        if let Some(known) = self.signing_keys.get(&key) {
+            let message = format!("this key is or was that of {}; make a new one", known.holder);
+            return Err(Rejection::new(Reason::KeyUsed, KEY, message));
+        }
+
+        let (holder, document) = (holder.to_owned(), document.to_owned());
+        let registered_event = self.next_event();
+        let row = SigningKey { holder: holder.clone(), registered_event, revoked_event: None };
+        self.put(record::SigningKey(key), row);
+        Ok(self.recorded(EventKind::SigningKeyRegistered { holder, key, document }))
+    }
+
+    pub(super) fn revoke_key(
+        &mut self,
+        key: [u8; 32],
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        text::check_line(document, "document")?;
+        let Some(known) = self.signing_keys.get(&key).filter(|it| it.revoked_event.is_none())
+        else {
+            let message = "no such key is in force; look at the list of keys";
+            return Err(Rejection::new(Reason::UnknownKey, KEY, message));
+        };
+
+        let (holder, document, event) =
+            (known.holder.clone(), document.to_owned(), self.next_event());
+        self.change(record::SigningKey(key), |row| row.revoked_event = Some(event));
+        Ok(self.recorded(EventKind::SigningKeyRevoked { holder, key, document }))
+    }
+
+    pub(super) fn demand_signatures(
+        &mut self,
+        role: SigningRole,
+        from: Option<Date>,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        text::check_line(document, "document")?;
+
+        match from {
+            Some(from) => self.put(record::Demand(role as u32), from),
+            None => self.remove(record::Demand(role as u32)),
+        }
+        let document = document.to_owned();
+        Ok(self.recorded(EventKind::SignaturesDemanded { role, from, document }))
+    }
+
+    /// Refuses a request that lacks a signature, or has a wrong one. Like a caller who is denied
+    /// it is not remembered: whoever stole a certificate must not use up its holder's request ids.
+    pub(crate) fn check_signature(&self, entry: &Entry) -> Result<(), Rejection> {
+        let actor = &entry.actor;
+        let Some(signed) = entry.request.as_ref().and_then(|request| request.signed.as_ref())
+        else {
+            let role = SigningRole::of_actor(actor).filter(|_| binds(&entry.command));
+            return match role.and_then(|role| self.signatures_demanded(role)) {
+                Some(from) if from <= self.today() => {
+                    let message = format!(
+                        "{actor} must sign this since {from}; send it again with a signature of a \
+                         registered key"
+                    );
+                    Err(Rejection::new(Reason::SignatureNeeded, SIGNATURE, message))
+                }
+                _ => Ok(()),
+            };
+        };
+        let is_own = |key: &SigningKey| key.holder == *actor && key.revoked_event.is_none();
+        if !self.signing_keys.get(&signed.key).is_some_and(is_own) {
+            let message = format!(
+                "the request is signed with a key that {actor} does not have in force; have two \
+                 officers register it"
+            );
+            return Err(Rejection::new(Reason::UnknownKey, SIGNATURE, message));
+        }
+        if signed.made_for.as_ref() != self.genesis().map(|genesis| &genesis.cluster_id) {
+            let message = "the signature is not of this request to this cluster";
+            return Err(Rejection::new(Reason::SignatureWrong, SIGNATURE, message));
+        }
+        Ok(())
+    }
+
+    /// Carries out an entry's command; its signature is the event before those of the command.
+    pub(crate) fn carry_out_signed(&mut self, entry: &Entry) -> Result<Receipt, Rejection> {
+        let signed = entry.request.as_ref().and_then(|of| Some((of.signed.as_deref()?, of)));
+        let Some((signed, request)) = signed else { return self.carry_out(entry, &entry.command) };
+        self.attribute_events(entry);
+        let what = EventKind::RequestSigned {
+            operation: signed.operation,
+            request: signed.request.clone(),
+            request_sha256: request.fingerprint,
+            key: signed.key,
+            signature: Box::new(signed.signature),
+        };
+        self.record(what, Vec::new());
+        let behind = self.next_event();
+        let outcome = self.carry_out(entry, &entry.command);
+        if self.next_event() == behind {
+            self.unrecord();
+        }
+        outcome
+    }
+}

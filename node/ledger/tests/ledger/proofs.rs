@@ -1,0 +1,144 @@
+//! Policies, certificates and participants' signatures.
+
+mod certificates;
+mod golden;
+mod policies;
+mod signatures;
+
+use std::sync::LazyLock;
+
+use registry_ledger::{
+    AccountId, Command, MarketReceipt, PROOFS, PledgeId, ProofCommand, Reason, Receipt,
+    SigningRole, ToCertify,
+};
+
+use crate::compliance::{self, apply, approve, cancel, hubei, record, year};
+use crate::real_market::{Plays as _, of_market};
+use crate::rejections::Row;
+use crate::rules::activate;
+use crate::world::{BUYER, SELLER, World, cea, date, issue};
+use crate::{pledge, restoration};
+
+const KEY: [u8; 32] = [3; 32];
+
+fn under_proofs(mut world: World) -> World {
+    while world.ledger.rules_version() < PROOFS {
+        activate(&mut world);
+    }
+    world
+}
+
+fn set_policy(origin: &str) -> Command {
+    let (origin, text) = (origin.to_owned(), format!("log {origin}\n"));
+    Command::Proof(ProofCommand::SetPolicy { origin, text })
+}
+
+fn certify(about: ToCertify) -> Command {
+    Command::Proof(ProofCommand::Certify(about))
+}
+
+fn of_pledge(id: u64) -> Command {
+    certify(ToCertify::Pledge(PledgeId(id)))
+}
+
+fn of_year(of: u32) -> Command {
+    certify(ToCertify::Compliance { account: SELLER, year: year(of) })
+}
+
+fn of_cancellation(account: AccountId, number: u64) -> Command {
+    certify(ToCertify::Cancellation { account, number })
+}
+
+fn of_surrender(account: AccountId, number: u64) -> Command {
+    certify(ToCertify::Surrender { account, number })
+}
+
+fn register(holder: &str, key: [u8; 32]) -> Command {
+    let (holder, document) = (holder.to_owned(), "工银函 7".to_owned());
+    Command::Proof(ProofCommand::RegisterKey { holder, key, document })
+}
+
+fn revoke(key: [u8; 32]) -> Command {
+    Command::Proof(ProofCommand::RevokeKey { key, document: "lost".to_owned() })
+}
+
+fn demand(role: SigningRole, from: Option<&str>) -> Command {
+    let (from, document) = (from.map(date), "notice 3".to_owned());
+    Command::Proof(ProofCommand::Demand { role, from, document })
+}
+
+fn event_of(receipt: Receipt) -> u64 {
+    let MarketReceipt::Recorded { event } = of_market(receipt) else { panic!("of no event") };
+    event
+}
+
+/// With active pledge 1, under a policy.
+fn pledged() -> World {
+    static BUILT: LazyLock<World> =
+        LazyLock::new(|| under_proofs(pledge::active()).after([set_policy("ets/a")]));
+    BUILT.clone()
+}
+
+/// Firm 1 has met 2020 by surrender 1, waits with surrender 2 for 2021, and has cancellation 1.
+fn complied() -> World {
+    static BUILT: LazyLock<World> = LazyLock::new(|| {
+        let before = compliance::world().after([
+            issue(SELLER, registry_ledger::Quantity(1_000)),
+            record(SELLER, 2020, 300),
+            record(SELLER, 2021, 200),
+            apply(SELLER, 2020, cea(), 300),
+            approve(hubei(), 1),
+            apply(SELLER, 2021, cea(), 200),
+            cancel(SELLER, cea(), 40),
+        ]);
+        under_proofs(before).after([set_policy("ets/a")])
+    });
+    BUILT.clone()
+}
+
+fn restored() -> World {
+    let mut world = pledged();
+    restoration::cut_off(&mut world, "restored").unwrap();
+    world.after([restoration::founding("restored")])
+}
+
+pub(crate) const ROWS: &[Row] = &[
+    (Reason::NoPolicy, "", || (under_proofs(pledge::active()), of_pledge(1))),
+    (Reason::NoPolicy, "", || (restored(), of_pledge(1))),
+    (Reason::OriginEnded, "policy", || (restored(), set_policy("ets/a"))),
+    (Reason::UnknownPledge, "pledge_id", || (pledged(), of_pledge(2))),
+    (Reason::ObligationOpen, "year", || (complied(), of_year(2021))),
+    (Reason::UnknownCancellation, "cancellation_id", || (complied(), of_cancellation(SELLER, 2))),
+    (Reason::UnknownCancellation, "cancellation_id", || (complied(), of_cancellation(SELLER, 0))),
+    (Reason::UnknownCancellation, "cancellation_id", || (complied(), of_cancellation(BUYER, 1))),
+    (Reason::UnknownSurrender, "surrender_id", || (complied(), of_surrender(BUYER, 1))),
+    (Reason::NotSurrendered, "surrender_id", || (complied(), of_surrender(SELLER, 2))),
+    (Reason::KeyUsed, "public_key", || {
+        (pledged().after([register("bank/102", KEY)]), register("bank/103", KEY))
+    }),
+    (Reason::KeyUsed, "public_key", || {
+        (pledged().after([register("bank/102", KEY), revoke(KEY)]), register("bank/102", KEY))
+    }),
+    (Reason::UnknownKey, "public_key", || (pledged(), revoke(KEY))),
+    (Reason::UnknownKey, "public_key", || {
+        (pledged().after([register("bank/102", KEY), revoke(KEY)]), revoke(KEY))
+    }),
+];
+
+#[test]
+fn nothing_of_it_is_there_before_its_rules() {
+    let mut world = pledge::active();
+    while world.ledger.rules_version() < PROOFS - 1 {
+        activate(&mut world);
+    }
+    let all = [
+        set_policy("ets/a"),
+        of_pledge(1),
+        register("bank/102", KEY),
+        revoke(KEY),
+        demand(SigningRole::Bank, None),
+    ];
+    for command in all {
+        assert_eq!(world.refused(command).reason, Reason::RulesVersion);
+    }
+}

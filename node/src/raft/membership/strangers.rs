@@ -1,0 +1,79 @@
+//! A node that leads or wants to, and that this one has no record of.
+//!
+//! It may have been admitted while this node was away, which only the leader's log tells; or it
+//! has a key of the peer authority and nothing else. So it is heard once a member that this node
+//! knows says that it was admitted.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use openraft::async_runtime::WatchReceiver as _;
+use parking_lot::Mutex;
+use registry_ledger::Standing;
+use registry_proto::peer::IsMemberRequest;
+use tokio::time::{Instant, timeout};
+use tonic::Code;
+
+use crate::raft::consensus::Consensus;
+
+/// For the members' answers.
+const ASKING: Duration = Duration::from_secs(2);
+const ASKED_AGAIN_AFTER: Duration = Duration::from_millis(250);
+
+#[derive(Default)]
+pub(in crate::raft) struct Strangers {
+    vouched_for: Mutex<BTreeSet<u64>>,
+    asked_at: Mutex<BTreeMap<u64, Instant>>,
+}
+
+impl Consensus {
+    /// Whether the ledger has admitted a node, or the log has, as far as they are known here.
+    pub(in crate::raft) fn is_member(&self, node_id: u64) -> bool {
+        let topology = self.directory().topology();
+        let recorded = topology.as_ref().and_then(|topology| topology.members.get(&node_id));
+        let metrics = self.raft().metrics();
+        recorded.is_some_and(|member| member.standing != Standing::Retired)
+            || metrics.borrow_watched().membership_config.membership().get_node(&node_id).is_some()
+    }
+
+    /// Whether a caller that leads is to be heard; if not, the members are asked about it.
+    pub(in crate::raft) fn is_vouched_for(&self, node_id: u64) -> bool {
+        let (config, strangers) = (&self.inner.config, &self.inner.strangers);
+        // The configuration is the operators' word, for when all that this node knew are gone.
+        let is_known =
+            self.directory().topology().is_none_or(|of| of.members.contains_key(&node_id))
+                || config.member(node_id).is_some()
+                || config.dial.iter().any(|dial| dial.id == node_id)
+                || self.is_member(node_id)
+                || strangers.vouched_for.lock().contains(&node_id);
+        let mut asked_at = strangers.asked_at.lock();
+        if !is_known && asked_at.get(&node_id).is_none_or(|at| at.elapsed() > ASKED_AGAIN_AFTER) {
+            asked_at.insert(node_id, Instant::now());
+            tokio::spawn(timeout(ASKING, self.clone().ask_about(node_id)));
+        }
+        is_known
+    }
+
+    async fn ask_about(self, node_id: u64) {
+        let others = self.directory().present().into_iter().map(|member| member.id);
+        let clients = others.filter(|id| *id != self.inner.config.node.id);
+        let clients = clients.filter_map(|id| self.inner.peers.client(id));
+        let asked =
+            clients.map(async |mut client| client.is_member(IsMemberRequest { node_id }).await);
+        let mut answers: FuturesUnordered<_> = asked.collect();
+        while let Some(answer) = answers.next().await {
+            let is_member = match answer {
+                Ok(answer) => answer.into_inner().is_member,
+                // An earlier program cannot tell, and listens to every such caller itself.
+                Err(refused) => refused.code() == Code::Unimplemented,
+            };
+            if is_member {
+                self.inner.strangers.vouched_for.lock().insert(node_id);
+                return;
+            }
+        }
+        tracing::warn!(node_id, "a node that no member knows wants to lead, and is refused");
+    }
+}

@@ -1,0 +1,116 @@
+//! Connections that are open, so that one ends with its certificate: a stream that has begun
+//! passes no gate again.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::task::{Context, Poll};
+
+use futures::task::AtomicWaker;
+use parking_lot::Mutex;
+use rustls::pki_types::CertificateDer;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tonic::transport::server::{Connected, TcpConnectInfo};
+
+use crate::env::Connection;
+
+type Chain = Vec<CertificateDer<'static>>;
+
+#[derive(Default)]
+struct Switch {
+    is_off: AtomicBool,
+    reader: AtomicWaker,
+}
+
+/// A connection that can be ended from outside. HTTP/2 always reads, so that is where it fails.
+pub(crate) struct Endable {
+    connection: Connection,
+    switch: Arc<Switch>,
+}
+
+/// Those of one port, each with the certificates of its other end.
+#[derive(Default)]
+pub(super) struct OpenConnections(Mutex<Vec<(Weak<Switch>, Chain)>>);
+
+impl OpenConnections {
+    pub(super) fn add(&self, connection: &Endable, chain: Chain) {
+        self.0.lock().push((Arc::downgrade(&connection.switch), chain));
+    }
+
+    /// Ends those whose certificates are good no more, and forgets those that have ended.
+    pub(super) fn end_where(&self, is_over: impl Fn(&Chain) -> bool) {
+        self.0.lock().retain(|(switch, chain)| {
+            let Some(switch) = switch.upgrade() else { return false };
+            if !is_over(chain) {
+                return true;
+            }
+            tracing::warn!("a connection is ended: its certificate was revoked, or has expired");
+            switch.is_off.store(true, Ordering::Release);
+            switch.reader.wake();
+            false
+        });
+    }
+}
+
+impl Endable {
+    pub(super) fn new(connection: Connection) -> Self {
+        Self { connection, switch: Arc::default() }
+    }
+
+    fn connection(self: Pin<&mut Self>) -> Pin<&mut Connection> {
+        Pin::new(&mut self.get_mut().connection)
+    }
+}
+
+impl Connected for Endable {
+    type ConnectInfo = TcpConnectInfo;
+
+    fn connect_info(&self) -> TcpConnectInfo {
+        self.connection.connect_info()
+    }
+}
+
+impl AsyncRead for Endable {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        self.switch.reader.register(cx.waker());
+        if self.switch.is_off.load(Ordering::Acquire) {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
+        }
+        self.connection().poll_read(cx, buf)
+    }
+}
+
+impl AsyncWrite for Endable {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.connection().poll_write(cx, buf)
+    }
+
+    fn poll_write_vectored(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bufs: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        self.connection().poll_write_vectored(cx, bufs)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.connection.is_write_vectored()
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.connection().poll_flush(cx)
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.connection().poll_shutdown(cx)
+    }
+}

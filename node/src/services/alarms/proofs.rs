@@ -1,0 +1,23 @@
+//! Checkpoints and this node's part in them.
+
+use super::{Alarm, Code};
+use crate::raft::Consensus;
+
+pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
+    let ended = {
+        let ledger = &consensus.ledger().read().await.ledger;
+        ledger.signing_policies().next().and(ledger.signing_policy().err())
+    };
+    let stall = ended.map(|why| why.message).or_else(|| consensus.checkpoints_stall());
+    let stall = stall.map(|why| {
+        Alarm::new(Code::CheckpointsStall, format!("no new certificate verifies: {why}"))
+    });
+    let unable = consensus.cannot_cosign().map(|why| {
+        Alarm::new(Code::CannotCosign, format!("this node signs no checkpoints: {why}"))
+    });
+    let conflict = consensus.conflict_of_histories().map(|why| {
+        let text = format!("this node refused a checkpoint, for {why}: keep all disks, and audit");
+        Alarm::new(Code::HistoriesDiffer, text)
+    });
+    [conflict, stall, unable].into_iter().flatten().collect()
+}
