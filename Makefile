@@ -7,7 +7,7 @@ CARGO := . $(REGISTRY_CACHE)/build.env && cargo
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo demo-stop drill test test-rules test-console console-vendor examples chaos simulate traces planted upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-install lint fmt fmt-check deny clean
+.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-install lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
@@ -33,6 +33,12 @@ test: setup ## Runs every test in Rust, or those chosen as "cargo test" does (AR
 
 test-rules: ## Runs the ledger's tests alone, compiled for a quick answer while a rule is being changed (ARGS=surrender)
 	@cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
+
+test-proofs: setup ## Has Go's packages for transparency logs verify the example, and follow and cosign real nodes
+	@.ci/setup-go
+	@cd chaos-tests/outsider && export GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOCACHE=$(REGISTRY_CACHE)/go && \
+		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(BIN)/outsider
+	@OUTSIDER=$(BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored"
 
 test-console: build ## Tests the console in Chromium on six nodes; pictures of every page: target/console/pictures
 	@.ci/setup-console

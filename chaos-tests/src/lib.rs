@@ -27,6 +27,7 @@ pub mod model;
 pub mod persons;
 pub mod pledging;
 pub mod probe;
+pub mod proving;
 pub mod sample_day;
 pub mod scratch;
 pub mod wait;

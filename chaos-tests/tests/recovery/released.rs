@@ -7,10 +7,16 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout};
+use registry_chaos_tests::proving::set_policy;
 use registry_chaos_tests::scratch;
 use registry_client::backup::{verify_folder, verify_join};
 use registry_client::journal::{Checkpoint, audit_node};
-use registry_client::proto::{Consistency, VerifyPledgeRequest};
+use registry_client::proof::{Certificate, ProofClient};
+use registry_client::proto::controlled_command::Command as Controlled;
+use registry_client::proto::{
+    CertifyPledgeRequest, Consistency, GetCheckpointRequest, GetProofRequest, GetTileRequest,
+    RulesActivation, VerifyPledgeRequest,
+};
 use registry_client::signed::PeerAuthority;
 use serde::Deserialize;
 
@@ -62,8 +68,35 @@ async fn the_data_of_a_release_opens_and_adds_up() -> anyhow::Result<()> {
     }
     let cluster = Cluster::start(plan, Duration::ZERO).await?;
     cluster.leader().await?;
-    let audited = adds_up(&cluster, &expected).await;
-    cluster.with_logs(audited)
+    cluster.with_logs(adds_up(&cluster, &expected).await)?;
+    cluster.with_logs(is_proven(&cluster, &expected).await)
+}
+
+/// Its events are in the tree that is signed today, and are not published, for they have no salt.
+async fn is_proven(cluster: &Cluster, expected: &Expected) -> anyhow::Result<()> {
+    let officers = cluster.officers()?;
+    for rules_version in cluster.leader().await?.topology.context("a record")?.rules_version + 1
+        ..=registry_ledger::PROOFS
+    {
+        let activation = RulesActivation { rules_version, document: "decision 7".to_owned() };
+        officers.carry_out("", Controlled::RulesActivation(activation)).await?;
+    }
+    let policy = set_policy(cluster, "ets.example/released").await?;
+    let proofs = |user| cluster.connect_as(user).map(ProofClient::new);
+    let (officer, bank) = (proofs("registry-officer-1")?, proofs("bank-102")?);
+    let asked = CertifyPledgeRequest { pledge_id: 1, ..Default::default() };
+    let pledge = bank.prove(bank.certify_pledge(asked).await?).await?;
+    pledge.certificate.parse::<Certificate>()?.verify(&policy)?;
+    let asked = GetProofRequest { event: 7, ..Default::default() };
+    let old: Certificate = officer.get_proof(asked).await?.certificate.parse()?;
+    old.verify(&policy)?;
+
+    let tried = GetProofRequest { event: 7, canonical: old.event.into() };
+    assert!(bank.get_proof(tried).await.is_err(), "a right guess was confirmed");
+    let leaves = GetTileRequest { level: 0, index: 0, width: 8 };
+    assert!(proofs("operator-1")?.get_tile(leaves).await.is_err());
+    assert_eq!(officer.get_checkpoint(GetCheckpointRequest {}).await?.first_public_leaf, 256);
+    adds_up(cluster, expected).await
 }
 
 #[tokio::test(flavor = "multi_thread")]

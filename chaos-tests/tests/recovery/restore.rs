@@ -12,8 +12,11 @@ use registry_chaos_tests::books::Books;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, HeldState, Layout};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, bank_of, open_day};
+use registry_chaos_tests::proving::set_policy;
 use registry_chaos_tests::scratch;
 use registry_client::backup::{BackupClient, FollowOptions, follow};
+use registry_client::proof::ProofClient;
+use registry_client::proto::GetCheckpointRequest;
 use registry_client::proto::{
     BackupManifest, Consistency, DepositReply, DepositRequest, SignedDocument,
 };
@@ -25,6 +28,7 @@ const RTT: Duration = Duration::from_millis(2);
 const DEADLINE: Duration = Duration::from_secs(60);
 const CHUNK_TRADES: usize = 400;
 const OPERATOR: &str = "operator-1";
+const ORIGIN: &str = "ets.example/source";
 const NEW_CLUSTER: &str = "carbon-registry-restored";
 /// The node that the registry is restored to, and its city.
 const FIRST: u64 = 11;
@@ -71,6 +75,7 @@ impl Source {
         let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
         let officers = cluster.officers()?;
         let market = Market::set_up(&officers, 20, 10_000_000, 1_000_000_000_000).await?;
+        set_policy(&cluster, ORIGIN).await?;
         cluster.registry()?.open_day(open_day(DATE)).await?;
 
         let (out, ca) = (kept.join("b1").display().to_string(), peer_ca(&cluster));
@@ -295,6 +300,12 @@ async fn a_registry_is_restored_to_a_position_as_another_cluster() -> anyhow::Re
     assert_eq!(again.balance, source.answer.balance);
     it_says_what_it_is(&source, &cluster, &restored).await?;
     nobody_takes_one_for_the_other(&source, &mut cluster).await?;
+    // Others may hold checkpoints of the source from behind the position.
+    let ended = set_policy(&cluster, ORIGIN).await.expect_err("the source's origin");
+    assert!(ended.to_string().contains("ORIGIN_ENDED"), "{ended}");
+    let policy = set_policy(&cluster, "ets.example/restored").await?;
+    let proofs = ProofClient::new(cluster.connect_as(OPERATOR)?);
+    policy.check(&proofs.get_checkpoint(GetCheckpointRequest {}).await?.checkpoint.parse()?)?;
 
     // It is a registry: it goes on, also without the node that it was restored to.
     cluster.registry()?.deposit(deposit("behind")).await?;
