@@ -14,6 +14,7 @@ mod measure;
 mod national;
 mod persons;
 mod plot;
+mod proofs;
 mod report;
 mod single;
 mod size;
@@ -51,12 +52,16 @@ const SNAPSHOT: &str = "snapshot";
 const YEAR: &str = "year";
 /// An audit of single events; only when it is named.
 const AUDIT: &str = "audit";
+/// What signatures and certificates cost; only when it is named, or in small.
+const PROOFS: &str = "proofs";
+/// A bank that floods the nodes; likewise.
+const FLOOD: &str = "flood";
 
 /// Measures the cluster and writes target/bench/report.json and load.svg.
 #[derive(Parser)]
 #[command(version)]
 struct Args {
-    /// What to run, by name; all but the national day, persons, snapshot, year and audit when not given.
+    /// What to run, by name; all but the national day, persons, snapshot, year, audit, proofs and flood when not given.
     #[arg(long, value_delimiter = ',')]
     cases: Vec<String>,
     /// Trades of each case that sends chunks.
@@ -92,6 +97,7 @@ struct Plan {
     snapshot: bool,
     year: bool,
     audit: bool,
+    proofs: Vec<&'static str>,
 }
 
 // One thread: the nodes need the processors, and nothing here runs for long.
@@ -123,7 +129,18 @@ impl Plan {
         let known: Vec<&str> = CASES
             .iter()
             .map(|case| case.name)
-            .chain([VERIFY, SWEEP, GROWTH, NATIONAL_DAY, PERSONS, SNAPSHOT, YEAR, AUDIT])
+            .chain([
+                VERIFY,
+                SWEEP,
+                GROWTH,
+                NATIONAL_DAY,
+                PERSONS,
+                SNAPSHOT,
+                YEAR,
+                AUDIT,
+                PROOFS,
+                FLOOD,
+            ])
             .collect();
         for name in &args.cases {
             let found = known.contains(&name.as_str());
@@ -138,7 +155,9 @@ impl Plan {
         let (verify, sweep) = (all || chosen(VERIFY), all || chosen(SWEEP));
         let (persons, snapshot) = (chosen(PERSONS), chosen(SNAPSHOT));
         let (year, audit) = (chosen(YEAR), chosen(AUDIT));
-        Ok(Self { size, cases, verify, sweep, day, persons, snapshot, year, audit })
+        let proofs =
+            [PROOFS, FLOOD].into_iter().filter(|it| chosen(it) || (all && args.quick)).collect();
+        Ok(Self { size, cases, verify, sweep, day, persons, snapshot, year, audit, proofs })
     }
 }
 
@@ -199,6 +218,11 @@ async fn run(plan: &Plan, out: &Path) -> anyhow::Result<()> {
         say(&format!("{AUDIT} ..."))?;
         let measured = Box::pin(audit::run(out, size.smoke)).await;
         report.audit = Some(measured.with_context(|| format!("case {AUDIT}"))?);
+        report.write(&path)?;
+    }
+    if !plan.proofs.is_empty() {
+        say(&format!("{PROOFS} ..."))?;
+        report.proofs = Box::pin(proofs::run(out, size, &plan.proofs)).await.context(PROOFS)?;
         report.write(&path)?;
     }
     report.print()?;

@@ -12,6 +12,7 @@ use crate::audit::Audited;
 use crate::cases::Measured;
 use crate::national::{Growth, National};
 use crate::persons::Persons;
+use crate::proofs;
 use crate::snapshot::Snapshots;
 use crate::sweep::{self, Kind, Point};
 use crate::verify::Verified;
@@ -38,6 +39,8 @@ pub(crate) struct Report {
     pub(crate) snapshots: Option<Snapshots>,
     pub(crate) year: Option<Year>,
     pub(crate) audit: Option<Audited>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) proofs: Vec<proofs::Figure>,
 }
 
 impl Report {
@@ -94,6 +97,9 @@ impl Report {
         }
         if let Some(measured) = &self.audit {
             say(&format!("\n{}", measured.in_words()))?;
+        }
+        if !self.proofs.is_empty() {
+            say(&format!("\n{}", proofs::in_words(&self.proofs)))?;
         }
         let cases = self.cases.iter().map(|case| (case.name.as_str(), case.others_percent));
         let day = self.national.iter().map(|day| ("the national day", day.others_percent));

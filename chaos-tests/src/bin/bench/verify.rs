@@ -81,7 +81,7 @@ pub(crate) async fn run(out: &Path, size: &Size) -> anyhow::Result<Vec<Verified>
 }
 
 /// So many recognised pledges of one firm to one bank, numbered from 1.
-async fn pledges(bed: &Bed, size: &Size) -> anyhow::Result<u64> {
+pub(crate) async fn pledges(bed: &Bed, size: &Size) -> anyhow::Result<u64> {
     let officers = bed.officers()?;
     let market = Market::take_over(&officers, size.firms, TONNES_EACH, CASH_FEN_EACH).await?;
     let date = recent_trading_days(1)?.remove(0);
