@@ -54,6 +54,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: REGISTRY__NODE__CITY
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['city']" } }
+            - { name: REGISTRY__TLS__CLIENT_CA, value: /etc/registry/authorities/client-ca.pem }
+            - { name: REGISTRY__TLS__PEER_CA, value: /etc/registry/authorities/peer-ca.pem }
           ports:
             - { name: client, containerPort: 7100 }
             - { name: peer, containerPort: 7200 }
@@ -83,12 +85,14 @@ spec:
             - { name: configuration, mountPath: /etc/registry/registry.toml, subPath: registry.toml }
             - { name: places, mountPath: /etc/registry/places }
             # A node sees its own keys only. It takes renewed ones when it is restarted.
-            - { name: tls, mountPath: /etc/registry/tls/client-ca.pem, subPath: client-ca.pem }
             - { name: tls, mountPath: /etc/registry/tls/client.pem, subPathExpr: $(POD).client.pem }
             - { name: tls, mountPath: /etc/registry/tls/client.key, subPathExpr: $(POD).client.key }
-            - { name: tls, mountPath: /etc/registry/tls/peer-ca.pem, subPath: peer-ca.pem }
             - { name: tls, mountPath: /etc/registry/tls/peer.pem, subPathExpr: $(POD).peer.pem }
             - { name: tls, mountPath: /etc/registry/tls/peer.key, subPathExpr: $(POD).peer.key }
+            - { name: tls, mountPath: /etc/registry/tls/cosigner.key, subPathExpr: $(POD).cosigner.key }
+            - { name: tls, mountPath: /etc/registry/tls/log.key, subPath: log.key }
+            # A whole folder follows its secret, so a revocation needs no restart.
+            - { name: authorities, mountPath: /etc/registry/authorities }
       volumes:
         - name: tls
           secret: { secretName: tls, defaultMode: 0440 }
@@ -96,6 +100,15 @@ spec:
           configMap: { name: configuration }
         - name: places
           configMap: { name: places }
+        - name: authorities
+          secret:
+            secretName: tls
+            optional: true
+            items:
+              - { key: client-ca.pem, path: client-ca.pem }
+              - { key: client-ca.crl, path: client-ca.crl }
+              - { key: peer-ca.pem, path: peer-ca.pem }
+              - { key: peer-ca.crl, path: peer-ca.crl }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

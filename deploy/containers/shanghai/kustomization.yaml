@@ -12,6 +12,7 @@ patches:
     patch: |-
       - { op: replace, path: /metadata/name, value: sh }
       - { op: replace, path: /spec/template/spec/volumes/0/secret/secretName, value: shanghai-tls }
+      - { op: replace, path: /spec/template/spec/volumes/3/secret/secretName, value: shanghai-tls }
   - target: { kind: Service|PodDisruptionBudget, name: peers|nodes }
     options: { allowNameChange: true }
     patch: |-

@@ -12,6 +12,7 @@ patches:
     patch: |-
       - { op: replace, path: /metadata/name, value: wh }
       - { op: replace, path: /spec/template/spec/volumes/0/secret/secretName, value: wuhan-tls }
+      - { op: replace, path: /spec/template/spec/volumes/3/secret/secretName, value: wuhan-tls }
   - target: { kind: Service|PodDisruptionBudget, name: peers|nodes }
     options: { allowNameChange: true }
     patch: |-
