@@ -26,7 +26,10 @@ impl Model {
             return refuse(Reason::RulesVersion, "rules_version");
         }
         match command {
-            ProofCommand::SetPolicy { .. } => self.proofs.has_policy = true,
+            ProofCommand::SetPolicy { text, .. } => {
+                check_text(&text.replace(['\n', '\t'], " "), 16_384, "policy")?;
+                self.proofs.has_policy = true;
+            }
             ProofCommand::HandOver { .. } => return Ok(Receipt::Done),
             ProofCommand::Certify(_) if !self.proofs.has_policy => {
                 return refuse(Reason::NoPolicy, "");
