@@ -7,7 +7,7 @@ CARGO := . $(REGISTRY_CACHE)/build.env && cargo
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-install lint fmt fmt-check deny clean
+.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-install lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
@@ -67,6 +67,11 @@ planted: setup ## Puts bugs into the nodes, one at a time, and shows that the si
 	@$(CARGO) build --locked --release --workspace --features registry-reliability/planted --bin planted
 	@$(BIN)/planted $(ARGS)
 
+planted-nodes: setup ## Puts the bugs of signing into real nodes, and shows that the nemesis finds each
+	@$(CARGO) build --locked --release --workspace --features registry-reliability/planted --bin planted --bin registry-node
+	@mv $(BIN)/registry-node $(BIN)/planted-node
+	@$(BIN)/planted --nodes $(BIN)/planted-node $(ARGS)
+
 upgrade: setup ## Upgrades a cluster under load from a released commit to this one (BASE=<commit>, MINUTES=1)
 	@released=$$(.ci/released "$(BASE)") && $(MAKE) --no-print-directory build && \
 		$(BIN)/nemesis --upgrade-from "$$released" --report target/upgrade --minutes=$(or $(MINUTES),1) $(ARGS)
@@ -76,7 +81,7 @@ fuzz: setup ## Tries all that reads bytes of others, and the rules, with searche
 
 nightly: ## What takes hours and finds what the tests do not: fuzzing, planted bugs, many seeds, faults, an upgrade, speed
 	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
-	@$(MAKE) --no-print-directory planted
+	@$(MAKE) --no-print-directory planted planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
 	@$(MAKE) --no-print-directory bench-guard bench dist test-install

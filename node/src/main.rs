@@ -94,6 +94,8 @@ fn main() -> ExitCode {
         return restore(&config, &RestoreOrder { backup, peer_ca, archive, to_position });
     }
     start_logging(&config);
+    #[cfg(feature = "planted")]
+    plant_bug();
     let mut config = config;
     if let Some(rules) = args.rules_up_to {
         tracing::warn!(rules, known = RULES_KNOWN, "a rehearsal: later rules are not applied here");
@@ -118,6 +120,15 @@ fn main() -> ExitCode {
                 _ => ExitCode::FAILURE,
             }
         }
+    }
+}
+
+#[cfg(feature = "planted")]
+fn plant_bug() {
+    use registry_ledger::planted::{Bug, VARIABLE, plant_in_process};
+    if let Some(bug) = std::env::var(VARIABLE).ok().and_then(|name| Bug::called(&name)) {
+        tracing::warn!(bug = bug.name(), "this node is wrong on purpose");
+        plant_in_process(bug);
     }
 }
 

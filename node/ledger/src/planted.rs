@@ -4,6 +4,7 @@
 //! code says so behind the same feature; those of the node are chosen here too.
 
 use std::cell::Cell;
+use std::sync::OnceLock;
 
 macro_rules! bugs {
     ($($(#[$doc:meta])+ $bug:ident = $name:literal,)+) => {
@@ -23,6 +24,12 @@ macro_rules! bugs {
                 match self {
                     $(Self::$bug => $name,)+
                 }
+            }
+
+            /// The one that people call so.
+            #[must_use]
+            pub fn called(name: &str) -> Option<Self> {
+                Self::ALL.iter().copied().find(|bug| bug.name() == name)
             }
         }
     };
@@ -121,6 +128,11 @@ bugs! {
     SignsLess = "nodes come back with less, and sign it",
 }
 
+/// Variable of the environment that names the bug of a real node.
+pub const VARIABLE: &str = "PLANTED_BUG";
+
+static OF_PROCESS: OnceLock<Bug> = OnceLock::new();
+
 thread_local! {
     static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
 }
@@ -130,8 +142,13 @@ pub fn plant(bug: Option<Bug>) {
     PLANTED.set(bug);
 }
 
+/// Puts a bug into every thread, for good.
+pub fn plant_in_process(bug: Bug) {
+    OF_PROCESS.get_or_init(|| bug);
+}
+
 /// Whether this is the bug of this thread.
 #[must_use]
 pub fn is(bug: Bug) -> bool {
-    PLANTED.get() == Some(bug)
+    PLANTED.get().or_else(|| OF_PROCESS.get().copied()) == Some(bug)
 }

@@ -4,22 +4,32 @@
 //! A seed that fails is run once more without the bug: then it must pass, or something else
 //! is wrong. Where one kind of fault is there for a bug, all seeds until then are run once
 //! more without that fault: then none may fail.
+//!
+//! With `--nodes` the bugs of signing go into real nodes under the nemesis instead.
 
 use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::Mutex;
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use anyhow::{anyhow, ensure};
+use anyhow::{anyhow, bail, ensure};
 use clap::Parser;
 use registry_chaos_tests::cluster::repository_root;
-use registry_ledger::planted::{Bug, plant};
+use registry_ledger::planted::{Bug, VARIABLE, plant};
+use registry_reliability::check::Finding;
+use registry_reliability::processes::{self, Settings};
 use registry_reliability::report::{self, Planted};
 use registry_reliability::simulation::{Ground, SEPARABLE, on_its_clock, run};
 
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
+/// Those that real nodes get too: what they sign leaves the cluster, and cannot be taken back.
+const OF_REAL_NODES: [Bug; 3] = [Bug::SignsUnseen, Bug::HistoryRewritten, Bug::SignsLess];
+/// Under the nemesis clients work at least so long.
+const REAL_NODES_WORK: Duration = Duration::from_secs(20);
 
 /// Shows that the tests find bugs, and prints what showed each: `docs/reliability.md` sums it up.
 #[derive(Debug, Parser)]
@@ -34,6 +44,10 @@ struct Args {
     /// After so many seeds a bug counts as not found.
     #[arg(long, default_value_t = 400, value_parser = clap::value_parser!(u64).range(1..))]
     seeds: u64,
+    /// Simulate nothing: let this `registry-node`, built with the feature `planted`, work under the
+    /// nemesis with each bug of signing.
+    #[arg(long, value_name = "PROGRAM")]
+    nodes: Option<PathBuf>,
     /// Put this bug, or none, into this process, and simulate the first seed.
     #[arg(long, hide = true)]
     here: Option<String>,
@@ -57,8 +71,14 @@ fn only_fault(bug: Bug) -> Option<&'static str> {
 #[expect(clippy::print_stdout, reason = "this is what it is for")]
 fn main() -> anyhow::Result<()> {
     let args = Args::parse();
+    if let Some(program) = &args.nodes {
+        return match &args.here {
+            None => in_real_nodes(program, &args),
+            Some(name) => under_the_nemesis(name, args.seed),
+        };
+    }
     if let Some(name) = &args.here {
-        let bug = Bug::ALL.iter().copied().find(|bug| bug.name() == name);
+        let bug = Bug::called(name);
         ensure!(bug.is_some() || name.is_empty(), "no such bug: {name}");
         return on_its_clock(|| {
             plant(bug);
@@ -102,6 +122,31 @@ fn main() -> anyhow::Result<()> {
         evidence.planted.sort_by_key(place);
     })?;
     ensure!(wrong.is_empty(), "{}", wrong.join("\n"));
+    Ok(())
+}
+
+/// One after the other, each in a process of its own, whose environment the nodes inherit.
+fn in_real_nodes(program: &Path, args: &Args) -> anyhow::Result<()> {
+    let names = OF_REAL_NODES.map(Bug::name);
+    let of_interest: Vec<_> = names.iter().filter(|name| name.contains(&args.only)).collect();
+    ensure!(!of_interest.is_empty(), "real nodes have no bug {:?}, but {names:?}", args.only);
+    for name in of_interest {
+        let mut process = Command::new(std::env::current_exe()?);
+        process.args(["--here", name, "--seed", &args.seed.to_string(), "--nodes"]).arg(program);
+        process.env(VARIABLE, name).env("REGISTRY_NODE_BIN", program.canonicalize()?);
+        ensure!(process.status()?.success(), "{name}: NOT FOUND in real nodes");
+    }
+    Ok(())
+}
+
+/// Only a broken promise counts: a run that fails otherwise has shown nothing.
+#[expect(clippy::print_stdout, reason = "this is what it is for")]
+fn under_the_nemesis(name: &str, seed: u64) -> anyhow::Result<()> {
+    let (folder, began) = (repository_root().join("target/planted/cluster"), Instant::now());
+    let settings = Settings { seed, lasts: REAL_NODES_WORK, folder, tells: false, upgrades: None };
+    let Err(error) = processes::run(&settings) else { bail!("nothing was found wrong") };
+    let finding = error.downcast::<Finding>()?;
+    println!("{name}: real nodes, {:.0} s: {finding}", began.elapsed().as_secs_f64());
     Ok(())
 }
 
