@@ -3,15 +3,17 @@
 //!
 //! `REGISTRY_MODEL_SEED` chooses the first seed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use registry_chaos_tests::model::{Model, Workload};
-use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay};
+use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, What};
 use registry_ledger::{
     Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, InclusiveCommand, Ledger,
     PledgeCommand, ProofCommand, Receipt, TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
+
+use crate::signing;
 
 /// Markets, and commands in each.
 const MARKETS: u64 = if cfg!(debug_assertions) { 4 } else { 40 };
@@ -61,9 +63,60 @@ struct Audited {
     model: Model,
     ledger: Ledger,
     auditor: Auditor,
+    /// Who has a key; none in a market where nobody signs.
+    signers: Option<BTreeSet<String>>,
+    /// The operations that were signed and done.
+    signed: BTreeSet<u32>,
+    /// Whether a signed deed came after its pledge had changed: before the request, and by it.
+    changed_first: [bool; 2],
 }
 
 impl Audited {
+    fn new(seed: u64) -> Self {
+        let (model, ledger, auditor) = (Model::new(), Ledger::new(), Auditor::default());
+        Self {
+            seed,
+            model,
+            ledger,
+            auditor,
+            signers: None,
+            signed: BTreeSet::new(),
+            changed_first: [false; 2],
+        }
+    }
+
+    fn play_market(&mut self) {
+        let mut workload = Workload::new(self.seed);
+        for _ in 0..COMMANDS {
+            let entry = workload.next_entry(&self.model);
+            self.play(entry);
+        }
+        assert_eq!(self.auditor.root(), self.ledger.journal().root(), "{}", replay(self.seed));
+    }
+
+    /// Who has no key gets one first. The naive model is not told of signatures.
+    fn signed(&mut self, entry: &Entry) -> Option<Entry> {
+        self.ledger.require_proofs().ok()?;
+        signing::on_the_wire(&entry.command)?;
+        let mut signers = self.signers.take()?;
+        if !signers.contains(&entry.actor) {
+            let (holder, key) = (entry.actor.clone(), signing::key_of(&entry.actor).public().0);
+            let register = ProofCommand::RegisterKey { holder, key, document: "d".to_owned() };
+            self.play(Entry { command: Command::Proof(register), ..entry.clone() });
+            signers.insert(entry.actor.clone());
+        }
+        self.signers = Some(signers);
+        let new_id = format!("signed-{}", self.auditor.event_count());
+        let mut entry = entry.clone();
+        // A default holds whatever has changed since its bank looked.
+        if let Command::Pledge(PledgeCommand::Default { version, .. }) = &mut entry.command
+            && self.seed.is_multiple_of(2)
+        {
+            *version = 1;
+        }
+        signing::signed(&entry, &self.ledger.genesis()?.cluster_id, new_id)
+    }
+
     /// As the wire would have it: nothing that needs a checker without one.
     fn play(&mut self, entry: Entry) {
         if !needs_checker(&entry.command) {
@@ -92,8 +145,12 @@ impl Audited {
     }
 
     fn apply(&mut self, entry: &Entry) -> Option<Receipt> {
+        let signed = self.signed(entry);
+        let is_of_earlier_version = matches!(signed.as_ref().unwrap_or(entry).command,
+            Command::Pledge(PledgeCommand::Default { pledge, version, .. })
+                if self.ledger.pledge(pledge).is_some_and(|now| now.version > version));
         self.model.apply(entry);
-        let outcome = self.ledger.apply(entry).outcome;
+        let outcome = self.ledger.apply(signed.as_ref().unwrap_or(entry)).outcome;
         self.model.learn_numbers(&self.ledger);
         self.ledger.seal();
         for event in self.ledger.take_events() {
@@ -101,6 +158,14 @@ impl Audited {
                 .auditor
                 .read(&event.bytes)
                 .unwrap_or_else(|e| panic!("{e}: {entry:?}{}", replay(self.seed)));
+            match read.what {
+                What::RequestSigned { operation, .. } => {
+                    self.signed.insert(operation);
+                    self.changed_first[0] |= is_of_earlier_version;
+                }
+                What::SubstitutionEnded { .. } => self.changed_first[1] |= signed.is_some(),
+                _ => {}
+            }
             let trades = read.trades_named().map(|range| self.trades(range)).unwrap_or_default();
             let taken = self.auditor.take(&event.bytes, &read, &trades);
             taken.unwrap_or_else(|finding| {
@@ -143,19 +208,30 @@ fn line(record: &TradeRecord) -> TradeLine {
     }
 }
 
+fn seeds() -> std::ops::Range<u64> {
+    let first = std::env::var("REGISTRY_MODEL_SEED").map_or(1, |seed| seed.parse().unwrap());
+    first..first + MARKETS
+}
+
+#[test]
+fn whatever_the_ledger_takes_with_a_signature_is_what_the_auditor_finds_signed() {
+    let (mut signed, mut changed_first) = (BTreeSet::new(), [false; 2]);
+    for seed in seeds() {
+        let mut audited = Audited { signers: Some(BTreeSet::new()), ..Audited::new(seed) };
+        audited.play_market();
+        signed.extend(audited.signed);
+        changed_first = [0, 1].map(|how| changed_first[how] || audited.changed_first[how]);
+    }
+    assert_eq!(Vec::from_iter(signed), [19, 20, 41, 51, 54, 56, 58], "all that can be signed");
+    assert_eq!(changed_first, [true; 2], "the markets lack a case");
+}
+
 #[test]
 fn random_markets_leave_a_journal_that_adds_up() {
-    let first = std::env::var("REGISTRY_MODEL_SEED").map_or(1, |seed| seed.parse().unwrap());
     let mut kinds = BTreeMap::<&str, u64>::new();
-    for seed in first..first + MARKETS {
-        let mut workload = Workload::new(seed);
-        let (model, ledger) = (Model::new(), Ledger::new());
-        let mut audited = Audited { seed, model, ledger, auditor: Auditor::default() };
-        for _ in 0..COMMANDS {
-            let entry = workload.next_entry(&audited.model);
-            audited.play(entry);
-        }
-        assert_eq!(audited.auditor.root(), audited.ledger.journal().root(), "seed {seed}");
+    for seed in seeds() {
+        let mut audited = Audited::new(seed);
+        audited.play_market();
         for (kind, count) in &audited.auditor.counts().kinds {
             *kinds.entry(kind).or_default() += count;
         }

@@ -6,3 +6,4 @@
 mod audited;
 mod history;
 mod markets;
+mod signing;

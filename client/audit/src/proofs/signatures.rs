@@ -15,7 +15,6 @@ use crate::finding::{Checked, Wrong, same, same_hash};
 use crate::kept::kept;
 use crate::pledges::Pledges;
 use crate::proposals::Proposals;
-use crate::terms::PledgeParties;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Signatures {
@@ -81,8 +80,8 @@ impl Signatures {
                 self.demanded = Some((*role, *from));
                 Ok(())
             }
-            EventKind::RequestSigned { .. } => self.take_signature(event, cluster_id),
-            _ => operation_behind(event).map_or(Ok(()), |it| self.take_deed(event, it, books)),
+            EventKind::RequestSigned { .. } => self.take_signature(event, cluster_id, books.0),
+            _ => operation_behind(event).map_or(Ok(()), |it| self.take_deed(event, it, books.1)),
         }
     }
 
@@ -91,7 +90,7 @@ impl Signatures {
         same("holder of the key", holder.unwrap_or("nobody"), actor)
     }
 
-    fn take_signature(&mut self, event: &Event, cluster_id: &str) -> Checked {
+    fn take_signature(&mut self, event: &Event, cluster_id: &str, pledges: &Pledges) -> Checked {
         let EventKind::RequestSigned { operation, request, request_sha256, key, signature } =
             &event.what
         else {
@@ -106,20 +105,18 @@ impl Signatures {
         }
         let signature = RequestSignature { key: PublicKey(*key), signature: *signature };
         same("whether the signature fits", true, signature.fits(cluster_id, request_sha256))?;
+        let is_seen = has_seen(operation, request, pledges);
+        same("whether this is what was signed", true, is_seen)?;
         let (log_index, actor, request) = (event.log_index, event.actor.clone(), request.clone());
         self.signed = Some(Signed { log_index, actor, operation, request });
         Ok(())
     }
 
-    fn take_deed(
-        &mut self,
-        event: &Event,
-        operation: Operation,
-        books: (&Pledges, &Proposals),
-    ) -> Checked {
+    fn take_deed(&mut self, event: &Event, operation: Operation, proposals: &Proposals) -> Checked {
         let demanded = self.demanded.take();
         if let Some(signed) = self.signed.take() {
-            let is_done = signed.operation == operation && asks_for(&signed.request, event, books);
+            let is_done =
+                signed.operation == operation && asks_for(&signed.request, event, proposals);
             same("whether this is what was signed", true, is_done)?;
         } else if demanded != Some((SigningRole::Registry, None)) {
             let role = event.actor.split('/').next().unwrap_or_default();
@@ -141,11 +138,27 @@ fn says<M: Message + Default>(request: &[u8], holds: impl FnOnce(M) -> bool) -> 
     M::decode(request).is_ok_and(holds)
 }
 
+/// Whether a request is of the version that its pledge has now: its first events may change that
+/// before the deed comes.
+fn has_seen(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
+    let now = |number| pledges.get(number).ok().map(|pledge| pledge.version);
+    match operation {
+        Operation::AcceptPledge | Operation::AcceptSubstitution => {
+            says(request, |it: proto::PledgeRequest| now(it.pledge_id) == Some(it.version))
+        }
+        Operation::ReleasePledge => {
+            says(request, |it: proto::ReleasePledgeRequest| now(it.pledge_id) == Some(it.version))
+        }
+        // The pledgor cannot put a default off by changing the pledge.
+        Operation::DeclareDefault => {
+            says(request, |it: proto::DeclareDefaultRequest| now(it.pledge_id) >= Some(it.version))
+        }
+        _ => true,
+    }
+}
+
 /// Whether a request of the event's own operation asks for all that the event does.
-fn asks_for(request: &[u8], event: &Event, (pledges, proposals): (&Pledges, &Proposals)) -> bool {
-    let is_seen = |parties: &PledgeParties, number: u64, version: u32| {
-        parties.pledge == number && pledges.get(number).is_ok_and(|it| it.version == version)
-    };
+fn asks_for(request: &[u8], event: &Event, proposals: &Proposals) -> bool {
     match &event.what {
         EventKind::DayClosed { date, trades_sha256, .. } => {
             says(request, |it: proto::SubmitManifestRequest| {
@@ -157,17 +170,17 @@ fn asks_for(request: &[u8], event: &Event, (pledges, proposals): (&Pledges, &Pro
             it.proposal_id == *proposal && proposed.is_none_or(|hash| it.content_sha256[..] == hash)
         }),
         EventKind::PledgeAccepted { parties } | EventKind::Substituted { parties, .. } => {
-            says(request, |it: proto::PledgeRequest| is_seen(parties, it.pledge_id, it.version))
+            says(request, |it: proto::PledgeRequest| it.pledge_id == parties.pledge)
         }
         EventKind::PledgeReleased { parties, tonnes, left, .. } => {
             says(request, |it: proto::ReleasePledgeRequest| {
-                is_seen(parties, it.pledge_id, it.version)
+                it.pledge_id == parties.pledge
                     && (it.quantity_tco2e == *tonnes || (it.quantity_tco2e, *left) == (0, 0))
             })
         }
         EventKind::PledgeDefaulted { parties, claim_fen, evidence_sha256 } => {
             says(request, |it: proto::DeclareDefaultRequest| {
-                is_seen(parties, it.pledge_id, it.version)
+                it.pledge_id == parties.pledge
                     && parse_fen(&it.claim_yuan).is_ok_and(|claim| claim == *claim_fen)
                     && it.evidence_sha256[..] == evidence_sha256[..]
             })

@@ -1,0 +1,86 @@
+//! Signs what binds its sender, as a participant's program would have it on the wire.
+
+use prost::Message as _;
+use registry_client::proof::SecretKey;
+use registry_client::proof::request::{Operation, RequestSignature};
+use registry_client::proto;
+use registry_ledger::amount::format_yuan;
+use registry_ledger::{Command, Entry, PledgeCommand, Request, Signed};
+use sha2::{Digest as _, Sha256};
+
+pub(super) fn key_of(actor: &str) -> SecretKey {
+    SecretKey::from_pem(SecretKey::pem_of_seed(&Sha256::digest(actor).into()).as_bytes()).unwrap()
+}
+
+/// None of a command that takes no signature.
+pub(super) fn on_the_wire(command: &Command) -> Option<(Operation, Vec<u8>)> {
+    Some(match command {
+        Command::SubmitTrades(_) => (Operation::SubmitTrades, Vec::new()),
+        Command::SubmitManifest { date, manifest } => {
+            let (date, trades_sha256) = (date.to_string(), manifest.trades_sha256.to_vec().into());
+            let it = proto::SubmitManifestRequest { date, trades_sha256, ..Default::default() };
+            (Operation::SubmitManifest, it.encode_to_vec())
+        }
+        Command::Approve(approval) => {
+            let it = proto::ApproveRequest {
+                proposal_id: approval.proposal.0,
+                content_sha256: approval.content_sha256.to_vec().into(),
+                ..Default::default()
+            };
+            (Operation::Approve, it.encode_to_vec())
+        }
+        Command::Pledge(command) => return of_pledge(command),
+        _ => return None,
+    })
+}
+
+fn of_pledge(command: &PledgeCommand) -> Option<(Operation, Vec<u8>)> {
+    let plain = |pledge_id, version| {
+        proto::PledgeRequest { pledge_id, version, ..Default::default() }.encode_to_vec()
+    };
+    Some(match *command {
+        PledgeCommand::Accept { pledge, version } => {
+            (Operation::AcceptPledge, plain(pledge.0, version))
+        }
+        PledgeCommand::AcceptSubstitution { pledge, version } => {
+            (Operation::AcceptSubstitution, plain(pledge.0, version))
+        }
+        PledgeCommand::Release { pledge, version, quantity } => {
+            let it = proto::ReleasePledgeRequest {
+                pledge_id: pledge.0,
+                version,
+                quantity_tco2e: quantity.map_or(0, |tonnes| tonnes.0),
+                ..Default::default()
+            };
+            (Operation::ReleasePledge, it.encode_to_vec())
+        }
+        PledgeCommand::Default { pledge, version, claim, evidence_sha256 } => {
+            let it = proto::DeclareDefaultRequest {
+                pledge_id: pledge.0,
+                version,
+                claim_yuan: format_yuan(claim),
+                evidence_sha256: evidence_sha256.to_vec().into(),
+                ..Default::default()
+            };
+            (Operation::DeclareDefault, it.encode_to_vec())
+        }
+        _ => return None,
+    })
+}
+
+/// The entry with its actor's signature, under its own request id if it has one.
+pub(super) fn signed(entry: &Entry, cluster_id: &str, new_id: String) -> Option<Entry> {
+    let (operation, request) = on_the_wire(&entry.command)?;
+    let digest = operation.digest(&request);
+    let made = RequestSignature::new(&key_of(&entry.actor), cluster_id, &digest);
+    let signed = Signed {
+        operation: operation as u32,
+        request,
+        key: made.key.0,
+        signature: made.signature,
+        made_for: Some(cluster_id.to_owned()),
+    };
+    let id = entry.request.as_ref().map_or(new_id, |own| own.id.clone());
+    let request = Request { signed: Some(Box::new(signed)), ..Request::new(id, digest) };
+    Some(Entry { request: Some(request), ..entry.clone() })
+}
