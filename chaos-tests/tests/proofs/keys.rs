@@ -46,6 +46,9 @@ async fn what_is_revoked_ends_within_a_minute_with_its_open_streams() -> anyhow:
             EventServiceClient::new(channel).watch_events(WatchEventsRequest::default()).await;
         streams.push(watched?.into_inner());
     }
+    // A renewal that is half done, at the node of the streams, keeps no revocation waiting.
+    let of_node = |name| scene.cluster.plan().pki_dir().join("nodes/wh-1").join(name);
+    fs::copy(of_node("peer.key"), of_node("client.key"))?;
     for holder in ["registry --name officer-2", "bank --name 102"] {
         scene.ok(ANYBODY, &format!("pki revoke --dir {dir} --role {holder}")).await?;
     }

@@ -1,7 +1,8 @@
 //! The certificates that this node uses: read from their files at its start, and taken
 //! again whenever these have changed. Connections that are made from then on use the new
-//! ones; open ones go on, unless their other end is revoked. Files that do not fit, such as a certificate beside the key of
-//! the one before, are not taken: the node goes on with what it has, and says so.
+//! ones; open ones go on, unless their other end is revoked. Files that do not fit, such as a
+//! certificate beside the key of the one before, are not taken: the node goes on with what it has,
+//! and says so.
 
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
@@ -78,6 +79,7 @@ struct State {
 }
 
 /// One port's certificate with its key, and the authorities that it trusts.
+#[derive(Clone)]
 pub(crate) struct InUse {
     /// Counts the changes since the start.
     pub(crate) number: u64,
@@ -158,8 +160,12 @@ impl Certificates {
     fn look(&self) -> bool {
         let condition = self.condition.get();
         let is_changing = self.ports.iter().fold(false, |is, of_port| of_port.look(condition) | is);
-        self.ports.iter().for_each(OfPort::end_connections);
+        self.end_connections(now_ms() / 1_000);
         is_changing
+    }
+
+    fn end_connections(&self, now_s: i64) {
+        self.ports.iter().for_each(|of_port| of_port.end_connections(now_s));
     }
 
     /// Remembers a connection with the certificates of its other end.
@@ -194,8 +200,8 @@ impl OfPort {
     }
 
     /// A node's streams outlive a certificate that has only expired: they carry the log.
-    fn end_connections(&self) {
-        let (revoked, now_s) = (self.state.read().in_use.revoked.clone(), now_ms() / 1_000);
+    fn end_connections(&self, now_s: i64) {
+        let revoked = self.state.read().in_use.revoked.clone();
         let has_expired = |der: &CertificateDer<'_>| {
             self.port == Port::Client
                 && validity(der).is_some_and(|it| it.not_after.timestamp() < now_s)
@@ -216,7 +222,15 @@ impl OfPort {
             return true;
         }
         let renewed = found.and_then(|pems| self.check(&pems, &before, condition));
+        let with_list = renewed.is_err().then(|| self.with_new_list(&before)).flatten();
         let mut state = self.state.write();
+        if let Some(with_list) = with_list {
+            tracing::info!(
+                port = self.port.as_str(),
+                "a new list of revoked certificates is in use"
+            );
+            state.in_use = Arc::new(with_list);
+        }
         match renewed {
             Ok(renewed) => {
                 let (port, until) = (self.port.as_str(), renewed.validity.not_after);
@@ -233,6 +247,19 @@ impl OfPort {
             }
         }
         false
+    }
+
+    /// A revocation does not wait for the other files to fit.
+    fn with_new_list(&self, before: &InUse) -> Option<InUse> {
+        let (authority, ..) = files(self.port, &self.tls);
+        let revoked = Revoked::of(authority, Some(&revoked::read(authority).ok()??)).ok()?;
+        (revoked != *before.revoked).then(|| InUse {
+            number: before.number + 1,
+            revoked: Arc::new(revoked),
+            // Of no files, so that those of before are taken again when they are put back.
+            files_sha256: [0; 32],
+            ..before.clone()
+        })
     }
 
     /// What the files hold, if it is better than what is in use.

@@ -68,12 +68,12 @@ impl Node {
         self.certificates.served().into_iter().find(|of| of.port == "peer").unwrap()
     }
 
-    /// Sends back what comes, on the peer port.
-    fn serve(&self) -> SocketAddr {
+    /// Sends back what comes.
+    fn serve(&self, port: Port) -> SocketAddr {
         let incoming = TcpIncoming::bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = incoming.local_addr().unwrap();
         let incoming = incoming.map(|accepted| accepted.map(Connection::Tcp)).boxed();
-        let mut secured = secured(incoming, self.certificates.clone(), Port::Peer);
+        let mut secured = secured(incoming, self.certificates.clone(), port);
         tokio::spawn(async move {
             while let Some(Ok(stream)) = secured.next().await {
                 tokio::spawn(async move {
@@ -85,10 +85,13 @@ impl Node {
         address
     }
 
-    /// Connects as another node would that has the same files.
-    async fn connect(&self, address: SocketAddr) -> TlsStream<TcpStream> {
-        let in_use = self.certificates.of(Port::Peer).unwrap();
-        let (config, name) = in_use.dialling(11).unwrap();
+    /// Connects as somebody would who has the same files.
+    async fn connect(&self, port: Port, address: SocketAddr) -> TlsStream<TcpStream> {
+        let (config, of_node) = self.certificates.of(port).unwrap().dialling(11).unwrap();
+        let name = match port {
+            Port::Peer => of_node,
+            Port::Client => "carbon-registry".try_into().unwrap(),
+        };
         let stream = TcpStream::connect(address).await.unwrap();
         let mut stream = TlsConnector::from(config).connect(name, stream).await.unwrap();
         echoed(&mut stream).await;
@@ -114,8 +117,8 @@ fn shown(stream: &TlsStream<TcpStream>) -> Bytes {
 #[tokio::test]
 async fn new_connections_use_a_renewed_certificate_and_open_ones_go_on() {
     let node = Node::new();
-    let address = node.serve();
-    let mut open = node.connect(address).await;
+    let address = node.serve(Port::Peer);
+    let mut open = node.connect(Port::Peer, address).await;
     let before = node.of_peers();
     assert_eq!((shown(&open), before.files_differ), (before.certificate_sha256.clone(), false));
 
@@ -125,9 +128,24 @@ async fn new_connections_use_a_renewed_certificate_and_open_ones_go_on() {
     node.look();
     let after = node.of_peers();
     assert_eq!(after.certificate_sha256, sha256(renewed.certificate.der()));
-    assert_eq!(shown(&node.connect(address).await), after.certificate_sha256);
+    assert_eq!(shown(&node.connect(Port::Peer, address).await), after.certificate_sha256);
     echoed(&mut open).await;
     assert_eq!(shown(&open), before.certificate_sha256);
+}
+
+#[tokio::test]
+async fn a_clients_connection_ends_with_its_certificate_and_a_nodes_goes_on() {
+    let node = Node::new();
+    let mut of_client = node.connect(Port::Client, node.serve(Port::Client)).await;
+    let mut of_node = node.connect(Port::Peer, node.serve(Port::Peer)).await;
+    let last_s = node.certificates.first_end_s().unwrap();
+    node.certificates.end_connections(last_s);
+    echoed(&mut of_client).await;
+
+    node.certificates.end_connections(last_s + 1);
+    let read = tokio::time::timeout(Duration::from_secs(30), of_client.read_u8()).await;
+    assert!(read.expect("the connection goes on").is_err());
+    echoed(&mut of_node).await;
 }
 
 #[test]
@@ -178,23 +196,23 @@ fn what_would_not_be_good_for_this_node_is_not_taken() {
 #[tokio::test]
 async fn an_authority_is_replaced_while_both_are_trusted() {
     let node = Node::new();
-    let address = node.serve();
+    let address = node.serve(Port::Peer);
     let new = Authority::new();
     node.write("peer-ca.pem", format!("{}{}", new.pem(), node.peers.pem()));
     node.look();
     assert_eq!(node.of_peers().authorities.len(), 2);
-    drop(node.connect(address).await);
+    drop(node.connect(Port::Peer, address).await);
 
     let renewed = of_node_11(&new);
     node.write("peer.pem", renewed.certificate.pem());
     node.write("peer.key", renewed.key.serialize_pem());
     node.look();
-    drop(node.connect(address).await);
+    drop(node.connect(Port::Peer, address).await);
 
     node.write("peer-ca.pem", new.pem());
     node.look();
     assert_eq!(node.of_peers().authorities.len(), 1);
-    drop(node.connect(address).await);
+    drop(node.connect(Port::Peer, address).await);
 }
 
 #[test]

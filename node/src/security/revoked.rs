@@ -4,22 +4,37 @@
 //! Who may write that file may write the authority's too, so its signature is not checked; and a
 //! list counts after its `nextUpdate`, for nobody is to be shut out because the next one is late.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use parking_lot::RwLock;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
+use sha2::{Digest as _, Sha256};
 use x509_parser::prelude::{CertificateRevocationList, FromDer as _, X509Certificate};
 
 use super::tls::TlsError;
 
-/// By the name of the authority and the serial number.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Revoked(BTreeSet<(Vec<u8>, Vec<u8>)>);
+/// More certificates than call a node; beyond them all are read anew.
+const VERDICTS_KEPT: usize = 100_000;
+
+#[derive(Debug, Default)]
+pub(crate) struct Revoked {
+    /// The name of the authority and the serial number.
+    listed: BTreeSet<(Vec<u8>, Vec<u8>)>,
+    /// By the hash of a certificate: every call asks, and reading one takes 10 µs.
+    verdicts: RwLock<BTreeMap<[u8; 32], bool>>,
+}
+
+impl PartialEq for Revoked {
+    fn eq(&self, other: &Self) -> bool {
+        self.listed == other.listed
+    }
+}
 
 fn file_beside(authority: &Path) -> PathBuf {
     authority.with_extension("crl")
@@ -54,17 +69,28 @@ impl Revoked {
             let serials = list.iter_revoked_certificates().map(|it| it.raw_serial().to_vec());
             revoked.extend(serials.map(|serial| (list.issuer().as_raw().to_vec(), serial)));
         }
-        Ok(Self(revoked))
+        Ok(Self { listed: revoked, ..Self::default() })
     }
 
     /// Whether a certificate is among them, or one that stands between it and its authority.
     pub(crate) fn has<'a>(&self, chain: impl IntoIterator<Item = &'a CertificateDer<'a>>) -> bool {
-        let is_revoked = |der: &CertificateDer<'_>| {
-            X509Certificate::from_der(der).is_ok_and(|(_, it)| {
-                self.0.contains(&(it.issuer().as_raw().to_vec(), it.raw_serial().to_vec()))
-            })
-        };
-        !self.0.is_empty() && chain.into_iter().any(is_revoked)
+        !self.listed.is_empty() && chain.into_iter().any(|der| self.lists(der))
+    }
+
+    fn lists(&self, der: &[u8]) -> bool {
+        let sha256: [u8; 32] = Sha256::digest(der).into();
+        if let Some(verdict) = self.verdicts.read().get(&sha256) {
+            return *verdict;
+        }
+        let verdict = X509Certificate::from_der(der).is_ok_and(|(_, it)| {
+            self.listed.contains(&(it.issuer().as_raw().to_vec(), it.raw_serial().to_vec()))
+        });
+        let mut verdicts = self.verdicts.write();
+        if verdicts.len() >= VERDICTS_KEPT {
+            verdicts.clear();
+        }
+        verdicts.insert(sha256, verdict);
+        verdict
     }
 }
 
