@@ -132,15 +132,17 @@ async fn new_keys_are_proven_under_the_old_and_certificates_are_renewed() -> any
     let dir = scene.cluster.plan().pki_dir().display().to_string();
     scene.ok(ANYBODY, &format!("pki signing-keys --dir {dir} --renew sh-1,sh-2,wh-3")).await?;
     scene.set_policy("second.txt").await?;
-    let handed_over = eventually("the handover", DEADLINE, || async {
-        let second = scene.ok(BANK, "journal policy show").await?["policies"][1].clone();
-        Ok((second["handed_over"] == true).then(|| second["event"].to_string()))
-    });
-    let event = handed_over.await?;
+    let event = scene.handed_over(1).await?;
 
     // A court goes from the first policy to today's, and from there to the certificate.
     scene.ok(BANK, &format!("journal proof --event {event} --out handover.txt")).await?;
-    scene.ok(ANYBODY, "verify handover.txt --policy first.txt --out policy.txt").await?;
+    let next = scene.ok(ANYBODY, "verify handover.txt --policy first.txt --out policy.txt").await?;
+    assert_eq!(next["new_keys"], serde_json::json!(["sh-1", "sh-2", "wh-3"]));
+    // Never the other way: the old keys may have leaked.
+    let first = scene.policies().await?[0]["event"].to_string();
+    scene.ok(BANK, &format!("journal proof --event {first} --out back.txt")).await?;
+    let back = "verify back.txt --policy policy.txt --out old-policy.txt";
+    scene.fails(ANYBODY, back, (7, "an earlier one than yours")).await?;
     assert_eq!(scene.read("policy.txt")?, scene.read("second.txt")?);
     scene.fails(ANYBODY, "verify old.txt --policy policy.txt", (7, "shanghai")).await?;
     scene.ok("firm-2", "certificate renew old.txt --out new.txt").await?;

@@ -2,6 +2,7 @@
 //! participants' signatures, and keys that are worth nothing any more or not yet.
 
 mod certificates;
+mod handovers;
 mod keys;
 mod outsider;
 mod public_log;
@@ -16,6 +17,7 @@ use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::scratch;
+use registry_chaos_tests::wait::eventually;
 use registry_client::pki::{self, Role};
 use registry_client::proto::DepositRequest;
 use registry_client::{BankClient, FirmClient};
@@ -119,6 +121,19 @@ impl Scene {
     async fn set_policy(&self, file: &str) -> anyhow::Result<()> {
         self.ok(OFFICER, &format!("journal policy draft --origin {ORIGIN} --out {file}")).await?;
         self.by_two(&format!("journal policy set {file}")).await.map(drop)
+    }
+
+    async fn policies(&self) -> anyhow::Result<Value> {
+        Ok(self.ok(BANK, "journal policy show").await?["policies"].take())
+    }
+
+    /// Waits for a policy, counted from 0, to be signed under the one before; answers its event.
+    async fn handed_over(&self, place: usize) -> anyhow::Result<String> {
+        let found = eventually("the handover", DEADLINE, || async {
+            let policy = self.policies().await?[place].take();
+            Ok((policy["handed_over"] == true).then(|| policy["event"].to_string()))
+        });
+        self.cluster.with_logs(found.await)
     }
 
     /// So many more events.

@@ -8,13 +8,17 @@ use anyhow::Context as _;
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::scratch;
 use registry_client::proof::merkle::leaf_hash;
-use registry_client::proof::{Certificate, Policy, SecretKey, SignedCheckpoint};
+use registry_client::proof::{
+    Certificate, KeyKind, NamedKey, Policy, PublicKey, SecretKey, SignedCheckpoint,
+};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpListener;
 
 use super::{ANYBODY, BANK, OFFICER, Scene};
 
 const MONITOR: &str = "journal monitor --policy policy.txt --from shanghai --from wuhan --state";
 
-pub(super) async fn publish(scene: &Scene, city: &str) -> anyhow::Result<()> {
+async fn publish(scene: &Scene, city: &str) -> anyhow::Result<()> {
     let nodes = scene.cluster.nodes_in(city).into_iter().map(|id| scene.cluster.endpoint(id));
     let nodes = nodes.collect::<anyhow::Result<Vec<_>>>()?.join(",");
     let line = format!("journal publish --out {city} --endpoints {nodes}");
@@ -75,6 +79,11 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
     assert!(!scene.path("kept.evidence").exists());
     scratch::copy(&scene.path("tiles"), &scene.path("wuhan/tile"))?;
 
+    // A place that shows something else does not keep the others from being looked at.
+    put("shanghai/checkpoint", "<h1>Closed for maintenance</h1>")?;
+    scene.fails(ANYBODY, &format!("{MONITOR} anew"), (7, "do not rely on shanghai")).await?;
+    assert_eq!(scene.read("anew")?, earlier[3]);
+
     let mut other: SignedCheckpoint = earlier[2].parse()?;
     other.checkpoint.root[0] ^= 1;
     put("shanghai/checkpoint", &other.to_string())?;
@@ -87,6 +96,34 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
     // Taking it back does not undo it.
     put("shanghai/checkpoint", &earlier[2])?;
     scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "TWO HISTORIES")).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_publisher_that_is_overtaken_at_a_witness_tries_again_and_says_so() -> anyhow::Result<()>
+{
+    const HAS_SIGNED_MORE: &[u8] = b"HTTP/1.1 409 Conflict\r\ncontent-length: 7\r\n\r\n999999\n";
+    let scene = Scene::start("proofs-overtaken").await?;
+    scene.set_policy("policy.txt").await?;
+    let witness = TcpListener::bind("127.0.0.1:0").await?;
+    let key = NamedKey::new("outside", KeyKind::Cosigner, PublicKey([1; 32]))?;
+    let line = format!("witness outside {key} http://{}\n", witness.local_addr()?);
+    fs::write(scene.path("wider.txt"), line + &scene.read("policy.txt")?)?;
+    let mut asked = Vec::new();
+    let answer = async {
+        while let Ok((mut call, _)) = witness.accept().await {
+            call.read_u8().await?;
+            call.write_all(HAS_SIGNED_MORE).await?;
+            asked.push(call);
+        }
+        anyhow::Ok(())
+    };
+    let publish = "journal publish --out public --witnesses wider.txt";
+    tokio::select! {
+        done = scene.fails(OFFICER, publish, (4, "signed a later checkpoint")) => done?,
+        done = answer => done?,
+    }
+    assert_eq!(asked.len(), 3);
+    Ok(())
 }
 
 /// One who knows an event but for its tonnes tries them all against what is public. That finds

@@ -3,7 +3,7 @@
 //! Nodes read the policies of their log with this, old entries too: what it took once it must
 //! take for ever.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use crate::checkpoint::SignedCheckpoint;
@@ -159,6 +159,19 @@ impl Policy {
             }
             None => Unmet::TooFew { group: self.quorum.clone(), has: 0, needs: 1 },
         })
+    }
+
+    /// How few witnesses can be enough.
+    #[must_use]
+    pub fn fewest_witnesses(&self) -> usize {
+        let mut fewest = BTreeMap::new();
+        for group in &self.groups {
+            let of = |member| fewest.get(member).copied().unwrap_or(1);
+            let mut members: Vec<usize> = group.members.iter().map(of).collect();
+            members.sort_unstable();
+            fewest.insert(&group.name, members.iter().take(group.needs).sum());
+        }
+        fewest.get(&self.quorum).copied().unwrap_or(1)
     }
 
     fn is_defined(&self, name: &str) -> bool {

@@ -109,6 +109,7 @@ spec:
               - { key: client-ca.crl, path: client-ca.crl }
               - { key: peer-ca.pem, path: peer-ca.pem }
               - { key: peer-ca.crl, path: peer-ca.crl }
+              - { key: accepted-policies.txt, path: accepted-policies.txt }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

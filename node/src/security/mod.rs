@@ -2,6 +2,7 @@
 //! certificate, one table of RPCs and roles, denial by default.
 
 pub(crate) mod accept;
+pub(crate) mod accepted_policies;
 pub(crate) mod certificates;
 pub(crate) mod identity;
 mod open;

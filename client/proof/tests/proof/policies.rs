@@ -37,3 +37,11 @@ fn comments_tabs_and_witnesses_from_outside_are_read() {
     let urls: Vec<_> = policy.witnesses().iter().filter_map(|it| it.url.as_deref()).collect();
     assert_eq!(urls, ["https://court.example"]);
 }
+
+#[test]
+fn the_fewest_witnesses_are_those_of_the_smallest_groups() {
+    let fewest = |text: String| text.parse::<Policy>().expect("a policy").fewest_witnesses();
+    assert_eq!(fewest(POLICY.to_owned()), 4);
+    assert_eq!(fewest(POLICY.replace(" all ", " any ").replace("wuhan 2", "wuhan 3")), 2);
+    assert_eq!(fewest(POLICY.replace("quorum both-cities", "quorum wh-1")), 1);
+}

@@ -35,6 +35,9 @@ const WAITED_FOR: Duration = Duration::from_secs(3);
 const STALLS_AFTER: Duration = Duration::from_secs(15);
 /// Between two attempts to have a policy signed under the one before.
 const HANDOVER_RETRY: Duration = Duration::from_secs(10);
+/// After so many of them a policy that is over is tried hourly: its keys may be lost for good.
+const QUICK_HANDOVERS: u32 = 30;
+const SLOW_HANDOVER_RETRY: Duration = Duration::from_secs(3_600);
 
 /// A checkpoint with the signatures that it has.
 pub(crate) struct Collected {
@@ -255,8 +258,11 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         free_at = free_at.max(Instant::now()) + PACE;
         consensus.sign_what_is_due(policy_event).await;
         for (event, before) in awaited {
-            if handed_over.get(&event).is_none_or(|at: &Instant| at.elapsed() > HANDOVER_RETRY) {
-                handed_over.insert(event, Instant::now());
+            let (at, attempts): &mut (Option<Instant>, u32) = handed_over.entry(event).or_default();
+            let is_urgent = event == policy_event || *attempts < QUICK_HANDOVERS;
+            let pause = if is_urgent { HANDOVER_RETRY } else { SLOW_HANDOVER_RETRY };
+            if at.is_none_or(|at| at.elapsed() > pause) {
+                (*at, *attempts) = (Some(Instant::now()), attempts.saturating_add(1));
                 tokio::spawn(consensus.clone().hand_over(event, before));
             }
         }

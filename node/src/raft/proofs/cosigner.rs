@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use crate::env::{blocking, now_ms};
 use crate::raft::consensus::Consensus;
+use crate::security::accepted_policies::AcceptedPolicies;
 use crate::security::signing_keys;
 
 /// So long a node waits for the events of a checkpoint.
@@ -30,6 +31,8 @@ pub(in crate::raft) enum NotSigned {
     NotInForce,
     #[error("{0}")]
     NoKey(String),
+    #[error("{0}")]
+    NotAccepted(String),
     #[error("the leader's first {0} events are not those of this node")]
     OtherHistory(u64),
     #[error("its first {0} events are not those that it has signed")]
@@ -44,7 +47,7 @@ pub(in crate::raft) enum NotSigned {
 pub(in crate::raft) struct Cosigner {
     /// One signature after the other.
     turn: tokio::sync::Mutex<()>,
-    /// Of the last attempt, until one succeeds.
+    /// Of the last attempt under the policy in force, until one succeeds.
     unable: Mutex<Option<NotSigned>>,
     conflict: Mutex<Option<(Instant, NotSigned)>>,
 }
@@ -94,11 +97,15 @@ impl Consensus {
     ) -> Result<NoteSignature, NotSigned> {
         let signed = self.sign(policy_event, asked).await;
         let cosigner = &self.inner.cosigner;
+        let in_force = self.ledger().read().await.ledger.signing_policy().ok().map(|it| it.0);
         match &signed {
-            Ok(_) => *cosigner.unable.lock() = None,
             Err(NotSigned::Behind | NotSigned::Shrunk(_) | NotSigned::NotInForce) => {}
-            Err(why @ (NotSigned::NoKey(_) | NotSigned::Storage(_))) => {
-                *cosigner.unable.lock() = Some(why.clone());
+            Ok(_)
+            | Err(NotSigned::NoKey(_) | NotSigned::NotAccepted(_) | NotSigned::Storage(_)) => {
+                // The keys of an earlier policy may be lost for good, which nobody can mend.
+                if in_force == Some(policy_event) {
+                    *cosigner.unable.lock() = signed.as_ref().err().cloned();
+                }
             }
             Err(why) => {
                 tracing::error!(%why, checkpoint = %asked, "a checkpoint is refused");
@@ -122,8 +129,15 @@ impl Consensus {
         if self.serves().is_err() || !self.directory().is_epoch_recorded() {
             return Err(NotSigned::NotInForce);
         }
+        let accepted = AcceptedPolicies::read(&self.inner.config.tls);
+        let accepted = accepted.map_err(NotSigned::NotAccepted)?;
         let (policy, size, root) = {
             let ledger = &self.ledger().read().await.ledger;
+            if let Some(accepted) = accepted {
+                let mut all = ledger.signing_policies();
+                all.try_for_each(|(_, it)| accepted.check(&it.text))
+                    .map_err(NotSigned::NotAccepted)?;
+            }
             (
                 signing_under(ledger, policy_event),
                 ledger.journal().leaves(),

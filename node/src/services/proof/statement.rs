@@ -102,11 +102,9 @@ fn in_units<T>(sum: Movement<i64>, unit: fn(i64) -> T) -> Movement<T> {
 }
 
 fn totals(balances: &AccountBalances) -> impl Iterator<Item = (Of, i64)> {
-    let goods = balances.holdings.iter().map(|(instrument, holding)| {
-        let Holding { registered, trading, pending_in, pledged, frozen, pending_out } = holding;
-        let positions = [registered, trading, pending_in, pledged, frozen, pending_out];
-        (Of::Goods(*instrument), positions.iter().map(|tonnes| tonnes.0).sum())
-    });
+    // No holding is more than was issued, which is a quantity.
+    let tonnes = |holding: &Holding| holding.total().map_or(i64::MAX, |total| total.0);
+    let goods = balances.holdings.iter().map(move |(of, it)| (Of::Goods(*of), tonnes(it)));
     let cash = balances.cash.iter();
     goods.chain(cash.map(|(bank, it)| (Of::Cash(*bank), it.available.0 + it.pending_out.0)))
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use registry_ledger::history::Source as _;
 use registry_ledger::journal::EventKind;
 use registry_ledger::{Ledger, Reason, Rejection};
+use registry_proof::merkle::leaf_hash;
 use registry_proof::{Certificate, SignedCheckpoint, TILE_WIDTH, Tile, TiledTree, Tiles as _};
 use registry_proto::registry as proto;
 use tonic::Status;
@@ -63,8 +64,9 @@ pub(super) async fn proof(
     let read =
         move |it: &LiveHistory| Ok((it.journal().event(number)?.bytes, it.event(number)?.salt));
     let (event, salt) = history(gateway).read_little(read).await?;
-    // Without a salt, trying bytes here would tell what an event says.
-    let is_shown = salt.is_some() && sha256(&asked.canonical) == sha256(&event);
+    // Without a salt, trying bytes here would tell what an event says; so would the time that a
+    // comparison of the bytes themselves takes.
+    let is_shown = salt.is_some() && leaf_hash(&asked.canonical) == leaf_hash(&event);
     if !(is_shown || handover.is_some() || (sees_every_event(caller) && asked.canonical.is_empty()))
     {
         return Err(denied(caller, "have an event proven without showing its bytes"));
@@ -82,11 +84,6 @@ pub(super) async fn proof(
         Ok(Certificate { event, index, path, signed }.to_string())
     };
     Ok(proto::GetProofReply { certificate: history(gateway).read_little(prove).await?, lacking })
-}
-
-/// Compared so, the time that it takes tells nothing.
-fn sha256(bytes: &[u8]) -> [u8; 32] {
-    registry_proof::merkle::leaf_hash(bytes)
 }
 
 pub(super) async fn checkpoint(gateway: &Gateway) -> Result<proto::GetCheckpointReply, Status> {

@@ -7,7 +7,10 @@ use clap::{Args, Subcommand};
 use registry_client::ClientError;
 use registry_client::journal::Event;
 use registry_client::proof::{Certificate, ProofClient};
-use registry_client::proto::{self, CertifyReply, GetProofRequest};
+use registry_client::proto::{
+    CertifyCancellationRequest, CertifyComplianceRequest, CertifyPledgeRequest, CertifyReply,
+    CertifyStatementRequest, CertifySurrenderRequest, GetProofRequest,
+};
 
 use super::claim::Claim;
 use super::{client, paper, text, verify};
@@ -123,45 +126,59 @@ pub(crate) struct OfEvent {
 
 impl CertificateCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        let holder = match self {
-            Self::Renew(renew) => return renew.run(global).await,
-            Self::Compliance(OfYear { holder, .. })
-            | Self::Cancellation(OfCancellation { holder, .. })
-            | Self::Surrender(OfSurrender { holder, .. })
-            | Self::Statement(OfPeriod { holder, .. }) => holder,
-        };
-        holder.files.check()?;
-        let account_id = own::account(holder.account.as_ref(), global).await?;
-        let (proofs, request_id) = (client(global)?, global.write_id());
-        let written = match self {
-            Self::Compliance(OfYear { year, .. }) => {
-                let asked = proto::CertifyComplianceRequest { request_id, account_id, year: *year };
-                proofs.certify_compliance(asked)
+        let request_id = global.write_id();
+        match self {
+            Self::Compliance(OfYear { year, holder }) => {
+                let certify = async |proofs: &ProofClient, account_id| {
+                    let asked = CertifyComplianceRequest { request_id, account_id, year: *year };
+                    proofs.certify_compliance(asked).await
+                };
+                holder.save(global, certify).await
             }
             Self::Cancellation(of) => {
                 let cancellation_id = of.cancellation;
-                let asked =
-                    proto::CertifyCancellationRequest { request_id, account_id, cancellation_id };
-                proofs.certify_cancellation(asked)
+                let certify = async |proofs: &ProofClient, account_id| {
+                    let asked =
+                        CertifyCancellationRequest { request_id, account_id, cancellation_id };
+                    proofs.certify_cancellation(asked).await
+                };
+                of.holder.save(global, certify).await
             }
             Self::Surrender(of) => {
                 let surrender_id = of.surrender;
-                proofs.certify_surrender(proto::CertifySurrenderRequest {
-                    request_id,
-                    account_id,
-                    surrender_id,
-                })
+                let certify = async |proofs: &ProofClient, account_id| {
+                    let asked = CertifySurrenderRequest { request_id, account_id, surrender_id };
+                    proofs.certify_surrender(asked).await
+                };
+                of.holder.save(global, certify).await
             }
-            Self::Statement(of) => proofs.certify_statement(proto::CertifyStatementRequest {
-                request_id,
-                account_id,
-                from_date: of.from_date.to_string(),
-                to_date: of.to_date.to_string(),
-            }),
-            Self::Renew(renew) => return renew.run(global).await,
-        };
-        let written = written.await.map_err(later::call_of(global, later::HOLDERS))?;
-        holder.files.save_written(&proofs, written).await
+            Self::Statement(of) => {
+                let (from_date, to_date) = (of.from_date.to_string(), of.to_date.to_string());
+                let certify = async |proofs: &ProofClient, account_id| {
+                    let asked =
+                        CertifyStatementRequest { request_id, account_id, from_date, to_date };
+                    proofs.certify_statement(asked).await
+                };
+                of.holder.save(global, certify).await
+            }
+            Self::Renew(renew) => renew.run(global).await,
+        }
+    }
+}
+
+impl Holder {
+    /// Has something of this account certified, and saves that.
+    async fn save(
+        &self,
+        global: &Global,
+        certify: impl AsyncFnOnce(&ProofClient, u64) -> Result<CertifyReply, ClientError>,
+    ) -> Result<Page> {
+        self.files.check()?;
+        let account_id = own::account(self.account.as_ref(), global).await?;
+        let proofs = client(global)?;
+        let written = certify(&proofs, account_id).await;
+        let written = written.map_err(later::call_of(global, later::HOLDERS))?;
+        self.files.save_written(&proofs, written).await
     }
 }
 
@@ -169,8 +186,7 @@ impl OfPledge {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         self.files.check()?;
         let proofs = client(global)?;
-        let asked =
-            proto::CertifyPledgeRequest { request_id: global.write_id(), pledge_id: self.pledge };
+        let asked = CertifyPledgeRequest { request_id: global.write_id(), pledge_id: self.pledge };
         let may = later::call_of(global, &["registry", "exchange", "bank", "firm"]);
         self.files.save_written(&proofs, proofs.certify_pledge(asked).await.map_err(may)?).await
     }

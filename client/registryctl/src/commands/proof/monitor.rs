@@ -64,17 +64,28 @@ impl Monitor {
         if evidence.exists() {
             bail!(two_histories(&evidence));
         }
-        let (mut seen, mut alarms) = (Vec::new(), Vec::new());
+        let (mut seen, mut alarms, mut failure) = (Vec::new(), Vec::new(), None);
         for place in &self.from {
             match source::file(place, CHECKPOINT).await {
-                Ok(Some(bytes)) => seen.push(checked(place, &bytes, &policy)?),
+                Ok(Some(bytes)) => match checked(place, &bytes, &policy) {
+                    Ok(it) => seen.push(it),
+                    Err(refused) => failure = failure.or(Some(refused.into())),
+                },
                 Ok(None) => alarms.push(unseen(format!("{place} has no checkpoint"))),
                 Err(why) => alarms.push(unseen(format!("{why:#}"))),
             }
         }
-        if let Some(latest) = seen.iter().max_by_key(|it| (it.signed.checkpoint.size, it.at_s)) {
-            self.compare(latest, &seen, alarms.is_empty()).await?;
+        // A place that is broken must not keep the others from being compared.
+        let mut left: Vec<&Seen<'_>> = seen.iter().collect();
+        left.sort_by_key(|it| (it.signed.checkpoint.size, it.at_s));
+        while let Some(latest) = left.pop() {
+            match self.compare(latest, &left, alarms.is_empty() && failure.is_none()).await {
+                Ok(()) => break,
+                Err(why) if evidence.exists() => return Err(why),
+                Err(why) => failure = failure.or(Some(why)),
+            }
         }
+        failure.map_or(Ok(()), Err)?;
         let now_s = OffsetDateTime::now_utc().unix_timestamp();
         let is_old = |it: &&Seen<'_>| {
             let age_s = u64::try_from(now_s.saturating_sub(it.at_s)).unwrap_or(0);
@@ -113,7 +124,7 @@ impl Monitor {
 
     /// Holds all against the latest, and keeps that. While a place is not read, a smaller log may
     /// only be behind the one that was kept.
-    async fn compare(&self, latest: &Seen<'_>, all: &[Seen<'_>], is_all: bool) -> Result<()> {
+    async fn compare(&self, latest: &Seen<'_>, all: &[&Seen<'_>], is_all: bool) -> Result<()> {
         let (source, now) = (Source::Published(latest.place), &latest.signed.checkpoint);
         let kept = self.kept()?;
         if let Some(kept) = kept.as_ref().filter(|kept| kept.checkpoint.origin != now.origin) {

@@ -53,14 +53,19 @@ fn list(name: &str, chinese: &[Record], english: &[Record]) -> String {
     element("table", &(element("caption", &both(&zh, &en)) + &rows))
 }
 
-/// As few as will do.
+/// As few as will do. Only a line that is too long for one is cut: scanners end what they read with
+/// a line break.
 pub(super) fn parts(text: &str) -> Vec<String> {
-    let mut parts = vec![String::new()];
-    for letter in text.chars() {
-        if parts.last().is_some_and(|last| last.len() + letter.len_utf8() > BYTES_PER_CODE) {
-            parts.push(String::new());
+    let mut parts: Vec<String> = Vec::new();
+    for mut line in text.split_inclusive('\n') {
+        while !line.is_empty() {
+            let piece;
+            (piece, line) = line.split_at(line.floor_char_boundary(BYTES_PER_CODE));
+            match parts.last_mut().filter(|last| last.len() + piece.len() <= BYTES_PER_CODE) {
+                Some(last) => *last += piece,
+                None => parts.push(piece.to_owned()),
+            }
         }
-        parts.last_mut().into_iter().for_each(|last| last.push(letter));
     }
     parts
 }

@@ -72,6 +72,15 @@ impl PolicyCommand {
     }
 }
 
+/// A comment, with the event of the policy before. The tree that a policy's keys sign has the
+/// earlier policies too: without it, one whose keys have leaked could pass for the next.
+const FOLLOWS: &str = "# follows-event ";
+
+/// The event of the policy before this one, if its text says so.
+pub(super) fn follows(policy: &str) -> Option<u64> {
+    policy.lines().filter_map(|line| line.strip_prefix(FOLLOWS)?.trim().parse().ok()).max()
+}
+
 fn sha256(policy: &str) -> String {
     hex(&Sha256::digest(policy))
 }
@@ -102,7 +111,12 @@ impl Draft {
                 "node {id} does not answer, so its key is not known: bring it back or replace it"
             );
         }
-        let text = draft_policy(&self.origin, &nodes)?;
+        let mut text = draft_policy(&self.origin, &nodes)?;
+        let policies = client(global)?.list_policies(ListPoliciesRequest::default()).await;
+        let policies = policies.map_err(later::call_of(global, later::PUBLIC))?.policies;
+        if let Some(before) = policies.last() {
+            text = format!("{FOLLOWS}{}\n{text}", before.event);
+        }
         text.parse::<Policy>()
             .map_err(|why| anyhow::anyhow!("the nodes' keys make no policy: {why}"))?;
         files::write_new(&self.out, &text)?;

@@ -8,11 +8,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use registry_client::proof::merkle::root_of;
-use registry_client::proof::{Checkpoint, Policy, ProofClient, SignedCheckpoint, TILE_WIDTH, Tile};
+use registry_client::proof::{
+    Checkpoint, Policy, ProofClient, SignedCheckpoint, TILE_WIDTH, Tile, Witness,
+};
 use registry_client::proto::{GetCheckpointRequest, GetProofRequest, ListPoliciesRequest};
 
 use super::source::{self, Source, broken, tiles_differ};
-use super::{client, text, witness};
+use super::witness::{self, Overtaken};
+use super::{client, text};
 use crate::args::Global;
 use crate::exit::{Alarm, UNAVAILABLE, Usage};
 use crate::later;
@@ -22,6 +25,8 @@ pub(super) const CHECKPOINT: &str = "checkpoint";
 const WIDTH: u64 = TILE_WIDTH as u64;
 /// As many as any tree has.
 const LEVELS: u8 = 8;
+/// Each a later one, while a witness has signed a later one still.
+const CHECKPOINTS_TRIED: usize = 3;
 
 #[derive(Debug, Args)]
 pub(crate) struct Publish {
@@ -52,44 +57,67 @@ fn not_yet(text: String) -> Alarm {
     Alarm { text, exit_code: UNAVAILABLE, hint }
 }
 
+/// The newest checkpoint, and the first leaf that is public.
+async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoint, u64)> {
+    let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
+    let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
+    if !reply.lacking.is_empty() {
+        bail!(not_yet(format!("the newest checkpoint does not verify yet: {}", reply.lacking)));
+    }
+    let signed: SignedCheckpoint = reply.checkpoint.parse()?;
+    let (size, first) = (signed.checkpoint.size, reply.first_public_leaf);
+    if size < first {
+        let text =
+            format!("the log has {size} events, and begins to be public behind event {first}");
+        let hint = "the hashes of events without a salt could be guessed: publish later".to_owned();
+        bail!(Alarm { text, exit_code: UNAVAILABLE, hint });
+    }
+    Ok((signed, first))
+}
+
+/// Adds the signatures of those who have an address; answers who gave none, and why.
+async fn witnessed<'a>(
+    witnesses: &'a [Witness],
+    signed: &mut SignedCheckpoint,
+    source: &Source<'_>,
+    before: u64,
+) -> Vec<(&'a str, anyhow::Error)> {
+    let mut lacking = Vec::new();
+    for it in witnesses {
+        let Some(url) = &it.url else { continue };
+        match witness::cosignature((url, &it.key), signed, source, before).await {
+            Ok(line) => signed.signatures.push(line),
+            Err(why) => lacking.push((it.name.as_str(), why)),
+        }
+    }
+    lacking
+}
+
 impl Publish {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let outside = self.witnesses.as_deref().map(text::policy).transpose()?;
+        let outside = outside.as_ref().map_or(&[][..], |(policy, _)| policy.witnesses());
         let _alone = self.lock()?;
         let nodes = client(global)?;
-        let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
-        let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
-        if !reply.lacking.is_empty() {
-            bail!(not_yet(format!("the newest checkpoint does not verify yet: {}", reply.lacking)));
-        }
-        let mut signed: SignedCheckpoint = reply.checkpoint.parse()?;
-        let (now, first) = (signed.checkpoint.clone(), reply.first_public_leaf);
-        if now.size < first {
-            let (text, hint) = (
-                format!(
-                    "the log has {} events, and begins to be public behind event {first}",
-                    now.size
-                ),
-                "the hashes of events without a salt could be guessed: publish later".to_owned(),
-            );
-            bail!(Alarm { text, exit_code: UNAVAILABLE, hint });
-        }
-        let source = Source::Nodes(&nodes);
-        let before = self.published_before(&source, &now).await?;
+        let (source, mut asked) = (Source::Nodes(&nodes), 0);
+        // Witnesses first: writing tiles gives the other city's publisher time to overtake this one.
+        let (signed, first, before, lacking) = loop {
+            let (mut signed, first) = newest(&nodes, global).await?;
+            let before = self.published_before(&source, &signed.checkpoint).await?;
+            let lacking = witnessed(outside, &mut signed, &source, before).await;
+            asked += 1;
+            if asked == CHECKPOINTS_TRIED || !lacking.iter().any(|(_, why)| why.is::<Overtaken>()) {
+                break (signed, first, before, lacking);
+            }
+        };
+        let now = signed.checkpoint.clone();
         let tiles = self.write_tiles(&source, &now, (before, first)).await?;
         self.write_policies(&nodes, &signed).await?;
-        let mut page = Page::default();
-        for it in outside.iter().flat_map(|(policy, _)| policy.witnesses()) {
-            let Some(url) = &it.url else { continue };
-            match witness::cosignature((url, &it.key), &signed, &source, before).await {
-                Ok(line) => signed.signatures.extend(line),
-                Err(why) => {
-                    let text = format!("published without the witness {}: {why:#}", it.name);
-                    let hint = "ask who runs it; the next run tries again".to_owned();
-                    page = page.with_alarm(Alarm { text, exit_code: UNAVAILABLE, hint });
-                }
-            }
-        }
+        let page = lacking.into_iter().fold(Page::default(), |page, (name, why)| {
+            let text = format!("published without the witness {name}: {why:#}");
+            let hint = "ask who runs it; the next run tries again".to_owned();
+            page.with_alarm(Alarm { text, exit_code: UNAVAILABLE, hint })
+        });
         // Last: who reads it finds all its tiles.
         replace(&self.path(CHECKPOINT), signed.to_string().as_bytes())?;
         self.remove_narrow_tiles(before, now.size);

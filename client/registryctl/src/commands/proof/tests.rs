@@ -30,8 +30,25 @@ fn a_certificate_survives_mail_and_editors() {
         format!("\u{feff}{CERTIFICATE}").into_bytes(),
         [0xff, 0xfe].into_iter().chain(wide).collect(),
         encoding_rs::GB18030.encode(CERTIFICATE).0.into_owned(),
+        encoding_rs::WINDOWS_1252.encode(CERTIFICATE).0.into_owned(),
+        CERTIFICATE.replace('—', "-").into_bytes(),
+        CERTIFICATE.replace('—', "——").into_bytes(),
+        CERTIFICATE.replace("extra ", "extra\n").replace("-1 ", "-1\n").into_bytes(),
+        format!("> {}", CERTIFICATE.replace('\n', "\n> > ")).into_bytes(),
     ] {
         assert_eq!(proven(&saved), Ok(example()), "{}", String::from_utf8_lossy(&saved));
+    }
+}
+
+#[test]
+fn lines_may_be_broken_at_any_width_that_leaves_the_hashes_whole() {
+    for width in 44..=140 {
+        let wrapped = CERTIFICATE.lines().flat_map(|line| {
+            let letters: Vec<char> = line.chars().collect();
+            letters.chunks(width).map(String::from_iter).collect::<Vec<_>>()
+        });
+        let wrapped = wrapped.collect::<Vec<_>>().join("\r\n");
+        assert_eq!(proven(wrapped.as_bytes()), Ok(example()), "{wrapped}");
     }
 }
 
@@ -48,7 +65,9 @@ fn what_is_wrong_is_said_in_one_sentence() {
         (&CERTIFICATE.replace("\n7\n", "\n8\n"), "the signature of ets.example/demo does not fit"),
         (&CERTIFICATE.replace("demo\n7", "other\n7"), "it is of the log ets.example/other"),
         (without_last, "wuhan has 1 of the 2 signatures needed"),
-        (&format!("{CERTIFICATE}The pledge is worth 1,000,000 t.\n"), "signatures is damaged"),
+        (&format!("{CERTIFICATE}The pledge is worth 1,000,000 t.\n"), "from line 17 on is no part"),
+        (&format!("Dear colleague,\r\n\r\n{CERTIFICATE}"), "before line 3 is no part"),
+        (&CERTIFICATE.repeat(2), "from line 17 on is no part"),
     ] {
         let refused = proven(text.as_bytes()).expect_err(why);
         assert!(refused.contains(why), "{refused}");
@@ -90,6 +109,10 @@ fn the_page_has_both_languages_and_names_stay_text() {
 fn a_long_text_takes_several_codes() {
     let long = "—".repeat(1_700);
     let parts = paper::parts(&long);
+    assert_eq!((parts.len(), parts.concat()), (3, long));
+    let long = CERTIFICATE.repeat(5);
+    let parts = paper::parts(&long);
+    assert!(parts.iter().all(|part| part.ends_with('\n')), "{parts:?}");
     assert_eq!((parts.len(), parts.concat()), (3, long));
 }
 

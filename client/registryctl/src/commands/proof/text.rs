@@ -30,18 +30,68 @@ pub(super) fn decoded(bytes: &[u8]) -> String {
     encoding.decode(bytes).0.replace('\u{a0}', " ")
 }
 
-fn lines(text: &str) -> impl Iterator<Item = &str> {
-    text.split(['\r', '\n']).map(str::trim).filter(|line| !line.is_empty())
+/// Those that are not empty, with their numbers, and without the marks of a quoted mail.
+fn lines(text: &str) -> Vec<(usize, String)> {
+    let text = text.replace("\r\n", "\n");
+    let is_margin = |letter: char| letter == '>' || letter.is_whitespace();
+    let bare = text.split(['\r', '\n']).map(|line| line.trim_start_matches(is_margin).trim_end());
+    (1..).zip(bare).filter(|(_, line)| !line.is_empty()).map(|(at, it)| (at, it.into())).collect()
 }
 
-/// Its two empty lines stand around the three of the checkpoint, whatever mail has made of them.
-pub(super) fn certificate(text: &str) -> Result<Certificate, Malformed> {
-    let mut lines: Vec<&str> = lines(text).collect();
-    if let Some(signatures @ 3..) = lines.iter().position(|line| line.starts_with('—')) {
-        lines.insert(signatures, "");
-        lines.insert(signatures - 3, "");
+/// What follows the dash of a signature, whatever an encoding or a keyboard has made of that.
+fn behind_dash(line: &str) -> Option<&str> {
+    let rest = line.trim_start_matches(['—', '–', '―', '－', '-', '?', '\u{fffd}']);
+    rest.strip_prefix(' ').map(str::trim_start)
+}
+
+fn is_base64(line: &str) -> bool {
+    line.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte))
+}
+
+/// Only the event and the signatures are so long that mail breaks their lines.
+fn unwrapped(lines: Vec<(usize, String)>) -> Vec<(usize, String)> {
+    let mut whole: Vec<(usize, String)> = Vec::new();
+    for (number, line) in lines {
+        let unfinished = whole.last_mut().map(|(_, last)| last).filter(|_| is_base64(&line));
+        match unfinished.map(|last| (last.split(' ').count(), last)) {
+            Some((1, last)) if last == "extra" => *last += &[" ", &line].concat(),
+            Some((2, last)) if last.starts_with('—') => *last += &[" ", &line].concat(),
+            Some((2, last)) if last.starts_with("extra ") => *last += &line,
+            Some((3, last)) if last.starts_with('—') && (!last.ends_with('=') || line == "=") => {
+                *last += &line;
+            }
+            _ => {
+                let signature = behind_dash(&line).map(|rest| ["—", rest].join(" "));
+                whole.push((number, signature.unwrap_or(line)));
+            }
+        }
     }
-    (lines.join("\n") + "\n").parse()
+    whole
+}
+
+/// Text around a certificate is refused: nobody has signed it, and a reader would take it for genuine
+/// too.
+pub(super) fn certificate(text: &str) -> Result<Certificate, String> {
+    let lines = unwrapped(lines(text));
+    let first = lines.iter().position(|(_, line)| line.starts_with("c2sp.org/tlog-proof@"));
+    if let Some((number, _)) = first.filter(|first| *first > 0).map(|first| &lines[first]) {
+        return Err(format!(
+            "the text before line {number} is no part of the certificate, and is not signed: delete it"
+        ));
+    }
+    let is_signature = |(_, line): &(usize, String)| line.starts_with("— ");
+    let mut kept: Vec<&str> = lines.iter().map(|(_, line)| line.as_str()).collect();
+    if let Some(signatures @ 3..) = first.and(lines.iter().position(is_signature)) {
+        if let Some((number, _)) = lines[signatures..].iter().find(|line| !is_signature(line)) {
+            return Err(format!(
+                "the text from line {number} on is no part of the certificate, and is not signed: delete it"
+            ));
+        }
+        // Its two empty lines stand around the three of the checkpoint.
+        kept.insert(signatures, "");
+        kept.insert(signatures - 3, "");
+    }
+    (kept.join("\n") + "\n").parse().map_err(|why: Malformed| why.to_string())
 }
 
 /// The policy, and its text with the same lines as the file.

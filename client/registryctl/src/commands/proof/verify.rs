@@ -11,6 +11,7 @@ use registry_client::proof::{Cosigned, Policy};
 use time::OffsetDateTime;
 
 use super::claim::Claim;
+use super::policy::follows;
 use super::text;
 use crate::commands::files;
 use crate::exit::{CERTIFICATE_REFUSED, Coded, Usage};
@@ -61,7 +62,7 @@ pub(super) fn refused(file: &Path, why: &dyn Display) -> Coded {
 
 /// The event of a certificate's text, and who signed it; or why not.
 pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned>), String> {
-    let certificate = text::certificate(text).map_err(|why| why.to_string())?;
+    let certificate = text::certificate(text)?;
     let cosigned = certificate.verify(policy).map_err(|why| why.to_string())?;
     match Event::from_bytes(&certificate.event) {
         Ok(event) if event.number.checked_sub(1) == Some(certificate.index) => {
@@ -73,11 +74,11 @@ pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned
 
 impl Verify {
     pub(crate) fn run(&self) -> Result<Page> {
-        let (policy, _) = text::policy(&self.policy)?;
+        let (policy, policy_text) = text::policy(&self.policy)?;
         let refused = |why: String| refused(&self.file, &why);
         let (event, cosigned) = proven(&text::read(&self.file)?, &policy).map_err(refused)?;
         let any = || self.any_event.then(|| Claim::of_any(&event, policy.origin()));
-        let claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
+        let mut claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
             refused("its event is in the journal, but is no certificate".to_owned())
         })?;
         let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
@@ -91,6 +92,13 @@ impl Verify {
             ))
             .into());
         }
+        if let What::PolicySet { policy: next } = &event.what {
+            if follows(&policy_text).is_some_and(|before| event.number <= before) {
+                let why = "its policy is an earlier one than yours, and counts no more";
+                return Err(refused(why.to_owned()).into());
+            }
+            claim.record = claim.record.and(changes(&policy, next).unwrap_or_default());
+        }
         match (&self.out, &event.what) {
             (Some(out), What::PolicySet { policy }) => files::write_new(out, policy)?,
             (Some(_), _) => {
@@ -101,6 +109,17 @@ impl Verify {
         let headline = format!("genuine: {}", say(claim.title));
         Ok(claim.on(Page::default().with_headline(headline)).many("cosigned", signers(&cosigned)))
     }
+}
+
+/// What a reader should notice of the next policy.
+fn changes(held: &Policy, next: &str) -> Option<Record> {
+    let next: Policy = next.parse().ok()?;
+    let is_known = |key| held.witnesses().iter().any(|known| known.key.public() == key);
+    let new = next.witnesses().iter().filter(|it| !is_known(it.key.public()));
+    let record = Record::default()
+        .with("signatures_needed", next.fewest_witnesses())
+        .with("signatures_needed_before", held.fewest_witnesses());
+    Some(record.with("new_keys", &new.map(|it| it.name.as_str()).collect::<Vec<_>>()[..]))
 }
 
 fn signers(cosigned: &[Cosigned]) -> Vec<Record> {

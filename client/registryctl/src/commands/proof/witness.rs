@@ -12,17 +12,21 @@ use super::web;
 /// may come between.
 const ATTEMPTS: usize = 3;
 
-/// None when it has signed a later checkpoint already.
+/// The witness has signed a later checkpoint already, of the other city's publisher.
+#[derive(Debug, thiserror::Error)]
+#[error("it has signed a later checkpoint already")]
+pub(super) struct Overtaken;
+
 pub(super) async fn cosignature(
     (url, key): (&str, &NamedKey),
     signed: &SignedCheckpoint,
     source: &Source<'_>,
     mut old: u64,
-) -> Result<Option<NoteSignature>> {
+) -> Result<NoteSignature> {
     let (size, text) = (signed.checkpoint.size, signed.checkpoint.to_string());
     for _ in 0..ATTEMPTS {
         if old > size {
-            return Ok(None);
+            bail!(Overtaken);
         }
         let proof = source.with_tree(size, |tree| tree.proof_from(old)).await?;
         let hashes = proof.iter().map(|hash| BASE64.encode(hash));
@@ -35,7 +39,7 @@ pub(super) async fn cosignature(
             (StatusCode::OK, _) => {
                 let mut lines = answer.lines().filter_map(|line| line.parse().ok());
                 let own = lines.find(|line| key.signed_at_s(&text, line).is_some());
-                return own.map(Some).context("its answer has no signature of its key");
+                return own.context("its answer has no signature of its key");
             }
             (StatusCode::CONFLICT, Ok(last)) if last != old => old = last,
             (StatusCode::CONFLICT | StatusCode::UNPROCESSABLE_ENTITY, _) => {
