@@ -36,7 +36,13 @@ fn base64(bytes: &[u8]) -> String {
     data_encoding::BASE64.encode(bytes)
 }
 
+/// Only of the one text that these bytes have; other tools refuse padding in the middle.
 fn from_base64(text: &str) -> Option<Vec<u8>> {
+    from_joined_base64(text).filter(|bytes| base64(bytes) == text)
+}
+
+/// Also of several padded texts in a row: a key of a policy that is in a log may be written so.
+fn from_joined_base64(text: &str) -> Option<Vec<u8>> {
     data_encoding::BASE64.decode(text.as_bytes()).ok()
 }
 

@@ -8,7 +8,7 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
 use crate::key::{PublicKey, SecretKey};
-use crate::{Malformed, base64, from_base64};
+use crate::{Malformed, base64, from_base64, from_joined_base64};
 
 /// What a key signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,7 +129,7 @@ impl FromStr for NamedKey {
         let read = || {
             let (name, rest) = text.split_once('+')?;
             let (id, digits) = rest.split_once('+')?;
-            let bytes = from_base64(digits)?;
+            let bytes = from_joined_base64(digits)?;
             let (number, public) = bytes.split_first()?;
             let kind =
                 [KeyKind::Log, KeyKind::Cosigner].into_iter().find(|it| *it as u8 == *number);
