@@ -4,6 +4,7 @@
 //! whole is checked once, so that the rest of the node never doubts it.
 
 mod check;
+mod paths;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -88,7 +89,7 @@ pub struct NodeConfig {
     pub peer_listen: SocketAddr,
 }
 
-/// PEM files, relative to the working directory. There is no plaintext mode.
+/// PEM files. There is no plaintext mode.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TlsConfig {
@@ -213,6 +214,9 @@ pub enum ConfigError {
         /// Names the key.
         source: Box<figment::Error>,
     },
+    /// A relative path cannot be resolved, because the working directory is gone.
+    #[error("cannot resolve {key} = {path}: {source}")]
+    Path { key: &'static str, path: PathBuf, source: std::io::Error },
     /// A value that cannot work.
     #[error("{key} = {value}: {problem}")]
     Invalid {
@@ -226,14 +230,15 @@ pub enum ConfigError {
 }
 
 impl Config {
-    /// Reads and checks `path` with the overrides of the environment.
+    /// Reads and checks `path` with the overrides of the environment. All paths of the result
+    /// are absolute.
     ///
     /// # Errors
     /// The error names the key, its value and what to do.
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
         let text = std::fs::read_to_string(path)
             .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
-        let config: Self = Figment::from(Toml::string(&text))
+        let mut config: Self = Figment::from(Toml::string(&text))
             .merge(Env::prefixed("REGISTRY__").split("__"))
             .extract()
             .map_err(|source| ConfigError::Parse {
@@ -241,6 +246,7 @@ impl Config {
                 source: Box::new(source),
             })?;
         config.check()?;
+        config.resolve_paths()?;
         Ok(config)
     }
 

@@ -47,7 +47,7 @@ use services::requests::Requests;
 pub use storage::{
     DiskCopy, DiskFault, SimulatedDisk, SimulatedDisks, commands_in, simulate_disks,
 };
-use storage::{StorageError, StorageThreads};
+use storage::{StorageError, StorageThreads, data_dir};
 
 /// How long a stopping leader tries to transfer the leadership; then the others elect.
 const STEP_DOWN: Duration = Duration::from_secs(3);
@@ -84,17 +84,15 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
     match closed {
         Closed::Recover(begun) => {
             match storage::recovery::begin(data, config.node.id, &begun)? {
-                Some(copy) => {
+                Ok(copy) => {
                     tracing::warn!(copy = %copy.display(), "storage copied; starting again")
                 }
-                None => tracing::error!(
-                    "the log has gone on since the plan was made: no recovery begins here; make a new plan"
-                ),
+                Err(why) => tracing::error!(%why, "no recovery begins here; starting again"),
             }
             Ok(true)
         }
         Closed::Wipe => {
-            storage::wipe(data)?;
+            data_dir::wipe(data)?;
             tracing::warn!(
                 node = config.node.name,
                 "data removed; give this node a new id before it is started again"
@@ -119,7 +117,11 @@ pub fn needs_other_folder(error: &anyhow::Error) -> bool {
     error.downcast_ref::<OtherFolder>().is_some()
         || matches!(
             error.downcast_ref(),
-            Some(StorageError::Corrupt { .. } | StorageError::LogTailLost { .. })
+            Some(
+                StorageError::Corrupt { .. }
+                    | StorageError::LogTailLost { .. }
+                    | StorageError::UnfinishedRestore(_)
+            )
         )
 }
 

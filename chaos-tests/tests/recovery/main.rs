@@ -5,6 +5,7 @@
 mod altered_copy;
 mod audit_copy;
 mod backup;
+mod data_dirs;
 mod interrupted;
 mod more_lost;
 mod put_back;

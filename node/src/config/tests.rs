@@ -48,7 +48,8 @@ fn a_file_with_all_keys_of_a_release_means_what_it_did() {
         Config::load(&path).expect("a file of a release");
     assert_eq!((layout, members.len(), dial[0].id), (Layout::Witnessed, 5, 23));
     assert_eq!(node.metrics_listen.map(|address| address.port()), Some(7311));
-    assert_eq!(tls.peer_key, Path::new("pki/peer.key"));
+    let working_directory = std::env::current_dir().expect("a working directory");
+    assert_eq!(tls.peer_key, working_directory.join("pki/peer.key"));
     assert_eq!(
         (raft.heartbeat_interval_ms, raft.election_timeout_min_ms, raft.election_timeout_max_ms),
         (201, 601, 1_201)

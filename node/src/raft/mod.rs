@@ -67,6 +67,7 @@ pub use peers::incarnation::RunsTwice;
 pub(crate) use proofs::checkpoints::Collected;
 pub(crate) use reads::freshness::whole_ms;
 pub(crate) use recovery::plan::{NotRecovered, TERM_STEP};
+pub(crate) use recovery::preflight::obstacles as recovery_obstacles;
 pub(crate) use recovery::survivors::Closed;
 pub(crate) use replica::Replica;
 pub(crate) use rules::LaterRules;

@@ -49,7 +49,8 @@ use crate::raft::Raft;
 use crate::security::{Certificates, Port, secured};
 use crate::storage::recovery as recovery_on_disk;
 use crate::storage::{
-    LedgerStore, LogStore, OpenedLedger, SnapshotStore, StorageError, StorageThreads, storage_id,
+    LedgerStore, LogStore, OpenedLedger, SnapshotStore, StorageError, StorageThreads, data_dir,
+    storage_id,
 };
 
 /// Sending and installing a whole snapshot across the cities.
@@ -80,6 +81,7 @@ async fn open_and_start(
     threads: &StorageThreads,
 ) -> anyhow::Result<Running> {
     let data = &config.node.data_dir;
+    data_dir::check_no_unfinished_restore(data)?;
     let epochs = Epochs::open(&config)?;
     storage_id::check_log_is_there(data)?;
     // Gives back room that the log may need to open.

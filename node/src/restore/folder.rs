@@ -62,11 +62,6 @@ pub(crate) enum RestoreError {
     /// Nothing is ever overwritten.
     #[error("{0} is not empty")]
     NotEmpty(PathBuf),
-    /// What is made beside it could not be put in its place.
-    #[error(
-        "{0} is a mount point or a volume of its own: a restored folder is made beside it and could not get its name"
-    )]
-    MountPoint(PathBuf),
     /// It would not fit.
     #[error("{path} has {free_bytes} bytes free, {needed_bytes} are needed")]
     NoSpace {
@@ -151,7 +146,6 @@ impl RestoreError {
     pub(crate) fn reason(&self) -> &'static str {
         match self {
             Self::NotEmpty(_) => "FOLDER_IN_USE",
-            Self::MountPoint(_) => "MOUNT_POINT",
             Self::NoSpace { .. } => "NO_SPACE",
             Self::Damaged { .. } => "BACKUP_BROKEN",
             Self::OtherFormat { .. } | Self::LaterRules(_) => "OTHER_FORMAT",

@@ -1,55 +1,55 @@
-//! Where a restored data folder is made, and how it gets its name. Whatever stands in the way
-//! of that is looked for first: copying a registry takes hours.
+//! Where a restored data directory is assembled, and how it is moved into place. Obstacles are
+//! detected first, because copying a registry takes hours.
 
-use std::ffi::OsString;
 use std::fs;
 use std::io::ErrorKind;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{AtFlags, CWD, StatxAttributes, StatxFlags, statvfs, statx};
-
 use super::folder::RestoreError;
+use crate::storage::data_dir::{
+    RESTORING, companion, entries, free_bytes, own_entries, remove_if_present,
+};
 use crate::storage::{StorageError, io_error, sync_folder};
 
-/// What the name of a folder ends with that is not whole yet.
-const UNFINISHED: &str = ".restoring";
-/// Left free on the disk.
+/// Space that stays free on the disk.
 const SPARE_BYTES: u64 = 64 << 20;
 
-/// The place of a data folder that is not there yet, or empty.
+/// A data directory that is missing or empty.
 #[derive(Debug)]
 pub(super) struct Place {
     data_dir: PathBuf,
-    /// Beside it, and so on the same file system: one rename puts all of it in place.
+    /// The staging directory. It is a sibling of the data directory, or inside it if the data
+    /// directory cannot be replaced by a rename.
     unfinished: PathBuf,
 }
 
 impl Place {
-    /// Writes nothing.
+    /// Checks the data directory without writing anything.
     pub(super) fn look(data_dir: &Path) -> Result<Self, RestoreError> {
-        let data_dir = followed(data_dir)?;
-        // Before what lies in it: a new disk has a `lost+found`, which nobody should move away.
-        if is_mount_point(&data_dir)? {
-            return Err(RestoreError::MountPoint(data_dir));
+        let data_dir = follow_link(data_dir)?;
+        let mut unfinished = companion(&data_dir, RESTORING)?;
+        if data_dir.exists() {
+            if own_entries(&data_dir)?.iter().any(|entry| entry.file_name() != RESTORING) {
+                return Err(RestoreError::NotEmpty(data_dir));
+            }
+            // A rename cannot replace a directory that still holds `lost+found` or the like.
+            if !entries(&data_dir)?.is_empty() {
+                unfinished = data_dir.join(RESTORING);
+            }
         }
-        must_be_empty(&data_dir)?;
-        let mut name: OsString = data_dir.file_name().unwrap_or_default().to_owned();
-        name.push(UNFINISHED);
-        Ok(Self { unfinished: data_dir.with_file_name(name), data_dir })
+        Ok(Self { data_dir, unfinished })
     }
 
-    /// So much fits, once what an interruption left is gone.
+    /// Removes what an interrupted restore left, and checks that `content_bytes` fit.
     pub(super) fn must_have_room(&self, content_bytes: u64) -> Result<(), RestoreError> {
-        remove_if_there(&self.unfinished)?;
-        let folder = parent(&self.data_dir);
-        fs::create_dir_all(folder).map_err(|e| io_error("create", folder, e))?;
-        let disk = statvfs(folder).map_err(|e| io_error("look at", folder, e.into()))?;
-        must_fit(folder, content_bytes, disk.f_bavail.saturating_mul(disk.f_frsize))
+        remove_if_present(&self.unfinished)?;
+        let parent = self.staging_parent();
+        fs::create_dir_all(parent).map_err(|e| io_error("create", parent, e))?;
+        must_fit(parent, content_bytes, free_bytes(parent)?)
     }
 
-    /// Has the folder made. It gets its name when all of it is there and on the disk; of what
-    /// was refused or interrupted nothing is left under that name.
+    /// Calls `fill` with the staging directory, and then moves the result into place. A node
+    /// never starts on the partial result of a refused or interrupted restore.
     pub(super) fn make<T>(
         &self,
         fill: impl FnOnce(&Path) -> Result<T, RestoreError>,
@@ -58,61 +58,39 @@ impl Place {
         fs::create_dir(unfinished).map_err(|e| io_error("create", unfinished, e))?;
         let made = fill(unfinished);
         if made.is_err() {
-            // What went wrong first is what counts.
-            let _ = remove_if_there(unfinished);
+            // The first error is the one to report.
+            let _ = remove_if_present(unfinished);
             return made;
         }
-        fs::rename(unfinished, data_dir)
-            .map_err(|e| io_error("give its name to", unfinished, e))?;
-        sync_folder(parent(data_dir))?;
+        if self.staging_parent() == data_dir {
+            // This takes several renames. The staging directory is removed last, and a node
+            // refuses to start while it exists.
+            for entry in entries(unfinished)? {
+                rename(&entry.path(), &data_dir.join(entry.file_name()))?;
+            }
+            sync_folder(data_dir)?;
+            fs::remove_dir(unfinished).map_err(|e| io_error("remove", unfinished, e))?;
+        } else {
+            rename(unfinished, data_dir)?;
+        }
+        sync_folder(self.staging_parent())?;
         made
+    }
+
+    fn staging_parent(&self) -> &Path {
+        self.unfinished.parent().unwrap_or(&self.data_dir)
     }
 }
 
-/// A link would stand in the way of the folder that is to get its name: what it leads to is
-/// meant.
-fn followed(data_dir: &Path) -> Result<PathBuf, StorageError> {
+fn rename(from: &Path, to: &Path) -> Result<(), StorageError> {
+    fs::rename(from, to).map_err(|e| io_error("rename", from, e))
+}
+
+/// Refuses a dangling link, which the final rename would otherwise fail on.
+fn follow_link(data_dir: &Path) -> Result<PathBuf, StorageError> {
     match fs::symlink_metadata(data_dir) {
         Err(e) if e.kind() == ErrorKind::NotFound => Ok(data_dir.to_owned()),
         _ => fs::canonicalize(data_dir).map_err(|e| io_error("follow", data_dir, e)),
-    }
-}
-
-/// Whether nothing can be put in the folder's place by a rename: something is mounted there,
-/// or it is a volume of its own.
-fn is_mount_point(folder: &Path) -> Result<bool, StorageError> {
-    let device = |of: &Path| fs::metadata(of).map(|found| found.dev());
-    let own = match device(folder) {
-        Err(e) if e.kind() == ErrorKind::NotFound => return Ok(false),
-        own => own.map_err(|e| io_error("look at", folder, e))?,
-    };
-    let above = device(&folder.join("..")).map_err(|e| io_error("look above", folder, e))?;
-    // A folder that is mounted within its own file system; kernels before 5.8 do not tell.
-    let marks = statx(CWD, folder, AtFlags::empty(), StatxFlags::empty());
-    let is_marked =
-        marks.is_ok_and(|found| found.stx_attributes.contains(StatxAttributes::MOUNT_ROOT));
-    Ok(own != above || is_marked)
-}
-
-fn must_be_empty(data_dir: &Path) -> Result<(), RestoreError> {
-    match fs::read_dir(data_dir) {
-        Err(e) if e.kind() == ErrorKind::NotFound => Ok(()),
-        Err(e) => Err(io_error("list", data_dir, e).into()),
-        Ok(mut items) => match items.next() {
-            None => Ok(()),
-            Some(_) => Err(RestoreError::NotEmpty(data_dir.to_owned())),
-        },
-    }
-}
-
-fn parent(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
-}
-
-fn remove_if_there(folder: &Path) -> Result<(), StorageError> {
-    match fs::remove_dir_all(folder) {
-        Err(e) if e.kind() != ErrorKind::NotFound => Err(io_error("remove", folder, e)),
-        _ => Ok(()),
     }
 }
 
@@ -127,6 +105,7 @@ fn must_fit(path: &Path, content_bytes: u64, free_bytes: u64) -> Result<(), Rest
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::storage::data_dir::check_no_unfinished_restore;
 
     #[test]
     fn a_full_disk_is_told_before_anything_is_written() {
@@ -137,13 +116,25 @@ mod tests {
     }
 
     #[test]
-    fn a_mount_point_is_told_before_anything_is_written() {
-        // Something is mounted there on every Linux.
-        let refused = Place::look(Path::new("/proc")).expect_err("a mount point");
-        assert_eq!(refused.reason(), "MOUNT_POINT", "{refused}");
+    fn a_directory_that_cannot_be_replaced_is_filled_from_inside() {
         let folder = tempfile::tempdir().expect("temporary folder");
-        Place::look(folder.path()).expect("no mount point");
-        Place::look(&folder.path().join("none")).expect("not there yet");
+        let data = folder.path();
+        for left in ["lost+found", "restoring/interrupted"] {
+            fs::create_dir_all(data.join(left)).expect("created");
+        }
+        check_no_unfinished_restore(data).expect_err("a node does not start here");
+        let place = Place::look(data).expect("no data of a node");
+        place.must_have_room(0).expect("space");
+        let fill = |into: &Path| {
+            fs::write(into.join("file"), "whole").expect("written");
+            Ok(())
+        };
+        place.make(fill).expect("made");
+        let mut names: Vec<_> =
+            entries(data).expect("listed").iter().map(fs::DirEntry::file_name).collect();
+        names.sort();
+        assert_eq!(names, ["file", "lost+found"]);
+        assert_eq!(Place::look(data).expect_err("restored").reason(), "FOLDER_IN_USE");
     }
 
     #[test]

@@ -10,7 +10,7 @@ use registry_proto::registry::{
 };
 use tonic::{Request, Response, Status};
 
-use crate::raft::{Consensus, Replica, Unavailable};
+use crate::raft::{Consensus, Replica, Unavailable, recovery_obstacles};
 use crate::security::Caller;
 use crate::security::signed::sign;
 use crate::services::gateway::Gateway;
@@ -31,9 +31,9 @@ impl RecoveryService for Recovery {
         let _caller = Caller::of(request.extensions())?;
         let consensus = self.consensus()?;
         let lost_city = &request.get_ref().lost_city;
-        let answering = match lost_city.as_str() {
-            "" => Vec::new(),
-            lost_city => consensus.answering_in(lost_city).await,
+        let (answering, obstacles) = match lost_city.as_str() {
+            "" => (Vec::new(), Vec::new()),
+            city => (consensus.answering_in(city).await, recovery_obstacles(&self.0.config).await),
         };
         let (config, directory) = (&self.0.config, consensus.directory());
         let end = consensus.log_end();
@@ -54,6 +54,7 @@ impl RecoveryService for Recovery {
             committed_log_index: end.committed_index,
             topology: topology.map(|of| encode_cluster::topology(&of, directory)),
             answering,
+            obstacles,
             kept_plan: consensus.survived().map(|begun| encoded(&begun)).unwrap_or_default(),
             later_plan: consensus.later().map(|begun| encoded(&begun)).unwrap_or_default(),
             recovery_report,
@@ -71,7 +72,7 @@ impl RecoveryService for Recovery {
         let caller = Caller::of(request.extensions())?;
         let consensus = self.consensus()?;
         let plan = &request.get_ref().plan;
-        let approved = consensus.approve_recovery(plan, caller.principal.actor());
+        let approved = consensus.approve_recovery(plan, caller.principal.actor()).await;
         let (sha256, approved_by) = approved.map_err(|why| status::not_recovered(&why))?;
         let plan_sha256 = encode::digest(sha256);
         Ok(Response::new(ApproveRecoveryReply { plan_sha256, approved_by }))

@@ -5,6 +5,7 @@ mod arriving_file;
 pub(crate) mod backup_store;
 mod copy;
 mod cosigned;
+pub(crate) mod data_dir;
 mod direct_io;
 pub(crate) mod durability_watermark;
 pub(crate) mod epoch;
@@ -19,6 +20,7 @@ pub(crate) mod log_store;
 mod log_writer;
 pub(crate) mod pages;
 pub(crate) mod recovery;
+pub(crate) mod recovery_copy;
 mod rocks_log;
 mod simulated_disk;
 pub(crate) mod snapshot;
@@ -27,6 +29,8 @@ mod stored_days;
 mod threads;
 mod tiles;
 mod watermarks;
+
+use std::path::PathBuf;
 
 pub(crate) use arriving::ArrivingSnapshot;
 pub(crate) use backup_store::BackupStore;
@@ -77,6 +81,19 @@ pub(crate) enum StorageError {
         /// How it shows.
         why: String,
     },
+    /// Another process holds the lock of the data directory.
+    #[error(
+        "the data directory {0} is in use by another process: this process changed nothing and stops"
+    )]
+    InUse(PathBuf),
+    /// A restore into the data directory was interrupted.
+    #[error(
+        "the data directory {0} contains an unfinished restore: remove everything in it, then run `registryctl backup restore` again"
+    )]
+    UnfinishedRestore(PathBuf),
+    /// The copy that a recovery makes would not fit.
+    #[error("the disk of {data_dir} has {free_bytes} bytes free, and {needed_bytes} are needed")]
+    NoSpaceForCopy { data_dir: PathBuf, needed_bytes: u64, free_bytes: u64 },
     /// What another node sends is no snapshot; this node is as it was.
     #[error("an arriving snapshot is refused: {0}; the fault is the sender's or the network's")]
     BadSnapshot(String),
@@ -166,13 +183,6 @@ pub(crate) fn io_error(
     error: std::io::Error,
 ) -> StorageError {
     StorageError::Io { what, path: path.display().to_string(), error }
-}
-
-/// Removes everything in a data folder.
-pub(crate) fn wipe(folder: &std::path::Path) -> Result<(), StorageError> {
-    std::fs::remove_dir_all(folder).map_err(|e| io_error("remove", folder, e))?;
-    std::fs::create_dir_all(folder).map_err(|e| io_error("create", folder, e))?;
-    sync_folder(folder)
 }
 
 /// Makes a folder's entries durable (new names, renames).

@@ -8,8 +8,6 @@
 //! the newest log writes the same entry, so a recovery does not hang on one node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
-use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use openraft::impls::EmptyNode;
@@ -21,27 +19,36 @@ use super::durability_watermark::{Acknowledged, DurabilityWatermark};
 use super::epoch::{self, Begun};
 use super::log_disk::{LogChange, Note};
 use super::log_store::{self, Shared};
-use super::snapshot::STAGING;
-use super::{StorageError, io_error, sync_folder};
+use super::{StorageError, recovery_copy};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, Vote};
 
-/// Copies the data folder beside itself and writes down the epoch that begins. When
-/// the log has gone on since the plan was made, nothing is changed and none is begun.
+/// Why a recovery did not begin at this node. The data directory is unchanged.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum NotBegun {
+    #[error("the log has grown since the plan was made; make a new plan")]
+    LogChanged,
+    #[error("the data directory could not be copied: {0}")]
+    NotCopied(StorageError),
+}
+
+/// Copies the data directory and records the new epoch. Returns the path of the copy.
 pub(crate) fn begin(
     folder: &Path,
     node_id: u64,
     begun: &Begun,
-) -> Result<Option<PathBuf>, StorageError> {
+) -> Result<Result<PathBuf, NotBegun>, StorageError> {
     let own = begun.plan.survivors.iter().find(|survivor| survivor.node_id == node_id);
     let (_, found) = log_store::load(log_store::open_disk(&folder.join("log"))?)?;
     if !own.is_some_and(|own| ends_at(&found, own)) {
-        return Ok(None);
+        return Ok(Err(NotBegun::LogChanged));
     }
-    let copy = back_up(folder, begun.id.number)?;
-    // From here on nobody of the epoch before is listened to.
-    epoch::write(folder, begun)?;
-    Ok(Some(copy))
+    let copy = recovery_copy::create(folder, begun.id.number).map_err(NotBegun::NotCopied);
+    if copy.is_ok() {
+        // From here on, nodes of the previous epoch are refused.
+        epoch::write(folder, begun)?;
+    }
+    Ok(copy)
 }
 
 fn ends_at(found: &Acknowledged, survivor: &Survivor) -> bool {
@@ -103,49 +110,4 @@ fn append_survivors(shared: &Shared, plan: &RecoveryPlan, index: u64) -> Result<
         "the membership is rewritten: this node and the other survivors go on alone"
     );
     Ok(())
-}
-
-/// A copy of the folder as it was: tables, which never change, as further names of
-/// the same files, everything else byte by byte.
-fn back_up(folder: &Path, recovery_epoch: u64) -> Result<PathBuf, StorageError> {
-    let mut name: OsString = folder.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".before-epoch-{recovery_epoch}"));
-    let copy = folder.with_file_name(name);
-    if copy.exists() {
-        // An interrupted attempt; nothing was changed since.
-        fs::remove_dir_all(&copy).map_err(|e| io_error("remove", &copy, e))?;
-    }
-    if let Err(error) = copy_folder(folder, &copy) {
-        // On a full disk the node needs the room to start again.
-        fs::remove_dir_all(&copy).map_err(|e| io_error("remove", &copy, e))?;
-        return Err(error);
-    }
-    if let Some(parent) = copy.parent() {
-        sync_folder(parent)?;
-    }
-    Ok(copy)
-}
-
-fn copy_folder(from: &Path, to: &Path) -> Result<(), StorageError> {
-    fs::create_dir_all(to).map_err(|e| io_error("create", to, e))?;
-    for item in fs::read_dir(from).map_err(|e| io_error("list", from, e))? {
-        let item = item.map_err(|e| io_error("list", from, e))?;
-        let (path, target) = (item.path(), to.join(item.file_name()));
-        if item.file_name().to_string_lossy().starts_with(STAGING) {
-            continue; // Half of something that can be made again.
-        }
-        if path.is_dir() {
-            copy_folder(&path, &target)?;
-            continue;
-        }
-        let is_table = path.extension().is_some_and(|extension| extension == "sst");
-        if is_table && fs::hard_link(&path, &target).is_ok() {
-            continue;
-        }
-        fs::copy(&path, &target).map_err(|e| io_error("copy", &target, e))?;
-        File::open(&target)
-            .and_then(|file| file.sync_all())
-            .map_err(|e| io_error("sync", &target, e))?;
-    }
-    sync_folder(to)
 }

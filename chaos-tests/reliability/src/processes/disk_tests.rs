@@ -15,9 +15,6 @@ use super::{PATIENCE, RTT, mount_disks};
 
 /// Of more starts in a row many a unit gives up.
 const MANY: usize = 8;
-/// Always told here: each data folder is a mount, and no copy of it fits beside it on the same
-/// disk.
-const NOT_COPYABLE: &str = "DATA_FOLDER_NOT_COPYABLE";
 
 struct Bench {
     cluster: Cluster,
@@ -78,8 +75,7 @@ impl Bench {
         let found = eventually("no alarm of a node", PATIENCE, || async {
             for node in self.cluster.node_ids() {
                 let alarms = self.alarms(node).await?;
-                let is_well = alarms.iter().all(|code| code == NOT_COPYABLE);
-                anyhow::ensure!(is_well, "node {node}: {alarms:?}");
+                anyhow::ensure!(alarms.is_empty(), "node {node}: {alarms:?}");
             }
             Ok(Some(()))
         });

@@ -2,4 +2,5 @@
 
 pub(crate) mod epochs;
 pub(crate) mod plan;
+pub(crate) mod preflight;
 pub(crate) mod survivors;

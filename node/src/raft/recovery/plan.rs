@@ -137,6 +137,11 @@ pub(crate) enum NotRecovered {
     /// The statement by which others are told cannot be signed.
     #[error("this node cannot sign for the epoch that begins: {0}; correct its peer key")]
     NotSigned(String),
+    /// The preflight found that this node would fail.
+    #[error(
+        "this node could not complete the recovery, so nothing was changed: {0}. Correct that, or stop this node and recover with the other survivors"
+    )]
+    Obstacles(String),
     /// One person, or nobody.
     #[error(
         "{0} approved this plan at this node; two different people must: `registryctl failover approve` by another operator"

@@ -31,6 +31,7 @@ use crate::raft::recovery::plan::{
     NotRecovered, check_cities, check_right, check_signers, check_survivors, check_whole,
     decode_plan, is_told_all,
 };
+use crate::raft::recovery::preflight;
 use crate::storage::LogEnd;
 use crate::storage::epoch::{Begun, EpochId};
 
@@ -138,14 +139,20 @@ impl Consensus {
     }
 
     /// Notes that a person approves the plan; who did so far.
-    pub(crate) fn approve_recovery(
+    pub(crate) async fn approve_recovery(
         &self,
         bytes: &[u8],
         actor: String,
     ) -> Result<([u8; 32], Vec<String>), NotRecovered> {
         let (plan, sha256) = decode_plan(bytes)?;
         self.check_plan(&plan)?;
-        let mut by_plan = self.inner.recovering.approvals.by_plan.lock();
+        let by_plan = &self.inner.recovering.approvals.by_plan;
+        // The first operator repeats the approval while waiting for the second.
+        let is_repeated = by_plan.lock().get(&sha256).is_some_and(|people| people.contains(&actor));
+        if !is_repeated {
+            self.check_no_obstacles().await?;
+        }
+        let mut by_plan = by_plan.lock();
         if by_plan.len() >= PLANS && !by_plan.contains_key(&sha256) {
             by_plan.pop_first();
         }
@@ -185,6 +192,7 @@ impl Consensus {
         if !left_out.is_empty() {
             return Err(NotRecovered::LeftOut(left_out.join(", ")));
         }
+        self.check_no_obstacles().await?;
         let (plan_bytes, evidence) = (bytes.to_vec(), Some(self.evidence()));
         let document =
             epochs::state(&self.inner.config, plan_bytes, approved_by.clone(), evidence, false)
@@ -198,6 +206,15 @@ impl Consensus {
         );
         self.inner.recovering.asked.send_replace(Some(Closed::Recover(Box::new(begun))));
         Ok(())
+    }
+
+    async fn check_no_obstacles(&self) -> Result<(), NotRecovered> {
+        let obstacles = preflight::obstacles(&self.inner.config).await;
+        if obstacles.is_empty() {
+            Ok(())
+        } else {
+            Err(NotRecovered::Obstacles(obstacles.join("; ")))
+        }
     }
 
     /// What this node signs of an override, if its ledger has it.

@@ -151,6 +151,9 @@ fn refused(sender: u64, error: &StorageError) -> Status {
         StorageError::Io { .. }
         | StorageError::Rocks { .. }
         | StorageError::Corrupt { .. }
+        | StorageError::InUse(_)
+        | StorageError::UnfinishedRestore(_)
+        | StorageError::NoSpaceForCopy { .. }
         | StorageError::LogTailLost { .. } => Status::internal(text),
     }
 }

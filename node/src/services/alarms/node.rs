@@ -3,12 +3,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use rustix::fs::Access;
-
 use super::{Alarm, Code};
 use crate::config::Config;
 use crate::raft::{Copies, RaftStatus, now_ms};
 use crate::security::{Certificates, Concern};
+use crate::storage::recovery_copy;
 
 /// A disk with less room is one: a twentieth of it.
 const DISK_PARTS: u64 = 20;
@@ -29,22 +28,11 @@ pub(in crate::services) fn disk(config: &Config) -> Option<Disk> {
     Some(Disk { free_bytes, total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize) })
 }
 
-/// Why a recovery could not copy the data folder beside itself, which it does first: better
-/// known before a city is lost.
-fn not_copied_beside(data_dir: &Path) -> Option<String> {
-    let data = data_dir.canonicalize().ok()?;
-    let parent = data.parent()?;
-    let disk_of = |folder: &Path| rustix::fs::stat(folder).map(|found| found.st_dev);
-    let why = if rustix::fs::access(parent, Access::WRITE_OK).is_err() {
-        "this node may not write there"
-    } else if disk_of(parent).ok()? != disk_of(&data).ok()? {
-        "that is another disk"
-    } else {
-        return None;
-    };
+/// Reports an obstacle to a recovery before a city is lost.
+fn not_copyable(data_dir: &Path) -> Option<String> {
+    let error = recovery_copy::check_readable(data_dir).err()?;
     Some(format!(
-        "a recovery copies the data folder into {}, and {why}: put node.data_dir one folder deeper (`registryctl runbook configuration`)",
-        parent.display()
+        "a recovery could not copy the data directory: {error}; make the entry readable for the node, or move it elsewhere"
     ))
 }
 
@@ -76,7 +64,7 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
         };
         Alarm::new(code, text)
     }));
-    let not_copied = not_copied_beside(&config.node.data_dir);
+    let not_copied = not_copyable(&config.node.data_dir);
     alarms.extend(not_copied.map(|text| Alarm::new(Code::DataFolderNotCopyable, text)));
     if let Some(disk) = disk(config).filter(|disk| disk.free_bytes < disk.total_bytes / DISK_PARTS)
     {
@@ -101,12 +89,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_data_folder_that_no_copy_fits_beside_is_told() {
-        let home = tempfile::tempdir().expect("a folder");
-        let data = home.path().join("data");
-        std::fs::create_dir(&data).expect("made");
-        assert_eq!(not_copied_beside(&data), None);
-        let mounted = not_copied_beside(Path::new("/proc")).expect("a file system of its own");
-        assert!(mounted.contains("one folder deeper"), "{mounted}");
+    fn an_entry_that_a_recovery_could_not_copy_raises_the_alarm() {
+        let data = tempfile::tempdir().expect("a directory");
+        assert_eq!(not_copyable(data.path()), None);
+        std::os::unix::fs::symlink("nowhere", data.path().join("stray")).expect("linked");
+        let text = not_copyable(data.path()).expect("a dangling link");
+        assert!(text.contains("stray"), "{text}");
     }
 }

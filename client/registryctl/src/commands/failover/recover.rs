@@ -15,7 +15,7 @@ use super::sealed::SealedFile;
 use crate::args::Global;
 use crate::commands::awaited::awaited;
 use crate::commands::consent;
-use crate::exit::{self, Alarm, Usage};
+use crate::exit::{self, Alarm, Coded, Usage};
 use crate::output::{self, Page, Record};
 
 /// Time for a second operator to approve.
@@ -159,6 +159,7 @@ impl Recover {
             Some(unfinished) => unfinished,
             None => survey.plan(&self.lost, with_override, self.accept_loss)?,
         };
+        check_obstacles(survey, &plan)?;
         let archive = self.archive.as_deref();
         let archived = archive.map(|folder| proof::archived(folder, &plan)).transpose()?.flatten();
         let proof = survey.proof(&plan, archived);
@@ -293,6 +294,24 @@ impl Wipe {
     }
 }
 
+/// Refuses a plan that a survivor could not complete, before any survivor closes its storage.
+fn check_obstacles(survey: &Survey, plan: &RecoveryPlan) -> Result<()> {
+    for (_, reply) in &survey.survivors {
+        let is_waiting = survey.waiting(plan).any(|survivor| survivor.node_id == reply.node_id);
+        if is_waiting && !reply.obstacles.is_empty() {
+            let (name, obstacles) = (&reply.node_name, reply.obstacles.join("; "));
+            bail!(Coded {
+                reason: "NO_PLAN",
+                text: format!(
+                    "{name} could not complete the recovery, so nothing was changed: {obstacles}"
+                ),
+                hint: "correct that on the node's machine, or stop that node and recover with the other survivors",
+            });
+        }
+    }
+    Ok(())
+}
+
 async fn recover_at(
     operator: &OperatorClient,
     survey: &Survey,
@@ -365,8 +384,8 @@ pub(super) async fn serving(
         }
     }
     bail!(
-        "the survivors did not serve within {SERVING_TIMEOUT:?}: look at their logs; a copy of \
-         each data folder as it was lies beside it"
+        "the survivors did not serve within {SERVING_TIMEOUT:?}: read their logs, and see \
+         `registryctl runbook city-lost`"
     )
 }
 

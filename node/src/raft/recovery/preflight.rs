@@ -1,0 +1,25 @@
+//! Checks, while a survivor is still running, that it could complete a recovery.
+//!
+//! A recovery closes the storage, copies it, and starts the node again from its files. Each of
+//! those steps is rehearsed here, so that a failure is a refusal and not a stopped node.
+
+use std::sync::Arc;
+
+use crate::config::Config;
+use crate::env::blocking;
+use crate::security::Certificates;
+use crate::storage::recovery_copy;
+
+/// Returns one sentence for each reason why this node could not complete a recovery.
+pub(crate) async fn obstacles(config: &Arc<Config>) -> Vec<String> {
+    let config = config.clone();
+    let checked = blocking(move || {
+        let copy = recovery_copy::rehearse(&config.node.data_dir).err();
+        let copy = copy.map(|error| format!("it cannot copy its data directory: {error}"));
+        let restart = Certificates::load(&config).err();
+        let restart = restart
+            .map(|error| format!("it could not start again with its certificate files: {error}"));
+        copy.into_iter().chain(restart).collect()
+    });
+    checked.await.unwrap_or_else(|error| vec![error.to_string()])
+}

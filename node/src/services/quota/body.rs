@@ -1,0 +1,193 @@
+//! Counts one call, and the bytes of its request and response, against its caller's quota.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use http_body::Frame;
+use tonic::Status;
+use tonic::body::Body;
+use tonic::codegen::http::HeaderMap;
+
+use super::{Identity, LimitReached, Permit, Quotas, Resource};
+use crate::services::status;
+
+/// A message up to this size is never refused for its bytes if it is the first of its call. The
+/// result of a write fits, so a write that was applied is not reported as unknown. The limit of
+/// open calls bounds these messages.
+const SMALL_MESSAGE_BYTES: usize = 16 << 10;
+/// A gRPC message starts with a compression flag and a big-endian length.
+const PREFIX_BYTES: usize = 5;
+
+type Polled = Poll<Option<Result<Frame<Bytes>, Status>>>;
+
+/// An admitted call. It counts as open until its last response bytes have left the node.
+#[derive(Clone)]
+pub(in crate::services) struct CallQuota(Arc<OpenCall>);
+
+struct OpenCall {
+    call: Permit,
+    _stream: Option<Permit>,
+}
+
+impl CallQuota {
+    /// Admits a call. `is_stream` says that it responds with a stream.
+    pub(in crate::services) fn admit(
+        quotas: &Arc<Quotas>,
+        caller: &Identity,
+        is_stream: bool,
+    ) -> Result<Self, LimitReached> {
+        let call = quotas.acquire(caller, Resource::Calls, 1)?;
+        let stream = is_stream.then(|| quotas.acquire(caller, Resource::Streams, 1)).transpose()?;
+        Ok(Self(Arc::new(OpenCall { call, _stream: stream })))
+    }
+
+    /// Counts the request message that is being received.
+    pub(in crate::services) fn request(&self, body: Body) -> Body {
+        let framing = Framing::default();
+        Body::new(RequestBody { body, call: self.clone(), framing, message: None })
+    }
+
+    /// Counts each part of the response until HTTP/2 has written it to the connection.
+    pub(in crate::services) fn response(self, body: Body) -> Body {
+        Body::new(ResponseBody { body, call: self, has_begun: false })
+    }
+
+    fn reserve(&self, bytes: usize, is_exempt: bool) -> Result<Permit, LimitReached> {
+        let Permit { quotas, caller, .. } = &self.0.call;
+        match is_exempt {
+            true => Ok(quotas.acquire_anyway(caller, Resource::Bytes, bytes as u64)),
+            false => quotas.acquire(caller, Resource::Bytes, bytes as u64),
+        }
+    }
+}
+
+/// Follows the boundaries of gRPC messages in a byte stream.
+#[derive(Default)]
+pub(super) struct Framing {
+    prefix: [u8; PREFIX_BYTES],
+    /// Bytes of the current message that have arrived, including its prefix.
+    received: usize,
+}
+
+impl Framing {
+    /// Consumes `data`, and returns whether a new message starts in it.
+    pub(super) fn advance(&mut self, mut data: &[u8]) -> bool {
+        let mut has_new_message = false;
+        while !data.is_empty() {
+            if self.received >= PREFIX_BYTES && self.received == self.length() {
+                self.received = 0;
+            }
+            has_new_message |= self.received == 0;
+            let taken = match self.prefix.get_mut(self.received) {
+                Some(byte) => {
+                    *byte = data[0];
+                    1
+                }
+                None => data.len().min(self.length() - self.received),
+            };
+            self.received += taken;
+            data = &data[taken..];
+        }
+        has_new_message
+    }
+
+    /// The length of the current message including its prefix, once the prefix is complete.
+    fn length(&self) -> usize {
+        let [_, length @ ..] = self.prefix;
+        PREFIX_BYTES + u32::from_be_bytes(length) as usize
+    }
+}
+
+struct RequestBody {
+    body: Body,
+    call: CallQuota,
+    framing: Framing,
+    /// The bytes of the latest message, which the decoder or the handler holds.
+    message: Option<Permit>,
+}
+
+impl RequestBody {
+    fn count(&mut self, data: &[u8]) -> Result<(), LimitReached> {
+        let mut bytes = data.len();
+        if self.framing.advance(data) {
+            (self.message, bytes) = (None, self.framing.received);
+        }
+        let permit = self.call.reserve(bytes, self.framing.received <= SMALL_MESSAGE_BYTES)?;
+        match &mut self.message {
+            Some(message) => message.merge(permit),
+            None => self.message = Some(permit),
+        }
+        Ok(())
+    }
+}
+
+impl http_body::Body for RequestBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Polled {
+        let polled = ready!(Pin::new(&mut self.body).poll_frame(cx));
+        let data = polled.as_ref().and_then(|frame| frame.as_ref().ok()?.data_ref());
+        if let Some(Err(reached)) = data.map(|data| self.count(data)) {
+            return Poll::Ready(Some(Err(status::cut_off_at_limit(&reached))));
+        }
+        Poll::Ready(polled)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+}
+
+struct ResponseBody {
+    body: Body,
+    call: CallQuota,
+    has_begun: bool,
+}
+
+/// Response bytes that keep their permits until HTTP/2 drops them.
+struct Unsent {
+    data: Bytes,
+    _bytes: Permit,
+    _call: CallQuota,
+}
+
+impl AsRef<[u8]> for Unsent {
+    fn as_ref(&self) -> &[u8] {
+        &self.data
+    }
+}
+
+impl ResponseBody {
+    fn count(&mut self, data: Bytes) -> Result<Frame<Bytes>, Status> {
+        let is_first = !std::mem::replace(&mut self.has_begun, true);
+        match self.call.reserve(data.len(), is_first && data.len() <= SMALL_MESSAGE_BYTES) {
+            Ok(permit) => {
+                let unsent = Unsent { data, _bytes: permit, _call: self.call.clone() };
+                Ok(Frame::data(Bytes::from_owner(unsent)))
+            }
+            Err(reached) => {
+                self.body = Body::empty();
+                let mut trailers = HeaderMap::new();
+                status::cut_off_at_limit(&reached).add_header(&mut trailers)?;
+                Ok(Frame::trailers(trailers))
+            }
+        }
+    }
+}
+
+impl http_body::Body for ResponseBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Polled {
+        let polled = ready!(Pin::new(&mut self.body).poll_frame(cx));
+        Poll::Ready(polled.map(|frame| frame?.into_data().map_or_else(Ok, |data| self.count(data))))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+}

@@ -1,0 +1,156 @@
+//! Admits the client port's connections within their callers' quotas.
+
+use std::convert::Infallible;
+use std::future::ready;
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use futures::channel::mpsc::{UnboundedReceiver, unbounded};
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+use hyper::server::conn::http2;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::task::JoinSet;
+use tonic::body::Body;
+use tonic::transport::server::Connected;
+
+use super::{Identity, LimitReached, Permit, Quotas, Resource};
+use crate::security::accept::Secured;
+use crate::security::{Certificates, Port, Principal};
+use crate::services::status;
+
+/// How long a refused connection stays open, so that its first calls get an explanation.
+const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
+/// Further refused connections are closed without an explanation.
+const MAX_EXPLAINED_REFUSALS: usize = 32;
+
+type Admissions = UnboundedReceiver<io::Result<Admitted>>;
+
+/// The admitted connections, in two groups that get different HTTP/2 windows.
+pub(in crate::services) struct Connections {
+    pub(in crate::services) participants: Admissions,
+    pub(in crate::services) institutions: Admissions,
+    /// Must be polled for as long as the port is open.
+    pub(in crate::services) admitting: BoxFuture<'static, ()>,
+}
+
+/// Sorts connections whose TLS handshake is complete, and refuses those beyond a limit.
+pub(in crate::services) fn admit_connections(
+    mut secured: BoxStream<'static, io::Result<Secured>>,
+    certificates: Arc<Certificates>,
+    quotas: Arc<Quotas>,
+) -> Connections {
+    // Every queued connection holds a permit, which bounds the queues.
+    let (to_participants, participants) = unbounded();
+    let (to_institutions, institutions) = unbounded();
+    let admitting = Box::pin(async move {
+        let mut refusals = JoinSet::new();
+        while let Some(connection) = secured.next().await {
+            let Ok(connection) = connection else { continue };
+            let caller = identify(&connection, &certificates);
+            match quotas.acquire(&caller, Resource::Connections, 1) {
+                Ok(permit) => {
+                    let to = if caller.is_participant() { &to_participants } else { &to_institutions };
+                    // The server is gone only while the node stops.
+                    let _ = to.unbounded_send(Ok(Admitted { connection, _permit: permit }));
+                }
+                Err(reached) => {
+                    while refusals.try_join_next().is_some() {}
+                    if refusals.len() < MAX_EXPLAINED_REFUSALS {
+                        refusals.spawn(explain_refusal(connection, reached));
+                    }
+                }
+            }
+        }
+    });
+    Connections { participants, institutions, admitting }
+}
+
+fn identify(connection: &Secured, certificates: &Certificates) -> Identity {
+    let chain = connection.get_ref().1.peer_certificates().unwrap_or_default();
+    let is_revoked = certificates.of(Port::Client).is_some_and(|in_use| in_use.revoked.has(chain));
+    let principal = chain.first().and_then(|own| Principal::from_certificate(own).ok());
+    match principal {
+        Some(principal) if !is_revoked => Identity::of(&principal),
+        _ => Identity::refused_certificates(),
+    }
+}
+
+async fn explain_refusal(connection: Secured, reached: LimitReached) {
+    let refuse = service_fn(move |_| {
+        ready(Ok::<_, Infallible>(status::refused_at_limit(&reached).into_http::<Body>()))
+    });
+    let builder = http2::Builder::new(TokioExecutor::new());
+    let mut served = Box::pin(builder.serve_connection(TokioIo::new(connection), refuse));
+    if tokio::time::timeout(REFUSAL_TIMEOUT, &mut served).await.is_err() {
+        // GOAWAY tells the client that later calls were not processed.
+        served.as_mut().graceful_shutdown();
+        let _ = tokio::time::timeout(REFUSAL_TIMEOUT, served).await;
+    }
+}
+
+/// A connection that counts against its caller's quota until it is closed.
+pub(in crate::services) struct Admitted {
+    connection: Secured,
+    _permit: Permit,
+}
+
+impl Admitted {
+    fn connection(self: Pin<&mut Self>) -> Pin<&mut Secured> {
+        Pin::new(&mut self.get_mut().connection)
+    }
+}
+
+impl Connected for Admitted {
+    type ConnectInfo = <Secured as Connected>::ConnectInfo;
+
+    fn connect_info(&self) -> Self::ConnectInfo {
+        self.connection.connect_info()
+    }
+}
+
+impl AsyncRead for Admitted {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        self.connection().poll_read(cx, buf)
+    }
+}
+
+impl AsyncWrite for Admitted {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.connection().poll_write(cx, buf)
+    }
+
+    fn poll_write_vectored(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bufs: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        self.connection().poll_write_vectored(cx, bufs)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.connection.is_write_vectored()
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.connection().poll_flush(cx)
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.connection().poll_shutdown(cx)
+    }
+}

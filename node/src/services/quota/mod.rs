@@ -1,0 +1,252 @@
+//! Bounds what callers can hold on this node: connections, open calls, streams and buffered
+//! bytes, for each caller and in total. `docs/limits.md` has the figures.
+//!
+//! Participants may fill three quarters of each total, and the market's own institutions
+//! fifteen sixteenths. The rest is reserved for operators, who must be able to reach a node
+//! that is full.
+
+mod body;
+mod connections;
+#[cfg(test)]
+mod tests;
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) use body::CallQuota;
+pub(super) use connections::admit_connections;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::config::LimitsConfig;
+use crate::env::open_files;
+use crate::security::{Principal, Role};
+
+/// The exchange, officers, auditors and operators each get this multiple of a participant's
+/// limits.
+const INSTITUTION_FACTOR: u64 = 8;
+/// How long the alarm stays active after the last refusal.
+const ALARM_DURATION: Duration = Duration::from_secs(60);
+/// Minimum time between two log lines about refusals.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Something that a caller holds on this node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Resource {
+    Connections,
+    Calls,
+    Streams,
+    Bytes,
+}
+
+impl Resource {
+    pub(crate) const ALL: [Self; 4] = [Self::Connections, Self::Calls, Self::Streams, Self::Bytes];
+
+    /// The name in metrics and messages.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Connections => "connections",
+            Self::Calls => "open_calls",
+            Self::Streams => "streams",
+            Self::Bytes => "buffered_bytes",
+        }
+    }
+}
+
+/// An amount of each [`Resource`].
+type Amounts = [u64; Resource::ALL.len()];
+
+/// Decides how much of the totals a caller may use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Class {
+    Participant,
+    Institution,
+    Operator,
+}
+
+/// The unit that limits apply to. A firm's representatives share one identity.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Identity {
+    name: Arc<str>,
+    class: Class,
+}
+
+impl Identity {
+    pub(super) fn of(principal: &Principal) -> Self {
+        let class = match principal.role {
+            Role::Operator => Class::Operator,
+            Role::Exchange | Role::Registry | Role::Auditor | Role::Node => Class::Institution,
+            _ => Class::Participant,
+        };
+        let name = match principal.id() {
+            Some(id) => format!("{}/{id}", principal.role),
+            None => principal.actor(),
+        };
+        Self { name: name.into(), class }
+    }
+
+    /// All revoked or unreadable certificates share this identity, so that a stolen certificate
+    /// cannot use up the connections of its rightful holder.
+    fn refused_certificates() -> Self {
+        Self { name: "refused-certificates".into(), class: Class::Participant }
+    }
+
+    /// Health checks are counted apart from the caller's other calls.
+    pub(super) fn for_health_checks(&self) -> Self {
+        Self { name: format!("{}/health", self.name).into(), class: self.class }
+    }
+
+    pub(super) fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub(super) fn is_participant(&self) -> bool {
+        self.class == Class::Participant
+    }
+}
+
+/// A limit that a caller has reached.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum LimitReached {
+    #[error(
+        "{caller} has reached its limit of {limit} {resource} on this node: close unused connections and streams, and read every response"
+    )]
+    Caller { caller: Arc<str>, resource: &'static str, limit: u64 },
+    #[error(
+        "{caller} was refused because all callers together have reached the limit of {limit} {resource} on this node: retry later or use another node"
+    )]
+    Node { caller: Arc<str>, resource: &'static str, limit: u64 },
+}
+
+/// The usage of all callers of this node.
+pub(crate) struct Quotas {
+    per_participant: Amounts,
+    max_connections: u64,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    total: Amounts,
+    by_caller: HashMap<Identity, Amounts>,
+    last_refusal: Option<(Instant, LimitReached)>,
+    logged_at: Option<Instant>,
+}
+
+impl Quotas {
+    pub(crate) fn new(limits: &LimitsConfig) -> Arc<Self> {
+        Arc::new(Self {
+            per_participant: [
+                limits.connections_per_caller,
+                limits.open_calls_per_caller,
+                limits.streams_per_caller,
+                limits.buffered_bytes_per_caller,
+            ],
+            max_connections: limits.max_connections,
+            state: Mutex::default(),
+        })
+    }
+
+    /// Returns the limit for all callers together.
+    pub(crate) fn total_limit(&self, resource: Resource) -> u64 {
+        let per_participant = self.per_participant[resource as usize];
+        match resource {
+            Resource::Connections => self.max_connections.min(open_files::for_clients()),
+            Resource::Calls | Resource::Bytes => 32 * per_participant,
+            Resource::Streams => 64 * per_participant,
+        }
+    }
+
+    /// Returns what all callers hold together.
+    pub(crate) fn total_used(&self, resource: Resource) -> u64 {
+        self.state.lock().total[resource as usize]
+    }
+
+    /// Returns the latest refusal, if it is recent enough for an alarm.
+    pub(crate) fn recent_refusal(&self) -> Option<LimitReached> {
+        let (at, refusal) = self.state.lock().last_refusal.clone()?;
+        (at.elapsed() < ALARM_DURATION).then_some(refusal)
+    }
+
+    /// Reserves an amount unless a limit is already reached. Bytes can therefore exceed the
+    /// limit by one message, and a response that is larger than the limit can still be sent.
+    fn acquire(
+        self: &Arc<Self>,
+        caller: &Identity,
+        resource: Resource,
+        amount: u64,
+    ) -> Result<Permit, LimitReached> {
+        let (index, total) = (resource as usize, self.total_limit(resource));
+        let participant = self.per_participant[index];
+        // A low limit of open files lowers the total. No single caller may fill it then.
+        let (caller_limit, node_limit) = match caller.class {
+            Class::Participant => (participant.min(total / 4), total - total / 4),
+            Class::Institution => ((INSTITUTION_FACTOR * participant).min(total / 2), total - total / 16),
+            Class::Operator => ((INSTITUTION_FACTOR * participant).min(total / 2), total),
+        };
+        let mut state = self.state.lock();
+        let held = state.by_caller.get(caller).map_or(0, |held| held[index]);
+        if held < caller_limit && state.total[index] < node_limit {
+            return Ok(self.grant(&mut state, caller, resource, amount));
+        }
+        let (caller, resource) = (caller.name.clone(), resource.name());
+        let refusal = match held < caller_limit {
+            true => LimitReached::Node { caller, resource, limit: node_limit },
+            false => LimitReached::Caller { caller, resource, limit: caller_limit },
+        };
+        let now = Instant::now();
+        state.last_refusal = Some((now, refusal.clone()));
+        if state.logged_at.is_none_or(|at| now - at >= LOG_INTERVAL) {
+            state.logged_at = Some(now);
+            drop(state);
+            tracing::warn!(%refusal, "a caller is refused");
+        }
+        Err(refusal)
+    }
+
+    /// Reserves an amount whatever the limits say.
+    fn acquire_anyway(self: &Arc<Self>, caller: &Identity, resource: Resource, amount: u64) -> Permit {
+        self.grant(&mut self.state.lock(), caller, resource, amount)
+    }
+
+    fn grant(
+        self: &Arc<Self>,
+        state: &mut State,
+        caller: &Identity,
+        resource: Resource,
+        amount: u64,
+    ) -> Permit {
+        state.total[resource as usize] += amount;
+        state.by_caller.entry(caller.clone()).or_default()[resource as usize] += amount;
+        Permit { quotas: self.clone(), caller: caller.clone(), resource, amount }
+    }
+}
+
+/// A reserved amount, which is released when the permit is dropped.
+struct Permit {
+    quotas: Arc<Quotas>,
+    caller: Identity,
+    resource: Resource,
+    amount: u64,
+}
+
+impl Permit {
+    /// Takes over another permit of the same caller and resource.
+    fn merge(&mut self, mut other: Self) {
+        self.amount += std::mem::take(&mut other.amount);
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        let mut state = self.quotas.state.lock();
+        state.total[self.resource as usize] -= self.amount;
+        if let Some(held) = state.by_caller.get_mut(&self.caller) {
+            held[self.resource as usize] -= self.amount;
+            if *held == Amounts::default() {
+                state.by_caller.remove(&self.caller);
+            }
+        }
+    }
+}

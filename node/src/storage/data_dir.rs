@@ -1,0 +1,162 @@
+//! The data directory as a whole: its lock, its removal, and where a second directory such as
+//! a recovery's copy can be created.
+//!
+//! The directory may be a mount point under a read-only parent, so nothing here renames or
+//! removes the directory itself.
+
+use std::ffi::OsStr;
+use std::fs::{self, DirEntry, File, TryLockError};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use rustix::fs::{Access, AtFlags, CWD, StatxAttributes, StatxFlags, access, statvfs, statx};
+
+use super::{StorageError, io_error, sync_folder};
+
+/// Start of the name of a recovery's copy. The recovery epoch follows.
+pub(super) const RECOVERY_COPY: &str = "before-epoch-";
+/// Name of the directory in which a restore assembles its result.
+pub(crate) const RESTORING: &str = "restoring";
+/// Created by `mkfs` in the root of a file system, and readable by root only.
+const LOST_AND_FOUND: &str = "lost+found";
+
+/// Keeps other processes out of the data directory until it is dropped.
+#[derive(Debug)]
+pub(crate) struct DataDirLock {
+    _directory: File,
+}
+
+/// Creates the data directory if it is missing, and locks it.
+///
+/// RocksDB has locks of its own, but a starting node removes unfinished snapshots before it
+/// opens a database, and those snapshots may belong to a running node.
+pub(crate) fn lock(data_dir: &Path) -> Result<DataDirLock, StorageError> {
+    fs::create_dir_all(data_dir).map_err(|e| io_error("create", data_dir, e))?;
+    let directory = File::open(data_dir).map_err(|e| io_error("open", data_dir, e))?;
+    match directory.try_lock() {
+        Err(TryLockError::WouldBlock) => Err(StorageError::InUse(data_dir.to_owned())),
+        // Some network file systems cannot lock a directory. RocksDB's locks still apply there.
+        Ok(()) | Err(TryLockError::Error(_)) => Ok(DataDirLock { _directory: directory }),
+    }
+}
+
+/// Lists the node's own entries, which excludes recovery copies and `lost+found`.
+pub(crate) fn own_entries(data_dir: &Path) -> Result<Vec<DirEntry>, StorageError> {
+    let is_own = |name: &OsStr| {
+        name != LOST_AND_FOUND && !name.as_encoded_bytes().starts_with(RECOVERY_COPY.as_bytes())
+    };
+    let mut found = entries(data_dir)?;
+    found.retain(|entry| is_own(&entry.file_name()));
+    Ok(found)
+}
+
+/// Lists every entry of a directory.
+pub(crate) fn entries(directory: &Path) -> Result<Vec<DirEntry>, StorageError> {
+    fs::read_dir(directory).and_then(Iterator::collect).map_err(|e| io_error("list", directory, e))
+}
+
+/// Removes the node's data. The directory itself and any recovery copies stay.
+pub(crate) fn wipe(data_dir: &Path) -> Result<(), StorageError> {
+    for entry in own_entries(data_dir)? {
+        remove_if_present(&entry.path())?;
+    }
+    sync_folder(data_dir)
+}
+
+/// Removes a file or a directory tree.
+pub(crate) fn remove_if_present(path: &Path) -> Result<(), StorageError> {
+    let removed = fs::symlink_metadata(path).and_then(|found| match found.is_dir() {
+        true => fs::remove_dir_all(path),
+        false => fs::remove_file(path),
+    });
+    match removed {
+        Err(e) if e.kind() != ErrorKind::NotFound => Err(io_error("remove", path, e)),
+        _ => Ok(()),
+    }
+}
+
+/// Returns the path for a directory that must be on the same mount as the data, because files
+/// are hard-linked or renamed between the two.
+///
+/// That is `data.NAME` in the parent directory where possible. It is `data/NAME` if the data
+/// directory is a mount point or its parent is not writable.
+pub(crate) fn companion(data_dir: &Path, name: &str) -> Result<PathBuf, StorageError> {
+    let (Some(parent), Some(own_name)) = (data_dir.parent(), data_dir.file_name()) else {
+        return Ok(data_dir.join(name));
+    };
+    let is_confined = || Ok(is_mount_point(data_dir)? || access(parent, Access::WRITE_OK).is_err());
+    if data_dir.exists() && is_confined().map_err(|e| io_error("inspect", data_dir, e))? {
+        return Ok(data_dir.join(name));
+    }
+    let mut sibling = own_name.to_owned();
+    sibling.push(format!(".{name}"));
+    Ok(parent.join(sibling))
+}
+
+/// Whether something is mounted on the directory, or it is a subvolume.
+fn is_mount_point(directory: &Path) -> io::Result<bool> {
+    let device = |path: &Path| fs::metadata(path).map(|found| found.dev());
+    // A bind mount within one file system has the same device. Kernels before 5.8 do not
+    // report it.
+    let is_mount_root = statx(CWD, directory, AtFlags::empty(), StatxFlags::empty())
+        .is_ok_and(|found| found.stx_attributes.contains(StatxAttributes::MOUNT_ROOT));
+    Ok(is_mount_root || device(directory)? != device(&directory.join(".."))?)
+}
+
+/// Returns the bytes that an unprivileged process may still write to the directory's disk.
+pub(crate) fn free_bytes(directory: &Path) -> Result<u64, StorageError> {
+    let disk = statvfs(directory).map_err(|e| io_error("inspect", directory, e.into()))?;
+    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+/// Refuses a data directory that contains an interrupted restore. Only a part of the restored
+/// files may have been moved into place.
+pub(crate) fn check_no_unfinished_restore(data_dir: &Path) -> Result<(), StorageError> {
+    match data_dir.join(RESTORING).exists() {
+        true => Err(StorageError::UnfinishedRestore(data_dir.to_owned())),
+        false => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_locked_directory_refuses_a_second_lock_until_it_is_released() {
+        let home = tempfile::tempdir().expect("a directory");
+        let data = home.path().join("data");
+        let held = lock(&data).expect("the first lock");
+        assert!(matches!(lock(&data), Err(StorageError::InUse(_))));
+        drop(held);
+        lock(&data).expect("released");
+    }
+
+    #[test]
+    fn a_wipe_keeps_the_directory_its_recovery_copies_and_lost_and_found() {
+        let home = tempfile::tempdir().expect("a directory");
+        let data = home.path();
+        for directory in ["log/inner", "before-epoch-1/log", LOST_AND_FOUND] {
+            fs::create_dir_all(data.join(directory)).expect("created");
+        }
+        fs::write(data.join("storage.id"), "id").expect("written");
+        wipe(data).expect("wiped");
+        let mut left: Vec<_> =
+            entries(data).expect("listed").iter().map(DirEntry::file_name).collect();
+        left.sort();
+        assert_eq!(left, ["before-epoch-1", LOST_AND_FOUND]);
+    }
+
+    #[test]
+    fn a_companion_is_a_sibling_unless_the_directory_is_a_mount_point() {
+        let home = tempfile::tempdir().expect("a directory");
+        let data = home.path().join("data");
+        let sibling = home.path().join("data.copy");
+        assert_eq!(companion(&data, "copy").expect("missing directory"), sibling);
+        fs::create_dir(&data).expect("created");
+        assert_eq!(companion(&data, "copy").expect("plain directory"), sibling);
+        // Something is mounted on /proc on every Linux.
+        assert_eq!(companion(Path::new("/proc"), "copy").expect("mount"), Path::new("/proc/copy"));
+    }
+}
