@@ -26,12 +26,13 @@ mod security;
 mod services;
 mod storage;
 
+use std::net::TcpListener;
 use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::anyhow;
+use anyhow::{Context as _, anyhow};
 use futures::future::LocalBoxFuture;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
@@ -43,6 +44,7 @@ pub use raft::RunsTwice;
 use raft::{Closed, LaterRules, OtherFolder, Replica};
 pub use restore::{NotMade, RestoreOrder, RestoreRefused, RestoreReport, restore};
 use security::Certificates;
+use security::tls::TlsError;
 use services::requests::Requests;
 pub use storage::{
     DiskCopy, DiskFault, SimulatedDisk, SimulatedDisks, commands_in, simulate_disks,
@@ -63,6 +65,9 @@ const RECOVERY_DRAIN: Duration = Duration::from_millis(300);
 /// # Errors
 /// When storage cannot be trusted, a port cannot be opened, or consensus stops.
 pub fn run(config: Config) -> anyhow::Result<()> {
+    // A second process for a running node must fail before it touches a file or calls a peer.
+    check_ports_are_free(&config)?;
+    let _lock = data_dir::lock(&config.node.data_dir)?;
     let config = Arc::new(config);
     loop {
         let threads = StorageThreads::default();
@@ -76,6 +81,23 @@ pub fn run(config: Config) -> anyhow::Result<()> {
             return Ok(());
         }
     }
+}
+
+/// Binds and releases each port. The ports stay closed while the storage opens, so that callers
+/// go to another node immediately.
+fn check_ports_are_free(config: &Config) -> anyhow::Result<()> {
+    let ports = [
+        ("node.peer_listen", Some(config.node.peer_listen)),
+        ("node.client_listen", Some(config.node.client_listen)),
+        ("node.metrics_listen", config.node.metrics_listen),
+    ];
+    for (key, address) in ports {
+        let Some(address) = address else { continue };
+        TcpListener::bind(address).with_context(|| {
+            format!("cannot listen on {key} {address}; check whether this node is already running")
+        })?;
+    }
+    Ok(())
 }
 
 /// Does what nobody may use the storage meanwhile for; whether the node starts again.
@@ -100,6 +122,13 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
             Ok(false)
         }
     }
+}
+
+/// Whether a node ended because a certificate or key cannot be used: starting it again with the
+/// same files changes nothing.
+#[must_use]
+pub fn needs_other_certificates(error: &anyhow::Error) -> bool {
+    error.is::<TlsError>()
 }
 
 /// Whether a node ended because another version of the program must run here:

@@ -10,7 +10,8 @@ use std::process::ExitCode;
 use clap::Parser;
 use registry_ledger::RULES_KNOWN;
 use registry_node::{
-    Config, LogFormat, RestoreOrder, RunsTwice, needs_other_folder, needs_other_version,
+    Config, LogFormat, RestoreOrder, RunsTwice, needs_other_certificates, needs_other_folder,
+    needs_other_version,
 };
 use tracing_subscriber::EnvFilter;
 
@@ -67,7 +68,7 @@ struct Args {
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
-/// Exit code for a configuration that cannot be used.
+/// Exit code for a configuration or a certificate that cannot be used.
 const BAD_CONFIGURATION: u8 = 2;
 /// Exit code for data, or rules, of another version of this program.
 const OTHER_VERSION: u8 = 3;
@@ -114,6 +115,7 @@ fn main() -> ExitCode {
         Err(error) => {
             tracing::error!("{}", in_full(&error));
             match &error {
+                error if needs_other_certificates(error) => ExitCode::from(BAD_CONFIGURATION),
                 error if needs_other_version(error) => ExitCode::from(OTHER_VERSION),
                 error if error.is::<RunsTwice>() => ExitCode::from(RUNS_TWICE),
                 error if needs_other_folder(error) => ExitCode::from(OTHER_FOLDER),

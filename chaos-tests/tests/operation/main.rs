@@ -12,6 +12,7 @@ mod leader_restart;
 mod maintenance;
 mod membership;
 mod metrics;
+mod mistaken_start;
 mod node_cut_off;
 mod nodes;
 mod partitions;

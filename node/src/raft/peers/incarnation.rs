@@ -3,6 +3,10 @@
 //! both would vote and lead as the same node. Whoever has heard of a later incarnation
 //! refuses the earlier ones; any two majorities have a node in common, so only the latest
 //! can lead or be counted.
+//!
+//! Only processes with the same storage id compete. A process with another data directory, such
+//! as an empty one that was started by mistake, is refused for its storage id and must not
+//! displace the running node.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -10,6 +14,8 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tonic::metadata::{BinaryMetadataValue, MetadataMap, MetadataValue};
 use tonic::{Request, Status};
+
+use crate::raft::membership::directory::STORAGE_ID;
 
 /// Metadata key of every peer call. Nodes of earlier programs do not send it.
 const HEADER: &str = "incarnation-bin";
@@ -50,19 +56,27 @@ pub(in crate::raft) fn is_refused(refusal: &Status) -> bool {
 pub(in crate::raft) struct Caller {
     node_id: u64,
     /// `None` of an earlier program.
-    incarnation: Option<Bytes>,
+    incarnation: Option<Incarnation>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Incarnation {
+    id: Bytes,
+    storage_id: Option<Bytes>,
 }
 
 impl Caller {
     pub(in crate::raft) fn of<T>(node_id: u64, request: &Request<T>) -> Self {
-        let named = request.metadata().get_bin(HEADER);
-        Self { node_id, incarnation: named.and_then(|value| value.to_bytes().ok()) }
+        let header = |key| request.metadata().get_bin(key)?.to_bytes().ok();
+        let incarnation =
+            header(HEADER).map(|id| Incarnation { id, storage_id: header(STORAGE_ID) });
+        Self { node_id, incarnation }
     }
 }
 
 /// The incarnations of each node that this one has heard, the latest last.
 #[derive(Default)]
-pub(in crate::raft) struct Incarnations(Mutex<BTreeMap<u64, VecDeque<Bytes>>>);
+pub(in crate::raft) struct Incarnations(Mutex<BTreeMap<u64, VecDeque<Incarnation>>>);
 
 impl Incarnations {
     /// Refuses whoever a later incarnation of the same node has followed; says whether this
@@ -71,7 +85,8 @@ impl Incarnations {
         let Some(incarnation) = &caller.incarnation else { return Ok(false) };
         let mut known = self.0.lock();
         let known = known.entry(caller.node_id).or_default();
-        if known.back() == Some(incarnation) {
+        let latest = known.iter().rfind(|other| other.storage_id == incarnation.storage_id);
+        if latest == Some(incarnation) {
             return Ok(false);
         }
         if known.contains(incarnation) {
@@ -98,7 +113,20 @@ mod tests {
     use super::*;
 
     fn caller(node_id: u64, incarnation: &'static [u8]) -> Caller {
-        Caller { node_id, incarnation: Some(Bytes::from_static(incarnation)) }
+        on_storage(node_id, incarnation, b"own")
+    }
+
+    fn on_storage(node_id: u64, id: &[u8], storage_id: &'static [u8]) -> Caller {
+        let (id, storage_id) = (Bytes::copy_from_slice(id), Some(Bytes::from_static(storage_id)));
+        Caller { node_id, incarnation: Some(Incarnation { id, storage_id }) }
+    }
+
+    #[test]
+    fn a_process_with_another_data_directory_does_not_displace_the_running_node() {
+        let heard = Incarnations::default();
+        heard.check(&caller(11, b"running")).expect("the only one");
+        heard.check(&on_storage(11, b"stray", b"empty")).expect("refused later, for its storage");
+        assert!(!heard.check(&caller(11, b"running")).expect("still the latest of its storage"));
     }
 
     #[test]
@@ -120,17 +148,14 @@ mod tests {
     fn a_call_names_its_incarnation() {
         let (mut request, own) = (Request::new(()), own().expect("chance"));
         name(request.metadata_mut(), &own);
-        let named = Caller::of(11, &request).incarnation.expect("named");
+        let named = Caller::of(11, &request).incarnation.expect("named").id;
         assert_eq!((named.len(), Some(&named)), (BYTES, own.to_bytes().ok().as_ref()));
     }
 
     #[test]
     fn a_node_that_starts_again_and_again_is_remembered_in_little_room() {
         let heard = Incarnations::default();
-        let start = |number: usize| {
-            let incarnation = Some(Bytes::copy_from_slice(&number.to_be_bytes()));
-            heard.check(&Caller { node_id: 11, incarnation })
-        };
+        let start = |number: usize| heard.check(&on_storage(11, &number.to_be_bytes(), b"own"));
         for number in 0..3 * REMEMBERED {
             start(number).expect("new");
         }
