@@ -58,6 +58,15 @@ groups:
           summary: "A recovery could not copy a node's data folder"
           runbook: docs/runbooks/disk.md
 
+      - alert: RegistryLimitReached
+        expr: max by (job) (registry_alarm{code="LIMIT_REACHED"}) == 1
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A node keeps refusing a caller at one of its limits"
+          runbook: docs/runbooks/requests-fail.md
+
       - alert: RegistryMemberUnreachable
         expr: max by (job) (registry_alarm{code="MEMBER_UNREACHABLE"}) == 1
         for: 2m

@@ -153,6 +153,18 @@ pub struct LimitsConfig {
     pub concurrent_requests_per_connection: u32,
     /// Calls of one participant in a second while trades are taken; 0 is no limit. Default 100.
     pub calls_per_second_per_caller: u32,
+    /// Client connections in total. At most half of the limit of open files is used.
+    /// Default 16,384.
+    pub max_connections: u64,
+    /// Connections of one participant. Default 256.
+    pub connections_per_caller: u64,
+    /// Open calls of one participant, including streams. Default 2,048.
+    pub open_calls_per_caller: u64,
+    /// Open streams of one participant. Default 256.
+    pub streams_per_caller: u64,
+    /// Bytes of unfinished requests and unread responses of one participant.
+    /// Default 67,108,864.
+    pub buffered_bytes_per_caller: u64,
 }
 
 /// What the process writes about itself.
@@ -315,6 +327,11 @@ impl Default for LimitsConfig {
             request_timeout_ms: 10_000,
             concurrent_requests_per_connection: 512,
             calls_per_second_per_caller: 100,
+            max_connections: 16_384,
+            connections_per_caller: 256,
+            open_calls_per_caller: 2_048,
+            streams_per_caller: 256,
+            buffered_bytes_per_caller: 64 << 20,
         }
     }
 }

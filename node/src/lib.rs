@@ -38,13 +38,14 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
 pub use config::{Config, LogFormat};
-use env::Hangups;
 pub use env::{Connection, Incoming, Simulation, simulate};
+use env::{Hangups, open_files};
 pub use raft::RunsTwice;
 use raft::{Closed, LaterRules, OtherFolder, Replica};
 pub use restore::{NotMade, RestoreOrder, RestoreRefused, RestoreReport, restore};
 use security::Certificates;
 use security::tls::TlsError;
+use services::quota::Quotas;
 use services::requests::Requests;
 pub use storage::{
     DiskCopy, DiskFault, SimulatedDisk, SimulatedDisks, commands_in, simulate_disks,
@@ -65,6 +66,7 @@ const RECOVERY_DRAIN: Duration = Duration::from_millis(300);
 /// # Errors
 /// When storage cannot be trusted, a port cannot be opened, or consensus stops.
 pub fn run(config: Config) -> anyhow::Result<()> {
+    open_files::raise_limit();
     // A second process for a running node must fail before it touches a file or calls a peer.
     check_ports_are_free(&config)?;
     let _lock = data_dir::lock(&config.node.data_dir)?;
@@ -198,18 +200,20 @@ async fn serve_until(
     tokio::spawn(certificates.clone().follow_files(Hangups::listen()?));
     let running = raft::start(config.clone(), certificates.clone(), threads).await?;
     let (stop, stopping) = oneshot::channel::<()>();
-    let requests = Requests::new();
+    let (requests, quotas) = (Requests::new(), Quotas::new(&config.limits));
     let mut peer_port = pin!(running.serve_peer_port(config.clone()));
     let mut client_port = pin!(services::serve_client_port(
         config.clone(),
         certificates.clone(),
         Replica::Member(running.consensus.clone()),
         Arc::clone(&requests),
+        Arc::clone(&quotas),
         // An error means that the sender is gone, which is a stop as well.
         async move { drop(stopping.await) },
     ));
     let replica = Replica::Member(running.consensus.clone());
-    let mut metrics = services::metrics::serve(&config, &certificates, replica, requests).await?;
+    let mut metrics =
+        services::metrics::serve(&config, &certificates, replica, requests, quotas).await?;
     tracing::info!(
         node = config.node.name,
         city = config.node.city,
@@ -268,6 +272,7 @@ async fn serve_until(
 /// or the client port cannot be opened. `despite_damage` serves what can be read
 /// of altered records, so that an audit finds them.
 pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow::Result<()> {
+    open_files::raise_limit();
     let config = Arc::new(config);
     let copy = raft::StoredCopy::open(config.clone(), folder, despite_damage)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
@@ -277,10 +282,11 @@ pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow
         let (stop, stopping) = oneshot::channel::<()>();
         let stopped = async move { drop(stopping.await) };
         let mut client_port = pin!(services::serve_client_port(
-            config,
+            config.clone(),
             certificates,
             Replica::Copy(copy),
             Requests::new(),
+            Quotas::new(&config.limits),
             stopped
         ));
         tokio::select! {

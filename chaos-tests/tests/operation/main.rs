@@ -9,6 +9,7 @@ mod city_cut_off;
 mod clock;
 mod leader_kill;
 mod leader_restart;
+mod limits;
 mod maintenance;
 mod membership;
 mod metrics;

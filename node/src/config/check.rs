@@ -150,7 +150,18 @@ impl Config {
         // It goes to the other nodes in one message, which may have 64 MiB with all around it.
         within("limits.max_message_bytes", limits.max_message_bytes as u64, 4_096, 32 << 20)?;
         within("limits.request_timeout_ms", limits.request_timeout_ms, 100, 600_000)?;
-        within("limits.concurrent_requests_per_connection", concurrent, 1, 100_000)
+        within("limits.concurrent_requests_per_connection", concurrent, 1, 100_000)?;
+        within("limits.max_connections", limits.max_connections, 16, 1 << 20)?;
+        within("limits.connections_per_caller", limits.connections_per_caller, 1, 1 << 20)?;
+        within("limits.open_calls_per_caller", limits.open_calls_per_caller, 1, 1 << 30)?;
+        within("limits.streams_per_caller", limits.streams_per_caller, 1, 1 << 30)?;
+        let buffered = limits.buffered_bytes_per_caller;
+        within(
+            "limits.buffered_bytes_per_caller",
+            buffered,
+            2 * limits.max_message_bytes as u64,
+            1 << 40,
+        )
     }
 }
 

@@ -9,6 +9,7 @@
 //! which merges no files in a simulation, so that its threads decide nothing.
 
 mod connection;
+pub(crate) mod open_files;
 
 use std::cell::RefCell;
 use std::convert::Infallible;

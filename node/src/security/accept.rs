@@ -8,15 +8,15 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::stream::{BoxStream, unfold};
 use rustls::Error as RustlsError;
-use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected as _;
 
 use super::certificates::Certificates;
+use super::handshakes::Handshakes;
 use super::open::Endable;
 use super::policy::Port;
-use crate::env::{Connection, Incoming};
+use crate::env::{Connection, Incoming, open_files};
 
 /// Time for a handshake, so that a silent connection does not stay.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -33,26 +33,30 @@ pub(crate) fn secured(
     certificates: Arc<Certificates>,
     port: Port,
 ) -> BoxStream<'static, io::Result<Secured>> {
-    let begun = (incoming, JoinSet::new(), certificates);
-    let connections =
-        unfold(begun, move |(mut incoming, mut handshakes, certificates)| async move {
+    let begun = (incoming, Handshakes::new(), certificates);
+    let connections = unfold(
+        begun,
+        move |(mut incoming, mut handshakes, certificates)| async move {
             loop {
                 tokio::select! {
                     biased;
-                    Some(ended) = handshakes.join_next() => {
-                        if let Ok(Some(secured)) = ended {
+                    Some(ended) = handshakes.next() => {
+                        if let Some(secured) = ended {
                             return Some((Ok(secured), (incoming, handshakes, certificates)));
                         }
                     }
                     connection = incoming.next() => match connection? {
                         Ok(connection) => {
-                            handshakes.spawn(handshake(connection, certificates.clone(), port));
+                            let from = connection.connect_info().remote_addr().map(|from| from.ip());
+                            let handshake = handshake(connection, certificates.clone(), port);
+                            handshakes.start(from, open_files::for_handshakes(), handshake).await;
                         }
                         Err(error) => refused(error).await,
                     },
                 }
             }
-        });
+        },
+    );
     connections.boxed()
 }
 

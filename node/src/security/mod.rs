@@ -4,6 +4,7 @@
 pub(crate) mod accept;
 pub(crate) mod accepted_policies;
 pub(crate) mod certificates;
+mod handshakes;
 pub(crate) mod identity;
 mod open;
 pub(crate) mod policy;

@@ -39,14 +39,14 @@ impl ClusterService for Cluster {
         request: Request<GetStatusRequest>,
     ) -> Result<Response<GetStatusReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
-        let Gateway { config, certificates, replica, .. } = &self.0;
+        let Gateway { config, certificates, replica, quotas, .. } = &self.0;
         let raft = replica.status();
         let directory = replica.directory();
         let leader = raft.leader_id.and_then(|id| directory.member(id));
         let members = self.members(&raft);
         let disk = alarms::disk(config);
         let certificate_end_s = certificates.first_end_s().unwrap_or(0);
-        let alarms = alarms::of(config, certificates, replica, &raft).await;
+        let alarms = alarms::of(config, certificates, quotas, replica, &raft).await;
         let view = replica.ledger().read().await;
         let digest_at_index = match request.get_ref().at_log_index {
             0 => None,

@@ -6,7 +6,7 @@ use std::future::ready;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use futures::future::{BoxFuture, Either};
+use futures::future::BoxFuture;
 use registry_proof::request::HEADER as SIGNATURE;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
@@ -14,6 +14,7 @@ use tonic::metadata::MetadataMap;
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 
 use super::pace::{LONGEST_WAIT, Pace, Paces, Turn};
+use super::quota::{CallQuota, Identity, LimitReached, Quotas};
 use super::requests::{Call, Counted, Requests};
 use super::status;
 use crate::operations::access;
@@ -29,6 +30,9 @@ pub(crate) const CLUSTER_ID: &str = "cluster-id";
 /// recovery.
 pub(crate) const RECOVERY_EPOCH: &str = "recovery-epoch";
 
+/// Prefix of the standard health service's methods.
+const HEALTH_SERVICE: &str = "grpc.health.v1.Health/";
+
 /// Checks each call against the table, then hands it to the services behind.
 #[derive(Clone)]
 pub(crate) struct Gate<S> {
@@ -41,12 +45,21 @@ pub(crate) struct Gate<S> {
     /// Which callers are revoked, where that is looked at.
     certificates: Option<Arc<Certificates>>,
     paces: Option<Arc<Paces>>,
+    quotas: Option<Arc<Quotas>>,
 }
 
 impl<S> Gate<S> {
     /// A gate before the services of `port`.
     pub(crate) fn new(port: Port, services: S) -> Self {
-        Self { port, services, directory: None, requests: None, certificates: None, paces: None }
+        Self {
+            port,
+            services,
+            directory: None,
+            requests: None,
+            certificates: None,
+            paces: None,
+            quotas: None,
+        }
     }
 
     /// The same gate, closed to callers that mean another cluster or know another
@@ -68,6 +81,33 @@ impl<S> Gate<S> {
     /// The same gate, at which participants wait for their turns.
     pub(super) fn pacing(self, paces: Option<Arc<Paces>>) -> Self {
         Self { paces, ..self }
+    }
+
+    /// Makes the gate bound each caller's open calls, streams and buffered bytes.
+    pub(super) fn within(self, quotas: Arc<Quotas>) -> Self {
+        Self { quotas: Some(quotas), ..self }
+    }
+
+    /// Applies the caller's quota and rate limit to the method at `place` of the access table.
+    /// A health check is never delayed or refused because of the caller's other calls.
+    fn limit(
+        &self,
+        caller: &Caller,
+        place: usize,
+    ) -> Result<(Option<CallQuota>, Option<Pace>), LimitReached> {
+        let identity = Identity::of(&caller.principal);
+        let (pace, identity) = match caller.rpc.starts_with(HEALTH_SERVICE) {
+            true => (None, identity.for_health_checks()),
+            false => (self.paces.as_ref().and_then(|paces| paces.of(&identity)), identity),
+        };
+        let is_stream = self.requests.as_ref().is_some_and(|requests| requests.is_stream(place));
+        let admit = |quotas| CallQuota::admit(quotas, &identity, is_stream);
+        let quota = self.quotas.as_ref().map(admit).transpose().inspect_err(|_| {
+            if let Some(requests) = &self.requests {
+                requests.refused(place);
+            }
+        })?;
+        Ok((quota, pace))
     }
 
     /// Refuses a caller of an earlier epoch, who has to learn that the cluster was
@@ -134,17 +174,15 @@ fn signature(headers: &http::HeaderMap) -> Option<bytes::Bytes> {
 
 type Answered = Result<http::Response<Body>, Infallible>;
 
-/// Carries a call out in its turn; a handler does nothing before it is polled.
-async fn paced(pace: Pace, answer: impl Future<Output = Answered>) -> Answered {
-    match pace.call() {
+/// Waits until the rate limit admits a call. Returns `false` if the wait would be too long.
+async fn wait_for_turn(pace: &Pace) -> bool {
+    let turn = pace.call();
+    match turn {
         Turn::Now => {}
         Turn::At(at) => tokio::time::sleep_until(at).await,
-        Turn::Never => {
-            tokio::time::sleep(LONGEST_WAIT).await;
-            return Ok(status::unavailable(&Unavailable::Overloaded, |_| String::new()).into_http());
-        }
+        Turn::Never => tokio::time::sleep(LONGEST_WAIT).await,
     }
-    Ok(answer.await?.map(|body| pace.answer(body)))
+    turn != Turn::Never
 }
 
 impl<S> Service<http::Request<Body>> for Gate<S>
@@ -154,7 +192,7 @@ where
 {
     type Response = http::Response<Body>;
     type Error = Infallible;
-    type Future = Either<Counted<S::Future>, BoxFuture<'static, Answered>>;
+    type Future = BoxFuture<'static, Answered>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         self.services.poll_ready(cx)
@@ -162,25 +200,47 @@ where
 
     fn call(&mut self, mut request: http::Request<Body>) -> Self::Future {
         let checked = self.check_cluster(&request).and_then(|()| self.check_epoch(&request));
-        if let Err(refused) = checked {
-            return Either::Right(Box::pin(ready(Ok(refused.into_http()))));
-        }
-        match self.admit(&request) {
-            Ok((place, caller)) => {
-                let pace = self.paces.as_ref().and_then(|paces| paces.of(&caller.principal));
-                request.extensions_mut().insert(caller);
-                let call = self.requests.as_ref().map(|requests| Call::begin(requests, place));
-                let answer = Counted::new(self.services.call(request), call);
-                match pace {
-                    None => Either::Left(answer),
-                    Some(pace) => Either::Right(Box::pin(paced(pace, answer))),
-                }
-            }
-            Err(error) => {
+        let admitted = checked.and_then(|()| {
+            let (place, caller) = self.admit(&request).map_err(|error| {
                 tracing::warn!(path = request.uri().path(), %error, "call refused");
-                Either::Right(Box::pin(ready(Ok(status::access(&error).into_http()))))
-            }
+                status::access(&error)
+            })?;
+            let limits =
+                self.limit(&caller, place).map_err(|why| status::refused_at_limit(&why))?;
+            Ok((place, caller, limits))
+        });
+        let (place, caller, (quota, pace)) = match admitted {
+            Ok(admitted) => admitted,
+            Err(refused) => return Box::pin(ready(Ok(refused.into_http()))),
+        };
+        request.extensions_mut().insert(caller);
+        if let Some(quota) = &quota {
+            request = request.map(|body| quota.request(body));
         }
+        let call = self.requests.as_ref().map(|requests| Call::begin(requests, place));
+        let answer = Counted::new(self.services.call(request), call);
+        Box::pin(async move {
+            let response = match &pace {
+                Some(pace) if !wait_for_turn(pace).await => {
+                    let overloaded =
+                        status::unavailable(&Unavailable::Overloaded, |_| String::new());
+                    return Ok(overloaded.into_http());
+                }
+                // A handler does nothing before it is polled.
+                _ => answer.await?,
+            };
+            // The quota is inside the rate limit, so that it counts bytes that wait for a turn.
+            Ok(response.map(|body| {
+                let body = match quota {
+                    Some(quota) => quota.response(body),
+                    None => body,
+                };
+                match pace {
+                    Some(pace) => pace.answer(body),
+                    None => body,
+                }
+            }))
+        })
     }
 }
 

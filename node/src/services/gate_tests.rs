@@ -233,3 +233,18 @@ fn unusable_files_are_named() {
     let swapped = refused(&|tls, _| tls.client_key = tls.client_ca.clone());
     assert!(swapped.contains("client-ca.pem is not a PEM file with a private key"), "{swapped}");
 }
+
+#[test]
+fn a_health_check_is_exempt_from_its_callers_rate_limit() {
+    use crate::security::{Caller, Principal, Scope};
+    use crate::services::pace::Paces;
+
+    let gate = Gate::new(Port::Client, ()).pacing(Paces::new(1, || true));
+    let is_paced = |rpc| {
+        let principal = Principal { role: Role::Bank, name: "102".to_owned() };
+        let caller = Caller { principal, rpc, scope: Scope::All, signature: None };
+        gate.limit(&caller, 0).unwrap().1.is_some()
+    };
+    assert!(is_paced("registry.v1.CashService/ListBanks"));
+    assert!(!is_paced("grpc.health.v1.Health/Check") && !is_paced("grpc.health.v1.Health/Watch"));
+}

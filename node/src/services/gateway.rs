@@ -14,6 +14,7 @@ use tonic::Status;
 use crate::config::Config;
 use crate::raft::{Replica, Unavailable, whole_ms};
 use crate::security::{Caller, Certificates};
+use crate::services::quota::Quotas;
 use crate::services::status;
 
 /// What every service holds.
@@ -22,6 +23,7 @@ pub(super) struct Gateway {
     pub(super) config: Arc<Config>,
     pub(super) certificates: Arc<Certificates>,
     pub(super) replica: Replica,
+    pub(super) quotas: Arc<Quotas>,
     /// Turns true when the node stops: streams that clients keep open end then.
     pub(super) stopping: watch::Receiver<bool>,
     /// Reads that look at much more than they answer take turns.

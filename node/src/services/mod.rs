@@ -42,6 +42,7 @@ mod price;
 mod proof;
 mod publication;
 mod query;
+pub(crate) mod quota;
 mod reading;
 #[cfg(test)]
 mod reading_tests;
@@ -57,13 +58,16 @@ mod wire_field;
 mod writes;
 
 use gate::{CLUSTER_ID, Gate, RECOVERY_EPOCH};
-use std::future::Future;
+use std::future::{Future, pending};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use backup::Pins;
+use futures::future::{select, try_join};
 use gateway::{Gateway, LONG_READS};
 use pace::Paces;
+use quota::{Quotas, admit_connections};
 use registry_proto::registry::account_service_server::AccountServiceServer;
 use registry_proto::registry::auction_service_server::AuctionServiceServer;
 use registry_proto::registry::backup_service_server::BackupServiceServer;
@@ -88,7 +92,7 @@ use registry_proto::registry::recovery_service_server::RecoveryServiceServer;
 use registry_proto::registry::repo_service_server::RepoServiceServer;
 use registry_proto::registry::settlement_service_server::SettlementServiceServer;
 use requests::Requests;
-use tokio::sync::{Notify, Semaphore, watch};
+use tokio::sync::{Semaphore, watch};
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
 use tonic::service::Routes;
@@ -128,10 +132,13 @@ const SERVICES: &[&str] = &[
     "registry.v1.ProofService",
 ];
 
-/// A chunk and more can be on its way while the log is busy, so that the
-/// distance between the cities does not limit the stream.
-const STREAM_WINDOW_BYTES: u32 = 2 * 1024 * 1024;
-const CONNECTION_WINDOW_BYTES: u32 = 8 * 1024 * 1024;
+/// HTTP/2 windows of a stream and of a connection for the market's own institutions. A chunk of
+/// trades and more can be in flight while the log is busy, so that the latency between the
+/// cities does not limit the exchange.
+const INSTITUTION_WINDOWS: (u32, u32) = (2 << 20, 8 << 20);
+/// The windows for participants. A window is also what a caller can make the node buffer before
+/// a handler reads it. At 30 ms round-trip time, one stream still carries 8 MB a second.
+const PARTICIPANT_WINDOWS: (u32, u32) = (256 << 10, 512 << 10);
 /// What a proposal has beside its content, which alone may be as large as a message.
 const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
 /// A connection whose other end is gone is noticed after both.
@@ -167,6 +174,7 @@ pub(crate) async fn serve_client_port(
     certificates: Arc<Certificates>,
     replica: Replica,
     requests: Arc<Requests>,
+    quotas: Arc<Quotas>,
     shutdown: impl Future<Output = ()> + Send,
 ) -> Result<(), ServeError> {
     let address = config.node.client_listen;
@@ -178,6 +186,7 @@ pub(crate) async fn serve_client_port(
         config: Arc::clone(&config),
         certificates: Arc::clone(&certificates),
         replica: replica.clone(),
+        quotas: Arc::clone(&quotas),
         stopping,
         long_reads: Arc::new(Semaphore::new(LONG_READS)),
     };
@@ -194,37 +203,49 @@ pub(crate) async fn serve_client_port(
     let routes = MapResponse::new(routes.prepare(), tell_cluster(replica.directory().clone()));
     let trading = replica.clone();
     let paces = Paces::new(config.limits.calls_per_second_per_caller, move || trading.is_trading());
-    let stop = Arc::new(Notify::new());
-    let stopped = Arc::clone(&stop);
-    let server = Server::builder()
-        .max_concurrent_streams(config.limits.concurrent_requests_per_connection)
-        .initial_stream_window_size(STREAM_WINDOW_BYTES)
-        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-        .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
-        .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .serve_with_incoming_shutdown(
-            Gate::new(Port::Client, routes)
-                .of_cluster(replica.directory().clone())
-                .refusing_revoked(Arc::clone(&certificates))
-                .pacing(paces)
-                .counting(requests),
-            secured(incoming, certificates, Port::Client),
-            async move {
-                stopped.notified().await;
-            },
-        );
+    let gate = Gate::new(Port::Client, routes)
+        .of_cluster(replica.directory().clone())
+        .refusing_revoked(Arc::clone(&certificates))
+        .pacing(paces)
+        .within(Arc::clone(&quotas))
+        .counting(requests);
+    let (stop, stopped) = watch::channel(false);
+    let serve = |connections, (stream_window, connection_window): (u32, u32)| {
+        let mut stopped = stopped.clone();
+        let server = Server::builder()
+            .max_concurrent_streams(config.limits.concurrent_requests_per_connection)
+            .initial_stream_window_size(stream_window)
+            .initial_connection_window_size(connection_window)
+            .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
+            .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT));
+        let stop = async move { drop(stopped.wait_for(|stopped| *stopped).await) };
+        Box::pin(server.serve_with_incoming_shutdown(gate.clone(), connections, stop))
+    };
+    let secured = secured(incoming, Arc::clone(&certificates), Port::Client);
+    let connections = admit_connections(secured, certificates, quotas);
+    let servers = try_join(
+        serve(connections.institutions, INSTITUTION_WINDOWS),
+        serve(connections.participants, PARTICIPANT_WINDOWS),
+    );
+    // The port closes as soon as the node stops, while open calls may still end.
+    let admitting = async {
+        let mut stopped = stopped.clone();
+        select(connections.admitting, pin!(stopped.wait_for(|stopped| *stopped))).await;
+        pending::<()>().await;
+    };
     tracing::info!(%address, "client port open");
 
     let ended = async {
         shutdown.await;
         stop_streams.send_replace(true);
         health::set(&reporter, SERVICES, false).await;
-        stop.notify_one();
+        stop.send_replace(true);
         // Health watchers never end by themselves.
         tokio::time::sleep(DRAIN_TIME).await;
     };
     tokio::select! {
-        result = server => result?,
+        result = servers => drop(result?),
+        () = admitting => {}
         () = ended => {}
         () = health::report(replica, reporter.clone(), SERVICES, gateway.stopping.clone()) => {}
         () = backup::release_idle(idle_pins) => {}

@@ -17,7 +17,7 @@ use tokio::time::{Instant, Sleep, sleep_until};
 use tonic::Status;
 use tonic::body::Body;
 
-use crate::security::{Principal, Role};
+use super::quota::Identity;
 
 /// What a caller that was quiet may use at once.
 const BURST: Duration = Duration::from_secs(1);
@@ -63,16 +63,11 @@ impl Paces {
         }))
     }
 
-    /// None for those who run the market. A firm's representatives share one.
-    pub(super) fn of(self: &Arc<Self>, principal: &Principal) -> Option<Pace> {
-        let caller = match (principal.role, principal.id()) {
-            (Role::Exchange | Role::Registry | Role::Operator | Role::Auditor | Role::Node, _) => {
-                return None;
-            }
-            (role, Some(id)) => format!("{role}/{id}"),
-            (_, None) => principal.actor(),
-        };
-        Some(Pace { all: self.clone(), caller })
+    /// Returns `None` for the market's own institutions, which have no rate limit.
+    pub(super) fn of(self: &Arc<Self>, caller: &Identity) -> Option<Pace> {
+        caller
+            .is_participant()
+            .then(|| Pace { all: self.clone(), caller: caller.name().to_owned() })
     }
 }
 
@@ -152,9 +147,10 @@ mod tests {
     use http_body_util::{BodyExt as _, StreamBody};
 
     use super::*;
+    use crate::security::{Principal, Role};
 
     fn pace(all: &Arc<Paces>, role: Role, name: &str) -> Option<Pace> {
-        all.of(&Principal { role, name: name.to_owned() })
+        all.of(&Identity::of(&Principal { role, name: name.to_owned() }))
     }
 
     #[tokio::test(start_paused = true)]

@@ -76,6 +76,7 @@ impl Served {
     pub(super) async fn new() -> Self {
         let (stored, (stop, stopping)) = (Stored::new().await, watch::channel(false));
         let gateway = Gateway {
+            quotas: crate::services::quota::Quotas::new(&config.limits),
             config: Arc::new(stored.config.clone()),
             certificates: Arc::new(Certificates::load_for_copy(&stored.config).expect("a pki")),
             replica: Replica::Copy(stored.open().expect("a whole copy")),

@@ -66,6 +66,11 @@ impl Requests {
         self.0.iter().filter(|method| method.count() > 0)
     }
 
+    /// Whether the method at this place of the access table responds with a stream.
+    pub(crate) fn is_stream(&self, place: usize) -> bool {
+        self.0.get(place).is_some_and(|method| method.streams)
+    }
+
     /// A call that no handler saw.
     pub(crate) fn refused(&self, place: usize) {
         if let Some(method) = self.0.get(place) {
@@ -127,9 +132,15 @@ impl Method {
 
 /// Methods that answer with a stream.
 fn streaming() -> Vec<String> {
-    let files = prost_types::FileDescriptorSet::decode(registry_proto::DESCRIPTORS);
+    let descriptors = [
+        registry_proto::DESCRIPTORS,
+        tonic_health::pb::FILE_DESCRIPTOR_SET,
+        tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET,
+        tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET,
+    ];
+    let sets = descriptors.map(prost_types::FileDescriptorSet::decode);
     let mut names = Vec::new();
-    for file in files.unwrap_or_default().file {
+    for file in sets.into_iter().flatten().flat_map(|set| set.file) {
         for service in &file.service {
             let streams = service.method.iter().filter(|method| method.server_streaming());
             names.extend(

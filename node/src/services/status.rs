@@ -14,6 +14,7 @@ use super::gate::RECOVERY_EPOCH;
 use crate::raft::{BootstrapError, NotMet, NotRecovered, NotTransferred, Unavailable};
 use crate::security::AccessError;
 use crate::services::error_details;
+use crate::services::quota::LimitReached;
 
 /// Reasons of statuses that no rule of the ledger gave.
 pub(crate) mod transport {
@@ -579,6 +580,18 @@ pub(crate) fn not_met(why: &NotMet) -> Status {
 /// A recovery is not carried out here.
 pub(crate) fn not_recovered(why: &NotRecovered) -> Status {
     status(Code::FailedPrecondition, transport::NOT_RECOVERED, &[], why.to_string())
+}
+
+/// Refuses a call or a connection beyond a quota, before any handler has seen it.
+pub(crate) fn refused_at_limit(reached: &LimitReached) -> Status {
+    let metadata = [("outcome", "not_applied")];
+    status(Code::ResourceExhausted, transport::OVERLOADED, &metadata, reached.to_string())
+}
+
+/// Ends a running call at a quota. A part of it may have been applied, so the status names no
+/// outcome, and its code is one that released clients treat as unknown.
+pub(crate) fn cut_off_at_limit(reached: &LimitReached) -> Status {
+    status(Code::Unavailable, transport::OVERLOADED, &[], reached.to_string())
 }
 
 /// A node's data stays.

@@ -83,6 +83,8 @@ codes! {
     CannotCosign "CANNOT_COSIGN" "checkpoints";
     /// This node has met two histories.
     HistoriesDiffer "HISTORIES_DIFFER" "checkpoints";
+    /// A caller was refused at a limit of connections, calls, streams or bytes.
+    LimitReached "LIMIT_REACHED" "requests-fail";
     /// The archive of the log ended, or fell behind.
     ArchiveBehind "ARCHIVE_BEHIND" "backup-behind";
     /// A settlement day is not final although its date is over.

@@ -18,6 +18,7 @@ use registry_proto::registry as proto;
 use crate::config::Config;
 use crate::raft::{RaftStatus, Replica, now_ms};
 use crate::security::Certificates;
+use crate::services::quota::Quotas;
 
 /// One thing that is wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +45,7 @@ impl Alarm {
 pub(super) async fn of(
     config: &Config,
     certificates: &Certificates,
+    quotas: &Quotas,
     replica: &Replica,
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
@@ -62,6 +64,8 @@ pub(super) async fn of(
     alarms.extend(members::of_lacking(config.node.id, replica, raft));
     alarms.extend(members::of_others(config, directory, raft));
     alarms.extend(node::of(config, certificates, raft));
+    alarms
+        .extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.to_string())));
     // A copy stands still.
     if let Replica::Member(consensus) = replica {
         alarms.extend(proofs::of(consensus).await);

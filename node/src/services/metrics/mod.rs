@@ -20,6 +20,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 
+use super::quota::Quotas;
 use super::requests::Requests;
 use crate::config::Config;
 use crate::env::now_ms;
@@ -67,6 +68,7 @@ pub(crate) async fn serve(
     certificates: &Arc<Certificates>,
     replica: Replica,
     requests: Arc<Requests>,
+    quotas: Arc<Quotas>,
 ) -> io::Result<JoinSet<()>> {
     let mut task = JoinSet::new();
     if let Some(address) = config.node.metrics_listen {
@@ -79,11 +81,13 @@ pub(crate) async fn serve(
         task.spawn(accept(listener, move |asked| {
             let (config, replica) = (Arc::clone(&config), replica.clone());
             let (certificates, requests) = (Arc::clone(&certificates), Arc::clone(&requests));
+            let quotas = Arc::clone(&quotas);
             async move {
                 if asked == Asked::Serving {
                     return serving(replica.is_serving());
                 }
-                let text = text::of(&config, &certificates, &replica, &requests, started_at_ms);
+                let text =
+                    text::of(&config, &certificates, &replica, &requests, &quotas, started_at_ms);
                 (StatusCode::OK, text.await)
             }
         }));

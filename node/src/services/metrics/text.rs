@@ -7,6 +7,7 @@ use crate::config::Config;
 use crate::raft::{RaftStatus, Replica};
 use crate::security::Certificates;
 use crate::services::alarms::{self, Alarm, Code};
+use crate::services::quota::{Quotas, Resource};
 use crate::services::requests::{BOUNDS, Requests};
 
 /// Lines of one name and kind. By hand: all of the format is these 17 lines, for which
@@ -45,10 +46,11 @@ pub(super) async fn of(
     certificates: &Certificates,
     replica: &Replica,
     requests: &Requests,
+    quotas: &Quotas,
     started_at_ms: i64,
 ) -> String {
     let raft = replica.status();
-    let alarms = alarms::of(config, certificates, replica, &raft).await;
+    let alarms = alarms::of(config, certificates, quotas, replica, &raft).await;
     let applied = replica.ledger().read().await.log_index;
     let mut text = Text(String::new());
     text.about("gauge", "node_info", "This node.");
@@ -68,7 +70,20 @@ pub(super) async fn of(
     of_copies(&mut text, replica);
     of_counters(&mut text, &raft);
     of_requests(&mut text, requests);
+    of_quotas(&mut text, quotas);
     text.0
+}
+
+fn of_quotas(text: &mut Text, quotas: &Quotas) {
+    let label = |resource: Resource| format!("{{resource=\"{}\"}}", resource.name());
+    text.about("gauge", "client_resources_used", "What all callers hold on this node.");
+    for resource in Resource::ALL {
+        text.line("client_resources_used", &label(resource), quotas.total_used(resource) as f64);
+    }
+    text.about("gauge", "client_resources_limit", "What all callers may hold on this node.");
+    for resource in Resource::ALL {
+        text.line("client_resources_limit", &label(resource), quotas.total_limit(resource) as f64);
+    }
 }
 
 /// Every code has a line, so that a rule finds it before anything is wrong.

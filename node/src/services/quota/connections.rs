@@ -56,7 +56,8 @@ pub(in crate::services) fn admit_connections(
             let caller = identify(&connection, &certificates);
             match quotas.acquire(&caller, Resource::Connections, 1) {
                 Ok(permit) => {
-                    let to = if caller.is_participant() { &to_participants } else { &to_institutions };
+                    let to =
+                        if caller.is_participant() { &to_participants } else { &to_institutions };
                     // The server is gone only while the node stops.
                     let _ = to.unbounded_send(Ok(Admitted { connection, _permit: permit }));
                 }

@@ -182,7 +182,9 @@ impl Quotas {
         // A low limit of open files lowers the total. No single caller may fill it then.
         let (caller_limit, node_limit) = match caller.class {
             Class::Participant => (participant.min(total / 4), total - total / 4),
-            Class::Institution => ((INSTITUTION_FACTOR * participant).min(total / 2), total - total / 16),
+            Class::Institution => {
+                ((INSTITUTION_FACTOR * participant).min(total / 2), total - total / 16)
+            }
             Class::Operator => ((INSTITUTION_FACTOR * participant).min(total / 2), total),
         };
         let mut state = self.state.lock();
@@ -206,7 +208,12 @@ impl Quotas {
     }
 
     /// Reserves an amount whatever the limits say.
-    fn acquire_anyway(self: &Arc<Self>, caller: &Identity, resource: Resource, amount: u64) -> Permit {
+    fn acquire_anyway(
+        self: &Arc<Self>,
+        caller: &Identity,
+        resource: Resource,
+        amount: u64,
+    ) -> Permit {
         self.grant(&mut self.state.lock(), caller, resource, amount)
     }
 

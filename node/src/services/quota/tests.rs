@@ -31,7 +31,8 @@ fn connect_until_refused(quotas: &Arc<Quotas>, caller: &Identity) -> Vec<Permit>
 
 /// A body that yields these parts and then stays open.
 fn body(parts: Vec<Vec<u8>>) -> Body {
-    let frames = parts.into_iter().map(|part| Ok::<_, Status>(Frame::data(bytes::Bytes::from(part))));
+    let frames =
+        parts.into_iter().map(|part| Ok::<_, Status>(Frame::data(bytes::Bytes::from(part))));
     Body::new(StreamBody::new(iter(frames).chain(pending())))
 }
 
@@ -47,7 +48,8 @@ async fn a_firm_and_its_representatives_share_one_limit_and_the_alarm_names_it()
     let held = connect_until_refused(&quotas, &caller(Role::Firm, "17-a"));
     assert_eq!(held.len(), 4);
     assert!(connect_until_refused(&quotas, &caller(Role::Firm, "17-b")).is_empty());
-    let expected = LimitReached::Caller { caller: "firm/17".into(), resource: "connections", limit: 4 };
+    let expected =
+        LimitReached::Caller { caller: "firm/17".into(), resource: "connections", limit: 4 };
     assert_eq!(quotas.recent_refusal(), Some(expected));
     assert_eq!(connect_until_refused(&quotas, &caller(Role::Bank, "17")).len(), 4);
     drop(held);
@@ -79,7 +81,8 @@ fn streams_count_as_calls_and_health_checks_count_apart() {
 #[tokio::test]
 async fn unread_responses_end_a_stream_but_never_the_small_result_of_a_write() {
     let (quotas, firm) = (quotas(), caller(Role::Firm, "17"));
-    let respond = |parts| CallQuota::admit(&quotas, &firm, true).expect("admitted").response(body(parts));
+    let respond =
+        |parts| CallQuota::admit(&quotas, &firm, true).expect("admitted").response(body(parts));
     let mut stream = respond(vec![vec![7; 60 * KIB]; 3]);
     let mut unread = Vec::new();
     for _ in 0..3 {
@@ -120,7 +123,8 @@ async fn unfinished_requests_count_and_finished_messages_of_a_stream_do_not() {
 fn message_boundaries_are_found_however_the_bytes_are_split() {
     let bytes = [message(0), message(300), message(1)].concat();
     let mut framing = Framing::default();
-    let starts: Vec<usize> = (0..bytes.len()).filter(|at| framing.advance(&bytes[*at..=*at])).collect();
+    let starts: Vec<usize> =
+        (0..bytes.len()).filter(|at| framing.advance(&bytes[*at..=*at])).collect();
     assert_eq!(starts, [0, 5, 310]);
     let mut framing = Framing::default();
     let starts = [0..7, 7..309, 309..316].map(|range| framing.advance(&bytes[range]));
