@@ -1,8 +1,5 @@
-# Six nodes in two cities on one machine, to try the image; needs Docker 26 or later.
-#
-#   docker compose -f deploy/containers/compose.yaml up --build --detach
-#   docker compose -f deploy/containers/compose.yaml run --rm ctl cluster bootstrap
-#   docker compose -f deploy/containers/compose.yaml run --rm ctl cluster status
+# Six nodes in two cities on one machine, to try the image. It needs Docker 26 or later.
+# docs/containers.md has the commands.
 name: carbon-registry
 
 x-image: &image

@@ -1,5 +1,4 @@
-# What both cities have alike in Kubernetes: `kubectl apply -k ../shanghai`, `-k ../wuhan`, each in the
-# cluster of its city or both in one. docs/install.md has what comes before.
+# The Kubernetes manifests that both cities share. docs/containers.md explains how to install them.
 resources: [nodes.yaml, services.yaml, budget.yaml]
 configMapGenerator:
   - name: configuration

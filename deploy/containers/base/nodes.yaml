@@ -8,8 +8,10 @@ spec:
   ordinals: { start: 1 }
   # A node serves only once the cluster is formed, for which all must be there.
   podManagementPolicy: Parallel
-  # A new image reaches one node after the other, each once the one before serves.
-  updateStrategy: { type: RollingUpdate }
+  # Applying a change restarts no pod; the operator restarts them with `restart_pods`. A rolling
+  # update ignores the disruption budget and stops a healthy pod even while another pod is down,
+  # which leaves the city without a quorum.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   # The ledger outlives whoever deletes or shrinks the set.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   template:
@@ -37,8 +39,8 @@ spec:
       containers:
         - name: node
           image: carbon-registry
-          # Who this is says the city's list of places. One that lost its volume gets another id and
-          # name there, for its old id is refused for good.
+          # The city's ConfigMap `places` assigns a node id and name to each pod. A pod that lost its
+          # volume needs a new id and name, because the cluster never accepts the old id again.
           command:
             - sh
             - -euc

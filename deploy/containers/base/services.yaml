@@ -1,4 +1,5 @@
-# Names of the single nodes, sh-1.shanghai, which must be known before a node serves.
+# Gives each pod a name such as sh-1.shanghai, whether it is ready or not. The nodes use these names
+# to reach each other, and operators use them for the bootstrap and for a recovery.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,7 +12,7 @@ spec:
     - { name: client, port: 7100 }
     - { name: metrics, port: 7300 }
 ---
-# For callers: any node of the city that serves.
+# For clients: any ready pod of the city. It has no ready endpoint while the cluster has no quorum.
 apiVersion: v1
 kind: Service
 metadata:

@@ -3,9 +3,12 @@ labels:
   - pairs: { city: shanghai }
     includeSelectors: true
 configMapGenerator:
-  # Id and name of the node in each pod; no id is ever used again.
+  # POD=ID NAME: the node that runs in each pod. An id or a name is never used twice.
   - name: places
-    literals: [sh-1=11 sh-1, sh-2=12 sh-2, sh-3=13 sh-3]
+    literals:
+      - sh-1=11 sh-1
+      - sh-2=12 sh-2
+      - sh-3=13 sh-3
 patches:
   - target: { kind: StatefulSet }
     options: { allowNameChange: true }

@@ -3,9 +3,12 @@ labels:
   - pairs: { city: wuhan }
     includeSelectors: true
 configMapGenerator:
-  # Id and name of the node in each pod; no id is ever used again.
+  # POD=ID NAME: the node that runs in each pod. An id or a name is never used twice.
   - name: places
-    literals: [wh-1=21 wh-1, wh-2=22 wh-2, wh-3=23 wh-3]
+    literals:
+      - wh-1=21 wh-1
+      - wh-2=22 wh-2
+      - wh-3=23 wh-3
 patches:
   - target: { kind: StatefulSet }
     options: { allowNameChange: true }
