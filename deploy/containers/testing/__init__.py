@@ -1,0 +1,1 @@
+"""Modules that the container tests `test` and `test-kubernetes` are built from."""
