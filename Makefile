@@ -7,7 +7,7 @@ CARGO := . $(REGISTRY_CACHE)/build.env && cargo
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-install lint fmt fmt-check deny clean
+.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
@@ -85,6 +85,7 @@ nightly: ## What takes hours and finds what the tests do not: fuzzing, planted b
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
 	@$(MAKE) --no-print-directory bench-guard bench dist test-install
+	@$(MAKE) --no-print-directory test-kubernetes
 	@BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
 
 bench: build ## Measures settlement speed: target/bench/report.json and load.svg
@@ -120,11 +121,15 @@ test-dist: build ## Installs the packages, and runs image and compose file, in a
 	@deploy/packages/test $(or $(PROGRAMS),$(BIN))
 	@tools=$$(.ci/setup-containers) && deploy/containers/test $(or $(PROGRAMS),$(BIN)) $$tools
 
+test-kubernetes: build ## Follows docs/containers.md on a real Kubernetes control plane (as root)
+	@tools=$$(.ci/setup-containers --control-plane) && deploy/containers/test-kubernetes $(or $(PROGRAMS),$(BIN)) $$tools
+
 test-install: setup ## Installs the programs by "cargo install --git" alone (ARGS=registryctl)
 	@. $(REGISTRY_CACHE)/build.env && .ci/test-install $(or $(ARGS),registryctl registry-node)
 
 lint: setup ## Lints and documentation, warnings are errors
 	@.ci/same-features
+	@deploy/containers/lint
 	@.ci/setup-console
 	@cd $(CONSOLE) && npx eslint . && npx tsc && node vendor/make.js --check
 	@$(CARGO) clippy --locked --release --workspace --all-targets -- -D warnings
