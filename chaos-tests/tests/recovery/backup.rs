@@ -2,6 +2,7 @@
 //! every interruption; and what is wrong with one is told.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -160,6 +161,15 @@ async fn a_backup_taken_while_a_day_settles_is_whole_signed_and_right() -> anyho
 
     refusals_of_create(&bench, &out).await?;
     refusals_of_verify(&bench, &out).await?;
+    for path in fs::read_dir(&out)?.flatten().map(|item| item.path()).chain([out.clone()]) {
+        let mode = fs::metadata(&path)?.permissions().mode();
+        assert_eq!(mode & 0o077, 0, "others can access {}", path.display());
+    }
+    // Stray files disturb neither the verification nor the audit.
+    fs::create_dir(out.join("lost+found"))?;
+    for name in [".DS_Store", "._CURRENT", "Thumbs.db", "desktop.ini"] {
+        fs::write(out.join(name), b"stray")?;
+    }
     audited(&mut bench, &out, &manifest).await
 }
 

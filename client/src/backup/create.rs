@@ -1,16 +1,17 @@
 //! Fetches a backup: into a folder beside the wanted one, which gets its name
 //! when all of it is there. What was fetched before an interruption is kept.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File, Permissions};
 use std::io::{Seek as _, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use prost::Message as _;
 use registry_proto::registry::{BackupFile, BackupManifest, FetchBackupRequest, SignedDocument};
 
 use registry_core::backup::{
-    BACKUP_MANIFEST, BackupError, decode_manifest, failed, lock, parent, signer_of, sync_folder,
-    verify_file,
+    BACKUP_MANIFEST, BackupError, create_private_folder, decode_manifest, failed, is_stray, lock,
+    parent, private_file, signer_of, sync_folder, verify_file,
 };
 
 use super::calls::{BackupClient, Patience};
@@ -60,7 +61,8 @@ pub async fn create(
     on_progress: impl FnMut(u64, u64) + Send,
 ) -> Result<CreatedBackup, BackupError> {
     let options = &CreateOptions { out: without_slash(&options.out), ..options.clone() };
-    if options.out.exists() {
+    // A link whose target is missing also occupies the name.
+    if options.out.symlink_metadata().is_ok() {
         return Err(BackupError::Exists(options.out.clone()));
     }
     let staging = Staging::open(&options.out)?;
@@ -91,8 +93,12 @@ impl Staging {
         let mut name = out.to_path_buf().into_os_string();
         name.push(".partial");
         let folder = PathBuf::from(name);
-        fs::create_dir_all(&folder).map_err(failed("create", &folder))?;
+        create_private_folder(&folder).map_err(failed("create", &folder))?;
         let lock = lock(&folder)?;
+        // An older release may have started this download in a folder that everybody can read.
+        if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(0o700)) {
+            tracing::warn!(%error, folder = %folder.display(), "the folder's mode cannot be set");
+        }
         let path = folder.join(ID_FILE);
         let backup_id = match fs::read_to_string(&path) {
             Ok(id) if is_valid_request_id(&id) => id,
@@ -102,7 +108,9 @@ impl Staging {
             // None yet, or one that a power cut took half of.
             _ => {
                 let id = crate::new_request_id()?;
-                File::create(&path)
+                private_file()
+                    .truncate(true)
+                    .open(&path)
                     .and_then(|mut file| {
                         file.write_all(id.as_bytes())?;
                         file.sync_all()
@@ -184,7 +192,7 @@ impl Staging {
             let item = item.map_err(failed("list", &self.folder))?;
             let name = item.file_name();
             let known = manifest.files.iter().any(|file| name == file.name.as_str());
-            if !known && name != ID_FILE {
+            if !known && name != ID_FILE && !is_stray(&name) {
                 fs::remove_file(item.path()).map_err(failed("remove", &item.path()))?;
             }
         }
@@ -206,7 +214,9 @@ impl Staging {
     /// Durable first, then under its name.
     fn complete(&self, document: &SignedDocument, out: &Path) -> Result<(), BackupError> {
         let path = self.folder.join(BACKUP_MANIFEST);
-        File::create(&path)
+        private_file()
+            .truncate(true)
+            .open(&path)
             .and_then(|mut file| {
                 file.write_all(&document.encode_to_vec())?;
                 file.sync_all()
@@ -278,12 +288,7 @@ impl<P: FnMut(u64, u64) + Send> Download<'_, P> {
 
     async fn rest_of(&mut self, file: &BackupFile) -> Result<(), BackupError> {
         let path = self.staging.folder.join(&file.name);
-        let mut target = OpenOptions::new()
-            .create(true)
-            .truncate(false)
-            .write(true)
-            .open(&path)
-            .map_err(failed("create", &path))?;
+        let mut target = private_file().open(&path).map_err(failed("create", &path))?;
         let mut offset = self.staging.present(file);
         target.set_len(offset).map_err(failed("cut", &path))?;
         target.seek(std::io::SeekFrom::Start(offset)).map_err(failed("write", &path))?;
@@ -366,6 +371,17 @@ mod tests {
         let second = id();
         assert!(is_valid_request_id(&second) && second != first, "{second:?}");
         assert_eq!(id(), second);
+    }
+
+    #[test]
+    fn a_resumed_download_becomes_private_and_tolerates_stray_folders() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let partial = folder.path().join("backup.partial");
+        fs::create_dir_all(partial.join("@eaDir")).expect("a folder");
+        fs::set_permissions(&partial, Permissions::from_mode(0o755)).expect("changed");
+        let staging = Staging::open(&folder.path().join("backup")).expect("opened");
+        assert_eq!(fs::metadata(&partial).expect("there").permissions().mode() & 0o777, 0o700);
+        staging.remove_others(&BackupManifest::default()).expect("the stray folder is skipped");
     }
 
     #[test]

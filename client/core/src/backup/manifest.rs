@@ -9,7 +9,10 @@ use prost::Message as _;
 use registry_proto::registry::{BackupFile, BackupManifest, SignedDocument};
 use sha2::{Digest as _, Sha256};
 
-use super::{BACKUP_MANIFEST, BackupError, MANIFEST_FORMAT, MANIFEST_PURPOSE, broken, failed};
+use super::{
+    BACKUP_MANIFEST, BackupError, MANIFEST_FORMAT, MANIFEST_PURPOSE, NOT_IN_MANIFEST, broken,
+    failed, is_stray,
+};
 use crate::signed::{self, PeerAuthority, SignedError, Signer};
 
 /// A backup whose bytes are those that a node signed.
@@ -94,7 +97,8 @@ pub fn signer_of(
     signer.map_err(|cause| BackupError::Signed { path: path.to_owned(), cause })
 }
 
-/// That a folder holds exactly what a node of this authority signed.
+/// Checks that a folder holds exactly what a node of this authority signed. Files that a desktop
+/// or a file system added, such as `.DS_Store`, are ignored.
 ///
 /// # Errors
 /// The first thing that is not so.
@@ -107,9 +111,8 @@ pub fn verify_folder(
     for item in fs::read_dir(folder).map_err(failed("list", folder))? {
         let name = item.map_err(failed("list", folder))?.file_name();
         let known = manifest.files.iter().any(|file| name == file.name.as_str());
-        if !known && name != BACKUP_MANIFEST {
-            let why = "the manifest does not name it: a backup holds nothing else".to_owned();
-            return Err(broken(&folder.join(name), why));
+        if !known && name != BACKUP_MANIFEST && !is_stray(&name) {
+            return Err(broken(&folder.join(name), NOT_IN_MANIFEST));
         }
     }
     let total = manifest.files.iter().map(|file| file.length_bytes).sum();

@@ -1,18 +1,22 @@
 //! What is written of a registry for later: the manifest of a backup and the archive of the
 //! log behind it. `docs/backup.md`.
 
+mod access;
 pub mod archive;
 mod join;
 mod manifest;
+mod stray;
 
 use std::io;
 use std::path::{Path, PathBuf};
 
+pub use access::{create_private_folder, inherit_access, private_file};
 pub use join::verify_join;
 pub use manifest::{
     VerifiedBackup, decode_manifest, read_manifest, signer_of, verify_file, verify_folder,
     verify_manifest,
 };
+pub use stray::is_stray;
 
 use crate::error::ClientError;
 use crate::signed::SignedError;
@@ -23,6 +27,11 @@ pub const BACKUP_MANIFEST: &str = "backup.manifest";
 pub const MANIFEST_PURPOSE: &str = "backup-manifest";
 /// Format of manifests that this version reads.
 pub const MANIFEST_FORMAT: u32 = 1;
+
+/// Why an unknown file in a backup is refused. RocksDB might read it if the backup is served.
+const NOT_IN_MANIFEST: &str = "the manifest does not name it: a backup holds nothing else";
+/// Why an unknown file in an archive is refused. It might be a segment that was renamed.
+const NOT_A_SEGMENT: &str = "an archive holds nothing but its segments";
 
 /// Why there is no backup, or none that can be relied on.
 #[derive(Debug, thiserror::Error)]
@@ -133,6 +142,13 @@ pub enum BackupError {
 }
 
 impl BackupError {
+    /// Returns whether the error is about a file that does not belong in the folder. The backup or
+    /// archive itself may be intact.
+    #[must_use]
+    pub fn is_unknown_file(&self) -> bool {
+        matches!(self, Self::Broken { why, .. } if why == NOT_IN_MANIFEST || why == NOT_A_SEGMENT)
+    }
+
     /// A stable code, for programs; the node's own where a node refused.
     #[must_use]
     pub fn reason(&self) -> &str {

@@ -7,8 +7,8 @@ use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::backup::archive::{ArchiveReport, ArchiveWriter, verify_archive};
 use registry_client::backup::{
-    BackupClient, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup, create, follow,
-    read_manifest, restore, verify_folder, verify_join,
+    BackupClient, BackupError, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup,
+    create, follow, read_manifest, restore, verify_folder, verify_join,
 };
 use registry_client::proto::{BackupManifest, GetStatusReply};
 use registry_client::signed::PeerAuthority;
@@ -17,7 +17,7 @@ use registry_client::{hex, is_superseded};
 use super::progress::bar;
 use super::stop::stop_asked;
 use crate::args::Global;
-use crate::exit::Usage;
+use crate::exit::{Advice, Usage};
 use crate::language::titled;
 use crate::output::{Page, Record};
 
@@ -145,12 +145,23 @@ const NOBODY: &str = "no node that takes part answers; a superseded one is named
 
 impl BackupCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        match self {
+        let outcome = match self {
             Self::Create(create) => Box::pin(create.run(global)).await,
             Self::Verify(verify) => verify.run(),
             Self::Follow(follow) => Box::pin(follow.run(global)).await,
             Self::Restore(restore) => restore.run().await,
-        }
+        };
+        outcome.map_err(advise_on_unknown_file)
+    }
+}
+
+/// The usual advice for a broken backup is to give it up, which is wrong for an extra file.
+fn advise_on_unknown_file(error: anyhow::Error) -> anyhow::Error {
+    let advice = "move this file out of the folder and run the command again; the other files may \
+                  be intact";
+    match error.downcast_ref().is_some_and(BackupError::is_unknown_file) {
+        true => error.context(Advice(advice.to_owned())),
+        false => error,
     }
 }
 
@@ -196,6 +207,9 @@ impl Create {
             // What the others went on without is copied only by its name.
             .filter(|(_, status)| self.node.is_some() || !is_superseded(status))
             .collect();
+        if self.node.is_none() {
+            retain_latest_epoch(&mut answering);
+        }
         let Some(newest) = answering.iter().map(|(_, status)| status.applied_log_index).max()
         else {
             let error = statuses.into_iter().find_map(|node| node.status.err());
@@ -218,6 +232,13 @@ impl Create {
         let (endpoint, status) = answering[0];
         Ok(Chosen { endpoint: endpoint.to_owned(), leads: status.raft_state == "leader" })
     }
+}
+
+/// Drops the nodes of a lost city that have started again. Until they reach a survivor, they do
+/// not know that they are superseded, and their log index may even be the highest.
+fn retain_latest_epoch(nodes: &mut Vec<(&str, &GetStatusReply)>) {
+    let latest = nodes.iter().map(|(_, status)| status.recovery_epoch).max();
+    nodes.retain(|(_, status)| Some(status.recovery_epoch) == latest);
 }
 
 /// The node to be copied.
@@ -398,4 +419,22 @@ fn of_archive(record: Record, archive: &ArchiveReport) -> Record {
         .with("archive_segments", archive.segments)
         .with("archive_ends_within_record", archive.ends_within_record)
         .with("chain_sha256", hex(&archive.chain_sha256))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_returning_node_of_the_lost_city_is_not_backed_up() {
+        let node = |recovery_epoch, applied_log_index| GetStatusReply {
+            recovery_epoch,
+            applied_log_index,
+            ..Default::default()
+        };
+        let (returned, survivor) = (node(0, 90), node(1, 80));
+        let mut nodes = vec![("sh-1", &returned), ("wh-1", &survivor)];
+        retain_latest_epoch(&mut nodes);
+        assert_eq!(nodes, [("wh-1", &survivor)]);
+    }
 }

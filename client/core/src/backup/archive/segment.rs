@@ -11,7 +11,7 @@ use registry_proto::peer;
 use sha2::{Digest as _, Sha256};
 
 use super::reader::EntryId;
-use crate::backup::{BackupError, broken, failed};
+use crate::backup::{BackupError, NOT_A_SEGMENT, broken, failed, is_stray};
 
 const MAGIC: &[u8; 20] = b"registry.v1.archive\0";
 const FORMAT: u8 = 1;
@@ -202,21 +202,36 @@ pub(super) fn entry_id(entry: &[u8], path: &Path) -> Result<EntryId, BackupError
     Ok(EntryId { index, term: leader.term, leader_node_id: leader.node_id })
 }
 
-/// The segments of an archive in order, each with the index that its name says.
-pub(super) fn list(folder: &Path) -> Result<Vec<(u64, PathBuf)>, BackupError> {
-    let mut segments = Vec::new();
-    for item in fs::read_dir(folder).map_err(failed("list", folder))? {
-        let path = item.map_err(failed("list", folder))?.path();
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let index = name.strip_suffix(SUFFIX).filter(|digits| digits.len() == 20);
-        match index.and_then(|digits| digits.parse().ok()) {
-            Some(index) => segments.push((index, path.clone())),
-            None if name.ends_with(UNFINISHED) => {}
-            None => return Err(broken(&path, "an archive holds nothing but its segments")),
+/// The contents of an archive's folder, without stray files and unfinished segments.
+pub(super) struct Listing {
+    /// The segments in order, each with the index in its name.
+    pub(super) segments: Vec<(u64, PathBuf)>,
+    unknown_file: Option<PathBuf>,
+}
+
+impl Listing {
+    pub(super) fn read(folder: &Path) -> Result<Self, BackupError> {
+        let (mut segments, mut unknown_file) = (Vec::new(), None);
+        for item in fs::read_dir(folder).map_err(failed("list", folder))? {
+            let path = item.map_err(failed("list", folder))?.path();
+            let file_name = path.file_name().unwrap_or_default();
+            let name = file_name.to_string_lossy();
+            let index = name.strip_suffix(SUFFIX).filter(|digits| digits.len() == 20);
+            match index.and_then(|digits| digits.parse().ok()) {
+                Some(index) => segments.push((index, path.clone())),
+                None if name.ends_with(UNFINISHED) || is_stray(file_name) => {}
+                None => unknown_file = Some(path.clone()),
+            }
         }
+        segments.sort_unstable();
+        Ok(Self { segments, unknown_file })
     }
-    segments.sort_unstable();
-    Ok(segments)
+}
+
+/// Lists the segments of an archive in order, and refuses a folder with an unknown file.
+pub(super) fn list(folder: &Path) -> Result<Vec<(u64, PathBuf)>, BackupError> {
+    let Listing { segments, unknown_file } = Listing::read(folder)?;
+    unknown_file.map_or(Ok(segments), |path| Err(broken(&path, NOT_A_SEGMENT)))
 }
 
 pub(super) fn path_of(folder: &Path, first_index: u64, suffix: &str) -> PathBuf {

@@ -1,6 +1,7 @@
 //! An archive goes on where it ends, and every change of its bytes shows.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use prost::Message as _;
@@ -267,4 +268,47 @@ fn an_archive_joins_the_backups_whose_end_it_reaches() {
         let refused = join(&backup).expect_err(reason);
         assert_eq!(refused.reason(), reason, "{refused}");
     }
+}
+
+#[test]
+fn stray_files_are_ignored_when_an_archive_is_created_continued_and_verified() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    fs::create_dir(folder.join("lost+found")).expect("a folder");
+    for name in [".DS_Store", "Thumbs.db", "desktop.ini", "._00000000000000000000.segment"] {
+        fs::write(folder.join(name), "x").expect("written");
+    }
+    assert!(ArchiveWriter::open(folder, SMALL).expect("an empty disk").is_none());
+    drop(archive(folder, 0..3));
+    let mut writer = ArchiveWriter::open(folder, SMALL).expect("opens").expect("an archive");
+    writer.append(&entries(3..5)).expect("added");
+    assert_eq!(verify_archive(folder, None, |_, _| {}).expect("intact").next_index, 5);
+    assert_eq!(end_of_archive(folder).expect("intact").last.map(|last| last.index), Some(4));
+}
+
+#[test]
+fn an_unknown_file_stops_a_new_archive_but_not_an_existing_archive() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (folder, note) = (folder.path(), folder.path().join("notes.txt"));
+    fs::write(&note, "x").expect("written");
+    assert!(ArchiveWriter::open(folder, SMALL).expect_err("the wrong folder").is_unknown_file());
+    fs::remove_file(&note).expect("removed");
+    drop(archive(folder, 0..3));
+    fs::write(&note, "x").expect("written");
+    let writer = ArchiveWriter::open(folder, SMALL).expect("opens").expect("an archive");
+    assert_eq!(writer.next_index(), 3);
+    assert!(verify_archive(folder, None, |_, _| {}).expect_err("reported").is_unknown_file());
+}
+
+#[test]
+fn a_new_archive_is_private_and_later_segments_inherit_the_mode() {
+    let mode = |path: &Path| fs::metadata(path).expect("there").permissions().mode() & 0o777;
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path().join("disk/archive");
+    let mut writer = archive(&folder, 0..1);
+    let first = &segments(&folder)[0];
+    assert_eq!((mode(&folder), mode(first)), (0o700, 0o600));
+    fs::set_permissions(first, fs::Permissions::from_mode(0o640)).expect("changed");
+    writer.append(&entries(1..3)).expect("added");
+    assert_eq!(mode(&segments(&folder)[1]), 0o640);
 }

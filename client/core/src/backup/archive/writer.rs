@@ -6,8 +6,11 @@ use std::io::{BufReader, Write as _};
 use std::path::{Path, PathBuf};
 
 use super::reader::EntryId;
-use super::segment::{self, Head, Next, RECORD_HEAD_BYTES, SUFFIX, UNFINISHED, path_of};
-use crate::backup::{BackupError, broken, failed, lock, sync_folder};
+use super::segment::{self, Head, Listing, Next, RECORD_HEAD_BYTES, SUFFIX, UNFINISHED, path_of};
+use crate::backup::{
+    BackupError, broken, create_private_folder, failed, inherit_access, lock, private_file,
+    sync_folder,
+};
 
 /// An archive that is being written; nobody else writes it meanwhile.
 #[derive(Debug)]
@@ -38,7 +41,11 @@ impl ArchiveWriter {
             return Ok(None);
         }
         let lock = lock(folder)?;
-        let Some((named_index, path)) = segment::list(folder)?.pop() else { return Ok(None) };
+        // A note that somebody left in an archive must not stop the archiving. A folder that has
+        // unknown files and no segment is probably the wrong folder, and is refused.
+        let Some((named_index, path)) = Listing::read(folder)?.segments.pop() else {
+            return segment::list(folder).map(|_| None);
+        };
         let file = File::open(&path).map_err(failed("open", &path))?;
         let mut from = BufReader::with_capacity(1 << 20, file);
         let head = Head::read(&mut from, &path)?;
@@ -73,13 +80,13 @@ impl ArchiveWriter {
         first_index: u64,
         limit_bytes: u64,
     ) -> Result<Self, BackupError> {
-        fs::create_dir_all(folder).map_err(failed("create", folder))?;
+        create_private_folder(folder).map_err(failed("create", folder))?;
         let lock = lock(folder)?;
         if !segment::list(folder)?.is_empty() {
             return Err(BackupError::Exists(folder.to_owned()));
         }
         let head = Head::first(cluster_id, recovery_epoch, first_index);
-        let (segment, segment_path) = begin_segment(folder, &head)?;
+        let (segment, segment_path) = begin_segment(folder, &head, None)?;
         Ok(Self {
             folder: folder.to_owned(),
             segment,
@@ -169,7 +176,8 @@ impl ArchiveWriter {
         if self.segment_bytes >= self.limit_bytes {
             let chain = self.chain;
             let head = Head { first_index: self.next_index, chain, ..self.head.clone() };
-            (self.segment, self.segment_path) = begin_segment(&self.folder, &head)?;
+            (self.segment, self.segment_path) =
+                begin_segment(&self.folder, &head, Some(&self.segment))?;
             self.segment_bytes = head.length_bytes();
             self.head = head;
         }
@@ -197,11 +205,21 @@ impl ArchiveWriter {
     }
 }
 
-/// Under its name only when its head is on the disk.
-fn begin_segment(folder: &Path, head: &Head) -> Result<(File, PathBuf), BackupError> {
+/// Creates a segment, which gets its name only when its head is on the disk. The first segment is
+/// private. Later segments inherit the access that the operator gave to the previous segment.
+fn begin_segment(
+    folder: &Path,
+    head: &Head,
+    previous: Option<&File>,
+) -> Result<(File, PathBuf), BackupError> {
     let unfinished = path_of(folder, head.first_index, UNFINISHED);
     let path = path_of(folder, head.first_index, SUFFIX);
-    let mut file = File::create(&unfinished).map_err(failed("create", &unfinished))?;
+    let mut file =
+        private_file().truncate(true).open(&unfinished).map_err(failed("create", &unfinished))?;
+    if let Some(previous) = previous {
+        let inherited = previous.metadata().and_then(|previous| inherit_access(&file, &previous));
+        inherited.map_err(failed("create", &unfinished))?;
+    }
     file.write_all(&head.to_bytes())
         .and_then(|()| file.sync_all())
         .map_err(failed("write", &unfinished))?;

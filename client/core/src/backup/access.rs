@@ -1,0 +1,54 @@
+//! Permissions of backups and archives. They contain the whole registry, so new files and
+//! folders are accessible to their owner only, whatever the umask is.
+
+use std::fs::{self, DirBuilder, File, Metadata, OpenOptions, Permissions};
+use std::io;
+use std::os::unix::fs::{
+    DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown,
+};
+use std::path::Path;
+
+const PRIVATE_FILE_MODE: u32 = 0o600;
+const PRIVATE_FOLDER_MODE: u32 = 0o700;
+const PERMISSION_BITS: u32 = 0o777;
+const GROUP_BITS: u32 = 0o070;
+
+/// Returns options that open a file for writing, and create it for its owner only.
+#[must_use]
+pub fn private_file() -> OpenOptions {
+    let mut options = OpenOptions::new();
+    options.write(true).create(true).mode(PRIVATE_FILE_MODE);
+    options
+}
+
+/// Creates a folder for its owner only. An existing folder keeps its mode. Missing parent folders
+/// follow the umask, because other users may keep their own files there.
+///
+/// # Errors
+/// When the file system refuses.
+pub fn create_private_folder(folder: &Path) -> io::Result<()> {
+    folder.parent().map_or(Ok(()), fs::create_dir_all)?;
+    DirBuilder::new().recursive(true).mode(PRIVATE_FOLDER_MODE).create(folder)
+}
+
+/// Gives `file` the mode of its predecessor, and also its owner and group where this process may
+/// set them. If the group cannot be set, the file's own group gets no access: the predecessor's
+/// group bits were meant for other people.
+///
+/// # Errors
+/// When the file system refuses to change the mode.
+pub fn inherit_access(file: &File, predecessor: &Metadata) -> io::Result<()> {
+    let own = file.metadata()?;
+    let has_group =
+        own.gid() == predecessor.gid() || fchown(file, None, Some(predecessor.gid())).is_ok();
+    let mode = predecessor.mode() & PERMISSION_BITS & if has_group { !0 } else { !GROUP_BITS };
+    // File systems without modes, such as FAT, show the same mode for all files and refuse changes.
+    if own.mode() & PERMISSION_BITS != mode {
+        file.set_permissions(Permissions::from_mode(mode))?;
+    }
+    if own.uid() != predecessor.uid() {
+        // Only root may give a file away. Any other user becomes the owner of the new file.
+        let _ = fchown(file, Some(predecessor.uid()), None);
+    }
+    Ok(())
+}
