@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use prost::Message as _;
+use registry_core::backup::is_stray;
 use registry_proto::registry::{BackupManifest, SignedDocument};
 use registry_proto::storage::AppliedMark;
 
@@ -96,13 +97,13 @@ fn check_formats(manifest: &BackupManifest, path: &Path) -> Result<(), RestoreEr
     }
 }
 
-/// Exactly the files of the manifest, each as it says.
+/// Checks that the folder has exactly the files of the manifest, apart from stray files.
 fn check_files(manifest: &BackupManifest, folder: &Path) -> Result<(), RestoreError> {
     let names: BTreeSet<&str> = manifest.files.iter().map(|file| file.name.as_str()).collect();
     for item in fs::read_dir(folder).map_err(|e| io_error("list", folder, e))? {
         let item = item.map_err(|e| io_error("list", folder, e))?;
         let name = item.file_name().to_string_lossy().into_owned();
-        if name != BACKUP_MANIFEST && !names.contains(name.as_str()) {
+        if name != BACKUP_MANIFEST && !names.contains(name.as_str()) && !is_stray(name.as_ref()) {
             return Err(damaged(&item.path(), "the backup's manifest does not name it"));
         }
     }

@@ -386,3 +386,16 @@ async fn a_backup_that_is_not_what_was_made_is_refused() {
     kept.change_manifest(|manifest| manifest.store_format -= 1);
     kept.restored("archive", None).expect("as it was");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stray_files_do_not_prevent_a_restore() {
+    let kept = Kept::new().await;
+    for folder in [kept.backup(), kept.path("archive")] {
+        fs::create_dir(folder.join("lost+found")).expect("created");
+        for name in [".DS_Store", "._CURRENT", "Thumbs.db", "desktop.ini"] {
+            fs::write(folder.join(name), b"stray").expect("written");
+        }
+    }
+    let restored = kept.restored("archive", None).expect("restored");
+    assert_eq!(restored.entries, ARCHIVE_END - BACKUP_END);
+}
