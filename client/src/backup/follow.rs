@@ -14,7 +14,7 @@ use registry_core::backup::{BackupError, cluster_name};
 
 use super::BackupClient;
 use crate::connect::{Connector, Route};
-use crate::error::{ClientError, RejectedError};
+use crate::error::{ClientError, Failure, RejectedError, classify};
 use crate::leader::{Attempt, Attempts, Call};
 use crate::operator::OperatorClient;
 
@@ -75,8 +75,9 @@ pub struct FollowReport {
 /// # Errors
 /// `Gap` when no node has the next entry any more, `Recovered` when the cluster has
 /// gone on in another recovery epoch: nothing helps then but a new backup. `Client`
-/// when all nodes are of another cluster, or none answers within a call's time at the
-/// beginning or with `once`; otherwise it waits until one answers again.
+/// when all nodes are of another cluster or of an earlier recovery epoch, or none answers
+/// within a call's time at the beginning or with `once`; otherwise it waits until one
+/// answers again.
 pub async fn follow(
     client: &BackupClient,
     options: &FollowOptions,
@@ -91,6 +92,7 @@ pub async fn follow(
         connector: client.connector(),
         options,
         archive,
+        latest_epoch: None,
         entries: 0,
         target: None,
         applied: 0,
@@ -133,6 +135,8 @@ struct Following<'a, P> {
     connector: &'a Connector,
     options: &'a FollowOptions,
     archive: Option<ArchiveWriter>,
+    /// The cluster id and recovery epoch for a new archive that has no backup to take them from.
+    latest_epoch: Option<(String, u64)>,
     entries: u64,
     /// With `once`: the last entry wanted.
     target: Option<u64>,
@@ -155,12 +159,17 @@ enum Ended {
 
 impl<P: FnMut(u64, u64)> Following<'_, P> {
     async fn run(&mut self) -> Result<(), BackupError> {
+        if self.cluster().is_none() {
+            self.latest_epoch = self.find_latest_epoch().await;
+        }
         let call = Call::read("follow_log");
         let mut attempts = Attempts::new(self.connector, call.clone(), Route::Any);
         // Nodes that no longer have the next entry, and where the first log begins.
         let mut purged = BTreeSet::new();
         let mut begins_at = u64::MAX;
         let mut empty = BTreeSet::new();
+        // Nodes whose last response was from another cluster or from an earlier recovery epoch.
+        let mut foreign = BTreeSet::new();
         loop {
             let attempt = match attempts.next().await {
                 Ok(attempt) => attempt,
@@ -178,7 +187,19 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
                 attempts.progressed(None);
                 purged.clear();
                 empty.clear();
+                foreign.clear();
             }
+            if let Some(refusal) = self.foreign_refusal(&ended) {
+                foreign.insert(attempt.node);
+                if foreign.len() >= self.connector.endpoints().len() {
+                    return Err(ClientError::Rejected(refusal).into());
+                }
+                // The node counts as unavailable. Its response headers are dropped, so that the
+                // connector does not adopt the other cluster's id.
+                attempts.failed(&attempt, &Status::unavailable(refusal.message))?;
+                continue;
+            }
+            foreign.remove(&attempt.node);
             match ended {
                 Ended::CaughtUp => return Ok(()),
                 Ended::Failed(error) => return Err(error),
@@ -214,6 +235,24 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         }
     }
 
+    /// Returns the cluster id and the highest recovery epoch that a node reports, if the cluster
+    /// was ever recovered. A returning node of the lost city still serves the earlier epoch.
+    async fn find_latest_epoch(&self) -> Option<(String, u64)> {
+        let nodes = OperatorClient::new(self.connector.clone()).statuses(0).await;
+        let statuses = nodes.into_iter().filter_map(|node| node.status.ok());
+        let recovered = statuses.filter(|status| status.recovery_epoch > 0);
+        let latest = recovered.max_by_key(|status| status.recovery_epoch)?;
+        Some((latest.cluster_id, latest.recovery_epoch))
+    }
+
+    /// Returns the refusal of a node that is not part of the archived cluster, such as a node of a
+    /// lost city that has started again. Such a refusal says nothing about the other nodes.
+    fn foreign_refusal(&self, ended: &Ended) -> Option<Box<RejectedError>> {
+        let Ended::ByStatus(status) = ended else { return None };
+        let Failure::Final(ClientError::Rejected(refusal)) = classify(status) else { return None };
+        (refusal.reason == OTHER_CLUSTER && self.ended_by(&refusal).is_none()).then_some(refusal)
+    }
+
     /// Looks for members that were added since.
     async fn learn(&mut self) {
         if self.learnt_at.is_some_and(|at| at.elapsed() < LEARN_INTERVAL) {
@@ -238,11 +277,14 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
     }
 
     fn refused(&self, no: RejectedError) -> BackupError {
-        let epoch = no.metadata.get("recovery_epoch").and_then(|epoch| epoch.parse().ok());
-        let named = no.metadata.get("cluster_id").zip(epoch);
-        let ended = named.filter(|_| no.reason == OTHER_CLUSTER);
-        let ended = ended.and_then(|(cluster_id, epoch)| self.recovered(cluster_id, epoch));
-        ended.unwrap_or_else(|| ClientError::Rejected(Box::new(no)).into())
+        self.ended_by(&no).unwrap_or_else(|| ClientError::Rejected(Box::new(no)).into())
+    }
+
+    /// Returns the end of the archive if the refusal comes from a later recovery epoch.
+    fn ended_by(&self, no: &RejectedError) -> Option<BackupError> {
+        let epoch = no.metadata.get("recovery_epoch")?.parse().ok()?;
+        let cluster_id = no.metadata.get("cluster_id").filter(|_| no.reason == OTHER_CLUSTER)?;
+        self.recovered(cluster_id, epoch)
     }
 
     /// The end of the archive, if the cluster is its own in a later recovery epoch.
@@ -269,7 +311,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         match (&self.archive, &self.options.from_backup) {
             (Some(archive), _) => Some((archive.cluster_id(), archive.recovery_epoch())),
             (None, Some(backup)) => Some((&backup.cluster_id, backup.recovery_epoch)),
-            (None, None) => None,
+            (None, None) => self.latest_epoch.as_ref().map(|(id, epoch)| (id.as_str(), *epoch)),
         }
     }
 
@@ -391,6 +433,7 @@ mod tests {
             connector: &connector,
             options: &options,
             archive: None,
+            latest_epoch: None,
             entries: 0,
             target: None,
             applied: 0,

@@ -4,6 +4,8 @@
 mod calls;
 mod create;
 mod follow;
+#[cfg(test)]
+mod follow_tests;
 mod restore;
 mod throttle;
 
@@ -11,6 +13,9 @@ pub use registry_core::backup::{
     BACKUP_MANIFEST, BackupError, MANIFEST_PURPOSE, VerifiedBackup, archive, read_manifest,
     verify_folder, verify_join, verify_manifest,
 };
+
+#[doc(hidden)]
+pub use registry_core::backup::inherit_access;
 
 pub use calls::BackupClient;
 pub use create::{CreateOptions, CreatedBackup, create};
