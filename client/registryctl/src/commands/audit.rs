@@ -1,6 +1,5 @@
 //! `audit`: everything the registry ever did, added up again.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
@@ -12,6 +11,7 @@ use registry_client::proto::GetStatusReply;
 use registry_client::{hex, unhex};
 
 use super::files;
+use super::files::output_file::{Audience, OutputFile};
 use super::progress::bar;
 use crate::args::Global;
 use crate::exit::{Coded, Usage};
@@ -155,13 +155,9 @@ fn refused(error: StateError, path: &Path) -> anyhow::Error {
 
 /// The file is whole at any moment: the one before, or this one.
 fn keep(state: &AuditState, path: &Path) -> Result<()> {
-    let mut name = path.to_owned().into_os_string();
-    name.push(".partial");
-    let partial = PathBuf::from(name);
-    let written = File::create(&partial).and_then(|file| {
-        state.write(&file)?;
-        file.sync_all()?;
-        std::fs::rename(&partial, path)
+    let written = OutputFile::create(path, Audience::Owner).and_then(|mut file| {
+        state.write(&mut file)?;
+        file.finish()
     });
     written.with_context(|| format!("the books are right; cannot write {}", path.display()))
 }

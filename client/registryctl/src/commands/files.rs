@@ -1,7 +1,9 @@
 //! Files with tables, by their paths.
 
+pub(crate) mod output_file;
+
 use std::fs::File;
-use std::io::{BufReader, BufWriter, ErrorKind, Write};
+use std::io::{BufReader, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, bail};
@@ -12,8 +14,10 @@ use registry_client::sample::{
 use registry_client::workflow::wire_day_trade;
 use registry_tables::{Cell, Fault, Lines, Note, Sheet, Table, write_workbook};
 
+pub(super) use self::output_file::must_be_new;
+use self::output_file::{Audience, OutputFile};
 use super::notes;
-use crate::exit::{Advice, Coded, Place};
+use crate::exit::{Advice, Place};
 use crate::language::say;
 
 /// Columns of written tables that hold no numbers.
@@ -121,26 +125,9 @@ pub(crate) fn write_trade_file(path: &Path, trades: &[DayTrade]) -> Result<()> {
     write_table(path, "trades", |output| write_day_trades(output, trades))
 }
 
-fn is_there(path: &Path) -> Coded {
-    let text = format!("{} is there already", path.display());
-    Coded { reason: "FILE", text, hint: "choose another --out: nothing is ever overwritten" }
-}
-
-/// Refuses early what [`write_new`] would.
-pub(super) fn must_be_new(path: &Path) -> Result<()> {
-    if path.exists() { Err(is_there(path).into()) } else { Ok(()) }
-}
-
-/// Writes a document that replaces none.
+/// Writes a confidential document that must not replace an existing file.
 pub(super) fn write_new(path: &Path, text: &str) -> Result<()> {
-    let cannot = || format!("cannot write {}", path.display());
-    let mut file = match File::create_new(path) {
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => bail!(is_there(path)),
-        made => made.with_context(cannot)?,
-    };
-    let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
-    // Half a document would stand in the way of the next attempt.
-    written.inspect_err(|_| drop(std::fs::remove_file(path))).with_context(cannot)
+    output_file::create_new(path, text.as_bytes(), Audience::Owner)
 }
 
 pub(super) fn is_called(path: &Path, extension: &str) -> bool {
@@ -172,12 +159,14 @@ fn write_table(
 ) -> Result<()> {
     let named = || path.display().to_string();
     if !is_called(path, "xlsx") {
-        return write(&mut create(path)?).with_context(named);
+        let mut output = OutputFile::create(path, Audience::Owner)?;
+        write(&mut output).with_context(named)?;
+        return output.finish();
     }
     let mut csv = Vec::new();
     write(&mut csv).with_context(named)?;
     let book = workbook(&csv, sheet).with_context(named)?;
-    std::fs::write(path, book).with_context(|| format!("cannot write {}", path.display()))
+    output_file::replace(path, &book, Audience::Owner)
 }
 
 /// The same table as a workbook.
@@ -202,11 +191,6 @@ pub(super) fn open(path: &Path) -> Result<BufReader<File>> {
 
 fn opened(path: &Path) -> Result<File> {
     File::open(path).with_context(|| format!("cannot read {}", path.display()))
-}
-
-pub(super) fn create(path: &Path) -> Result<BufWriter<File>> {
-    let file = File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
-    Ok(BufWriter::new(file))
 }
 
 #[cfg(test)]

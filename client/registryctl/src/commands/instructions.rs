@@ -1,11 +1,9 @@
 //! `cash instructions`: what a bank pays and receives for a day, as a file.
 
 use std::borrow::Cow;
-use std::fs::File;
-use std::io::{BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use clap::{Args, ValueEnum};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use registry_client::proto::PaymentLine;
@@ -15,6 +13,7 @@ use registry_tables::{Cell, Sheet, write_workbook};
 use serde_json::{Value, json};
 
 use super::files;
+use super::files::output_file::{self, Audience};
 use crate::args::Global;
 use crate::date::AskedDay;
 use crate::exit::Usage;
@@ -99,7 +98,7 @@ impl Instructions {
                     FileFormat::Xlsx => workbook(&found, &holders.await?)?,
                     FileFormat::People => file_for_people(&found, &holders.await?)?,
                 };
-                write_file(path, &bytes)?;
+                output_file::replace(path, &bytes, Audience::Owner)?;
                 Page::default().one(record.with("file", path.display().to_string()))
             }
             None => {
@@ -253,12 +252,6 @@ fn workbook(found: &PaymentInstructions, holders: &[Account]) -> Result<Vec<u8>>
         },
     ];
     Ok(write_workbook(&sheets)?)
-}
-
-fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
-    let failed = || format!("cannot write {}", path.display());
-    let mut file = BufWriter::new(File::create(path).with_context(failed)?);
-    file.write_all(bytes).and_then(|()| file.flush()).with_context(failed)
 }
 
 #[cfg(test)]

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use clap::{Args, Subcommand};
 use registry_client::hex;
 use registry_client::journal::export;
 use registry_client::proto::GetJournalRequest;
 
 use super::files;
+use super::files::output_file::{Audience, OutputFile};
 use super::progress::bar;
 use super::proof::certificate::OfEvent;
 use super::proof::monitor::Monitor;
@@ -81,19 +82,15 @@ async fn show(global: &Global) -> Result<Page> {
 impl Export {
     async fn run(&self, global: &Global) -> Result<Page> {
         let reads = global.reads()?;
-        let mut name = self.out.clone().into_os_string();
-        name.push(".partial");
-        let partial = PathBuf::from(name);
         let progress = bar("events");
-        let file = files::create(&partial)?;
-        let report = Box::pin(export(&reads, global.freshness(), file, |done, total| {
+        let mut file = OutputFile::create(&self.out, Audience::Owner)?;
+        let report = Box::pin(export(&reads, global.freshness(), &mut file, |done, total| {
             progress.set_length(total);
             progress.set_position(done);
         }))
         .await?;
         progress.finish();
-        std::fs::rename(&partial, &self.out)
-            .with_context(|| format!("cannot write {}", self.out.display()))?;
+        file.finish()?;
         let record = Record::default()
             .with("file", self.out.display().to_string())
             .with("event_count", report.statement.event_count)

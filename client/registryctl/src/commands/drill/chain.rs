@@ -16,6 +16,7 @@ use time::macros::format_description;
 
 use super::report::{DrillReport, Line};
 use super::{html, signature};
+use crate::commands::files::output_file::{self, Audience};
 use crate::exit::{Coded, Place};
 
 pub(super) const CHAIN: &str = "chain.jsonl";
@@ -126,8 +127,7 @@ impl ReportStore {
     }
 
     fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
-        let path = self.folder.join(name);
-        fs::write(&path, bytes).with_context(|| format!("writing {}", path.display()))
+        output_file::replace(&self.folder.join(name), bytes, Audience::Public)
     }
 
     /// A name that no report has yet.

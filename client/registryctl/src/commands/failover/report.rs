@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use super::proof::{self, may_be_lost, rpo_entries};
 use super::recover::{After, serving};
 use crate::args::Global;
+use crate::commands::files::output_file::{self, Audience};
 use crate::exit::Usage;
 use crate::language::titled;
 use crate::output::{Page, Record};
@@ -103,7 +104,7 @@ pub(super) fn write(
         "signed": signed,
     });
     let text = serde_json::to_string_pretty(&report)?;
-    std::fs::write(path, text).with_context(|| format!("writing {}", path.display()))
+    output_file::replace(path, text.as_bytes(), Audience::Public)
 }
 
 impl VerifyReport {

@@ -1,9 +1,6 @@
 //! Sealed overrides: a secret on paper or a stick, whose hash the ledger of both
 //! cities has, and what nodes of both cities signed of that.
 
-use std::fs::OpenOptions;
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
@@ -20,6 +17,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::args::Global;
 use crate::commands::control;
+use crate::commands::files::output_file::{self, Audience};
 use crate::exit::Usage;
 use crate::output::{self, Page, Record};
 
@@ -72,12 +70,8 @@ impl Override {
             "document": self.document,
             "secret": hex(&secret),
         });
-        let mut options = OpenOptions::new();
-        options.write(true).create_new(true).mode(0o600);
-        let mut out =
-            options.open(&self.out).with_context(|| format!("making {}", self.out.display()))?;
-        out.write_all(serde_json::to_string_pretty(&file)?.as_bytes())?;
-        out.sync_all()?;
+        let text = serde_json::to_string_pretty(&file)?;
+        output_file::create_new(&self.out, text.as_bytes(), Audience::Owner)?;
         let order = RecoveryOverride {
             city: self.city.clone(),
             secret_sha256: Sha256::digest(secret).to_vec().into(),
@@ -207,17 +201,10 @@ impl SealedFile {
         Ok(SealedOverride { secret: self.secret()?, statements })
     }
 
-    /// Replaces the file in one step, readable by its owner only.
+    /// Replaces the file in one step.
     fn write(&self) -> Result<()> {
-        let mut staged = self.path.clone().into_os_string();
-        staged.push(".new");
-        let mut options = OpenOptions::new();
-        options.write(true).create(true).truncate(true).mode(0o600);
-        let mut out = options.open(&staged).with_context(|| format!("making {staged:?}"))?;
-        out.write_all(serde_json::to_string_pretty(&self.content)?.as_bytes())?;
-        out.sync_all()?;
-        std::fs::rename(&staged, &self.path)
-            .with_context(|| format!("replacing {}", self.path.display()))
+        let text = serde_json::to_string_pretty(&self.content)?;
+        output_file::replace(&self.path, text.as_bytes(), Audience::Owner)
     }
 
     fn secret(&self) -> Result<Vec<u8>> {

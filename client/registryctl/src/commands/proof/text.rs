@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result};
 use encoding_rs::{GB18030, UTF_8};
 use registry_client::proof::{Certificate, Malformed, Policy};
 
+use crate::commands::files::output_file::{self, Audience};
 use crate::exit::Usage;
 
 /// A certificate has 2 KiB; one of the largest event, a policy, has 25.
@@ -101,4 +102,9 @@ pub(super) fn policy(path: &Path) -> Result<(Policy, String)> {
     let policy =
         text.parse().map_err(|why| Usage(format!("{} is no policy: {why}", path.display())))?;
     Ok((policy, text))
+}
+
+/// Saves a policy in a new file. Policies are public.
+pub(super) fn save_policy(path: &Path, policy: &str) -> Result<()> {
+    output_file::create_new(path, policy.as_bytes(), Audience::Public)
 }

@@ -100,7 +100,7 @@ impl Verify {
             claim.record = claim.record.and(changes(&policy, next).unwrap_or_default());
         }
         match (&self.out, &event.what) {
-            (Some(out), What::PolicySet { policy }) => files::write_new(out, policy)?,
+            (Some(out), What::PolicySet { policy }) => text::save_policy(out, policy)?,
             (Some(_), _) => {
                 return Err(Usage("--out is for the proof of a policy".to_owned()).into());
             }

@@ -1,0 +1,234 @@
+//! Writes the files that commands produce, with one set of rules for all commands:
+//!
+//! - A new file is readable by its owner only, unless its content is meant for the public.
+//! - An existing file keeps its mode, and is replaced only when the new content is complete.
+//! - A symbolic link stays a link. The file that it points to is written.
+//! - A pipe or a device is written to directly, and is never replaced.
+
+use std::fs::{self, File, Metadata, OpenOptions, Permissions};
+use std::io::{self, BufWriter, ErrorKind, Write};
+use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail};
+use registry_client::backup::inherit_access;
+use tempfile::TempPath;
+
+use crate::exit::Coded;
+
+/// Linux follows the same number of links in a path.
+const LINKS_LIMIT: usize = 40;
+/// Characters of a file's name that its temporary file repeats. A name has at most 255 bytes.
+const TEMPORARY_NAME_LIMIT: usize = 50;
+/// Entries of these folders, to which `/dev/stdout` leads, are open descriptors and not files.
+const DESCRIPTOR_FOLDERS: [&str; 2] = ["/proc", "/dev/fd"];
+
+/// Who may read a newly created file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Audience {
+    /// The owner only. This is right for everything that contains accounts, amounts or secrets.
+    Owner,
+    /// Everybody whom the umask allows.
+    Public,
+}
+
+impl Audience {
+    fn mode(self) -> u32 {
+        match self {
+            Self::Owner => 0o600,
+            Self::Public => 0o666,
+        }
+    }
+}
+
+/// What a path given by the user leads to.
+enum Destination {
+    /// Nothing exists at this path, which has no link as its last component.
+    Missing(PathBuf),
+    /// A regular file at this path, which has no link as its last component.
+    File(PathBuf, Metadata),
+    /// A pipe, a device or an inherited descriptor.
+    Stream,
+}
+
+impl Destination {
+    fn find(path: &Path) -> io::Result<Self> {
+        // The kernel follows the links first, so that its protection of shared folders applies.
+        let existing = match fs::metadata(path) {
+            Ok(existing) if !existing.is_file() => return Ok(Self::Stream),
+            Ok(existing) => Some(existing),
+            Err(error) if error.kind() == ErrorKind::NotFound => None,
+            Err(error) => return Err(error),
+        };
+        let mut path = path.to_owned();
+        for _ in 0..LINKS_LIMIT {
+            let folder = fs::canonicalize(folder_of(&path))?;
+            if DESCRIPTOR_FOLDERS.iter().any(|special| folder.starts_with(special)) {
+                return Ok(Self::Stream);
+            }
+            let Ok(target) = fs::read_link(&path) else { break };
+            path = folder.join(target);
+        }
+        Ok(match existing {
+            Some(existing) => Self::File(path, existing),
+            None => Self::Missing(path),
+        })
+    }
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// An output that is being written. If it is dropped before [`OutputFile::finish`], its temporary
+/// file is removed and the destination is unchanged.
+pub(crate) struct OutputFile {
+    /// The path as the user gave it, for error messages.
+    path: PathBuf,
+    file: BufWriter<File>,
+    /// The temporary file and its final path. There is none when writing directly.
+    staged: Option<(TempPath, PathBuf)>,
+}
+
+impl OutputFile {
+    pub(crate) fn create(path: &Path, audience: Audience) -> Result<Self> {
+        Self::open(path, audience).with_context(|| cannot_write(path))
+    }
+
+    fn open(path: &Path, audience: Audience) -> io::Result<Self> {
+        let direct =
+            |file| Self { path: path.to_owned(), file: BufWriter::new(file), staged: None };
+        match Destination::find(path)? {
+            Destination::Stream => open_stream(path).map(direct),
+            Destination::Missing(target) => Self::stage(path, target, audience),
+            Destination::File(target, existing) => match Self::stage(path, target, Audience::Owner)
+            {
+                Ok(output) => inherit_access(output.file.get_ref(), &existing).map(|()| output),
+                // The user may be allowed to write this one file, but not its folder.
+                Err(error) if is_read_only(&error) => File::create(path).map(direct),
+                Err(error) => Err(error),
+            },
+        }
+    }
+
+    fn stage(path: &Path, target: PathBuf, audience: Audience) -> io::Result<Self> {
+        let name = target.file_name().unwrap_or_default().to_string_lossy();
+        let prefix: String = name.chars().take(TEMPORARY_NAME_LIMIT).chain(['.']).collect();
+        let (file, temporary) = tempfile::Builder::new()
+            .prefix(&prefix)
+            .suffix(".partial")
+            .permissions(Permissions::from_mode(audience.mode()))
+            .tempfile_in(folder_of(&target))?
+            .into_parts();
+        let staged = Some((temporary, target));
+        Ok(Self { path: path.to_owned(), file: BufWriter::new(file), staged })
+    }
+
+    /// Makes the content durable and gives it its final name.
+    pub(crate) fn finish(self) -> Result<()> {
+        let Self { path, mut file, staged } = self;
+        let finished = file.flush().and_then(|()| sync(file.get_ref()));
+        let finished = finished.and_then(|()| match staged {
+            Some((temporary, target)) => move_into_place(temporary, &target),
+            None => Ok(()),
+        });
+        finished.with_context(|| cannot_write(&path))
+    }
+}
+
+impl Write for OutputFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.file.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
+    }
+}
+
+/// Appends, so that `--out /dev/stdout >> log` does not erase the log.
+fn open_stream(path: &Path) -> io::Result<File> {
+    let is_file = fs::metadata(path)?.is_file();
+    OpenOptions::new().write(true).append(is_file).open(path)
+}
+
+fn is_read_only(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem)
+}
+
+/// Pipes and terminals cannot be synchronized.
+fn sync(file: &File) -> io::Result<()> {
+    let kind = file.metadata()?.file_type();
+    if kind.is_file() || kind.is_block_device() { file.sync_all() } else { Ok(()) }
+}
+
+fn move_into_place(temporary: TempPath, target: &Path) -> io::Result<()> {
+    match temporary.persist(target) {
+        Ok(()) => {
+            // A drop folder cannot be opened, and some network file systems cannot synchronize a
+            // folder. The file itself is durable in both cases.
+            let _ = File::open(folder_of(target)).and_then(|folder| folder.sync_all());
+            Ok(())
+        }
+        // A file that is mounted into a container, or that belongs to another user in a folder
+        // such as /tmp, can be written but not renamed over.
+        Err(failed)
+            if failed.error.kind() == ErrorKind::ResourceBusy || is_read_only(&failed.error) =>
+        {
+            let mut file = File::create(target)?;
+            io::copy(&mut File::open(&failed.path)?, &mut file)?;
+            file.sync_all()
+        }
+        Err(failed) => Err(failed.error),
+    }
+}
+
+fn cannot_write(path: &Path) -> String {
+    format!("cannot write {}", path.display())
+}
+
+/// Writes a file, and replaces the content of an existing file.
+pub(crate) fn replace(path: &Path, bytes: &[u8], audience: Audience) -> Result<()> {
+    let mut output = OutputFile::create(path, audience)?;
+    output.write_all(bytes).with_context(|| cannot_write(path))?;
+    output.finish()
+}
+
+fn already_exists(path: &Path) -> Coded {
+    let text = format!("{} is there already", path.display());
+    Coded { reason: "FILE", text, hint: "choose another --out: nothing is ever overwritten" }
+}
+
+/// Refuses a path that [`create_new`] would refuse, before a command does any work. A pipe or a
+/// terminal is accepted, because writing to it overwrites nothing.
+pub(crate) fn must_be_new(path: &Path) -> Result<()> {
+    let Ok(existing) = fs::metadata(path) else { return Ok(()) };
+    let kind = existing.file_type();
+    if kind.is_fifo() || kind.is_char_device() { Ok(()) } else { Err(already_exists(path).into()) }
+}
+
+/// Writes a document that must not replace an existing file.
+pub(crate) fn create_new(path: &Path, bytes: &[u8], audience: Audience) -> Result<()> {
+    must_be_new(path)?;
+    let write = |mut file: File| file.write_all(bytes).and_then(|()| sync(&file));
+    let written = match Destination::find(path).with_context(|| cannot_write(path))? {
+        Destination::Stream => open_stream(path).and_then(write),
+        Destination::File(..) => bail!(already_exists(path)),
+        Destination::Missing(target) => {
+            let mut options = OpenOptions::new();
+            match options.write(true).create_new(true).mode(audience.mode()).open(&target) {
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                    bail!(already_exists(path))
+                }
+                Err(error) => Err(error),
+                // An incomplete document would block the next attempt.
+                Ok(file) => write(file).inspect_err(|_| drop(fs::remove_file(&target))),
+            }
+        }
+    };
+    written.with_context(|| cannot_write(path))
+}
+
+#[cfg(test)]
+#[path = "output_file_tests.rs"]
+mod tests;
