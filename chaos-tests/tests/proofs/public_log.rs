@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Context as _;
 use registry_chaos_tests::market::credit_code;
@@ -11,10 +13,10 @@ use registry_client::proof::merkle::leaf_hash;
 use registry_client::proof::{
     Certificate, KeyKind, NamedKey, Policy, PublicKey, SecretKey, SignedCheckpoint,
 };
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpListener;
 
-use super::{ANYBODY, BANK, OFFICER, Scene};
+use super::{ANYBODY, BANK, OFFICER, ORIGIN, Scene};
 
 const MONITOR: &str = "journal monitor --policy policy.txt --from shanghai --from wuhan --state";
 
@@ -79,9 +81,22 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
     assert!(!scene.path("kept.evidence").exists());
     scratch::copy(&scene.path("tiles"), &scene.path("wuhan/tile"))?;
 
+    // A missing, truncated or substituted tile is an outage, and the publisher repairs it.
+    let tile = files_below(&scene.path("wuhan/tile/1"))?.into_iter().max().context("a tile")?;
+    let page = format!("{:1$}", "<h1>Closed</h1>", fs::read(&tile)?.len());
+    for content in ["", &page] {
+        fs::write(&tile, content)?;
+        scene.fails(ANYBODY, &format!("{MONITOR} kept"), (4, "missing or incomplete")).await?;
+    }
+    fs::remove_dir_all(scene.path("wuhan/tile"))?;
+    scene.fails(ANYBODY, &format!("{MONITOR} kept"), (4, "missing or incomplete")).await?;
+    publish(&scene, "wuhan").await?;
+    scene.ok(ANYBODY, &format!("{MONITOR} kept")).await?;
+    earlier[3] = scene.read("wuhan/checkpoint")?;
+
     // A place that shows something else does not keep the others from being looked at.
     put("shanghai/checkpoint", "<h1>Closed for maintenance</h1>")?;
-    scene.fails(ANYBODY, &format!("{MONITOR} anew"), (7, "do not rely on shanghai")).await?;
+    scene.fails(ANYBODY, &format!("{MONITOR} anew"), (4, "a maintenance page")).await?;
     assert_eq!(scene.read("anew")?, earlier[3]);
 
     let mut other: SignedCheckpoint = earlier[2].parse()?;
@@ -123,6 +138,105 @@ async fn a_publisher_that_is_overtaken_at_a_witness_tries_again_and_says_so() ->
         done = answer => done?,
     }
     assert_eq!(asked.len(), 3);
+    Ok(())
+}
+
+/// Serves as a witness that cosigns any checkpoint, after refusing `refusals` requests.
+async fn serve_witness(
+    listener: TcpListener,
+    (key, secret): (NamedKey, SecretKey),
+    refusals: Arc<AtomicUsize>,
+) -> anyhow::Result<()> {
+    loop {
+        let mut call = BufReader::new(listener.accept().await?.0);
+        let mut head = String::new();
+        while call.read_line(&mut head).await? > "\r\n".len() {}
+        let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
+        let mut body = vec![0; length.context("a length")?.parse()?];
+        call.read_exact(&mut body).await?;
+        let body = String::from_utf8(body)?;
+        let signed: SignedCheckpoint =
+            body.split_once("\n\n").context("a checkpoint")?.1.parse()?;
+        let (status, text) = match refusals.load(Ordering::SeqCst) {
+            0 => (200, format!("{}\n", key.sign(&secret, &signed.checkpoint.to_string(), 1))),
+            left => {
+                refusals.store(left - 1, Ordering::SeqCst);
+                (if left % 2 == 1 { 429 } else { 503 }, String::new())
+            }
+        };
+        let response =
+            format!("HTTP/1.1 {status} -\r\ncontent-length: {}\r\n\r\n{text}", text.len());
+        call.write_all(response.as_bytes()).await?;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_busy_witness_is_retried_and_an_absent_witness_is_an_outage() -> anyhow::Result<()> {
+    const PUBLISH: &str = "journal publish --out public --witnesses wider.txt";
+    const WATCH: &str = "journal monitor --policy wider.txt --from public --state kept";
+    let scene = Scene::start("proofs-busy-witness").await?;
+    scene.set_policy("policy.txt").await?;
+    let created = scene.ok(ANYBODY, "signing new-key --out witness.key").await?;
+    let public: PublicKey = created["public_key"].as_str().context("a key")?.parse()?;
+    let key = NamedKey::new("outside", KeyKind::Cosigner, public)?;
+    let secret = SecretKey::from_pem(&fs::read(scene.path("witness.key"))?)?;
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let witness = format!("witness outside {key} http://{}", listener.local_addr()?);
+    let wider = format!("{witness}\ngroup both all registry outside\nquorum both");
+    fs::write(
+        scene.path("wider.txt"),
+        scene.read("policy.txt")?.replace("quorum registry", &wider),
+    )?;
+    let refusals = Arc::new(AtomicUsize::new(0));
+    tokio::spawn(serve_witness(listener, (key, secret), Arc::clone(&refusals)));
+    scene.deposits(300).await?;
+
+    refusals.store(2, Ordering::SeqCst);
+    scene.ok(OFFICER, PUBLISH).await?;
+    scene.ok(ANYBODY, WATCH).await?;
+
+    // While the log does not grow, the witness's earlier cosignature remains valid.
+    refusals.store(usize::MAX, Ordering::SeqCst);
+    scene.fails(OFFICER, PUBLISH, (4, "with the earlier cosignature")).await?;
+    scene.ok(ANYBODY, WATCH).await?;
+    let witnessed = scene.read("kept")?;
+
+    scene.deposits(1).await?;
+    scene.fails(OFFICER, PUBLISH, (4, "without the witness outside")).await?;
+    scene.fails(ANYBODY, WATCH, (4, "waiting for an external witness")).await?;
+    assert_eq!(scene.read("kept")?, witnessed);
+
+    // Missing signatures of nodes are not excused, and neither is a second history.
+    let mut unsigned: SignedCheckpoint = scene.read("public/checkpoint")?.parse()?;
+    let policy: Policy = scene.read("policy.txt")?.parse()?;
+    unsigned.signatures.retain(|line| policy.log_keys()[0].is_named_by(line));
+    fs::write(scene.path("public/checkpoint"), unsigned.to_string())?;
+    scene.fails(ANYBODY, WATCH, (7, "too few have signed")).await?;
+    let mut forked: SignedCheckpoint = witnessed.parse()?;
+    forked.checkpoint.root[0] ^= 1;
+    fs::write(scene.path("public/checkpoint"), signed_by_all(&scene, forked)?)?;
+    scene.fails(ANYBODY, WATCH, (7, "TWO HISTORIES")).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_policy_saved_on_windows_has_the_hash_that_the_ledger_has() -> anyhow::Result<()> {
+    let scene = Scene::start("proofs-windows-policy").await?;
+    let draft = format!("journal policy draft --origin {ORIGIN} --out policy.txt");
+    scene.ok(OFFICER, &draft).await?;
+    let crlf = format!("\u{feff}{}", scene.read("policy.txt")?.replace('\n', "\r\n"));
+    let utf16: Vec<u8> = crlf.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    fs::write(scene.path("crlf.txt"), crlf)?;
+    fs::write(scene.path("utf16.txt"), utf16)?;
+    let proposed = scene.run(OFFICER, "journal policy set utf16.txt").await?;
+    assert!(proposed.said.contains("not by the file's own hash"), "{}", proposed.said);
+    scene.by_two("journal policy set crlf.txt").await?;
+    let in_force = scene.policies().await?[0]["policy_sha256"].take();
+    assert!(in_force.is_string());
+    assert_eq!(proposed.answer["policy_sha256"], in_force);
+    for file in ["policy.txt", "crlf.txt", "utf16.txt"] {
+        let hashed = scene.ok(ANYBODY, &format!("journal policy hash {file}")).await?;
+        assert_eq!(hashed["policy_sha256"], in_force, "{file}");
+    }
     Ok(())
 }
 

@@ -1,17 +1,18 @@
 //! `journal monitor`: holds published checkpoints against each other and against the last one seen.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
-use registry_client::proof::{Policy, SignedCheckpoint};
+use registry_client::proof::{Policy, SignedCheckpoint, Unmet, Witness};
 use time::OffsetDateTime;
 
 use super::publish::{CHECKPOINT, replace};
-use super::source::{self, Source, broken, tiles_differ};
+use super::source::{self, Source, broken, outage, tiles_differ};
 use super::{text, verify};
-use crate::exit::{Alarm, Coded, LOG_BROKEN, UNAVAILABLE};
+use crate::exit::{Alarm, Coded, LOG_BROKEN};
 use crate::output::{Page, Record};
 use crate::words::moment;
 
@@ -31,30 +32,65 @@ pub(crate) struct Monitor {
     max_age: Option<Duration>,
 }
 
-/// A checkpoint that the policy is content with.
+/// A checkpoint that the registry has signed.
 struct Seen<'a> {
     place: &'a str,
     signed: SignedCheckpoint,
     /// By the slowest clock among those that signed.
     at_s: i64,
+    /// False while a required external witness has not cosigned. Such a checkpoint is compared
+    /// with the other checkpoints, but is neither listed nor stored.
+    is_accepted: bool,
 }
 
-fn unseen(text: String) -> Alarm {
-    let hint = "see whether `journal publish` runs there; the next run looks again".to_owned();
-    Alarm { text, exit_code: UNAVAILABLE, hint }
-}
-
-fn checked<'a>(place: &'a str, bytes: &[u8], policy: &Policy) -> Result<Seen<'a>, Coded> {
-    let refused = |why: String| Coded {
-        reason: LOG_BROKEN,
-        text: format!("do not rely on {place}: {why}"),
-        hint: "if the registry has a later policy, check its proof in the folder `policies` with \
-               `verify --out`, and give that policy; otherwise tell the registry",
+/// Reads the checkpoint of one place, and adds an alarm if it is unavailable or not cosigned yet.
+///
+/// # Errors
+/// The place serves a well-formed checkpoint that the registry has not validly signed.
+async fn fetch<'a>(
+    place: &'a str,
+    policy: &Policy,
+    alarms: &mut Vec<Alarm>,
+) -> Result<Option<Seen<'a>>, Coded> {
+    let signed = match source::file(place, CHECKPOINT).await {
+        Ok(Some(bytes)) => text::decoded(&bytes).parse::<SignedCheckpoint>().map_err(|_| {
+            format!("{place} serves something other than a checkpoint, such as a maintenance page")
+        }),
+        Ok(None) => Err(format!("{place} has no checkpoint")),
+        Err(why) => Err(format!("{why:#}")),
     };
-    let signed = text::decoded(bytes).parse().map_err(|why| refused(format!("{why}")))?;
-    let cosigned = policy.check(&signed).map_err(|why| refused(why.to_string()))?;
-    let at_s = cosigned.iter().map(|it| it.at_s).min().and_then(|at| at.try_into().ok());
-    Ok(Seen { place, signed, at_s: at_s.unwrap_or(0) })
+    let Ok(signed) = signed.map_err(|why| alarms.push(outage(why))) else { return Ok(None) };
+    let unmet = match policy.check(&signed) {
+        Ok(cosigned) => {
+            let at_s = cosigned.iter().map(|it| it.at_s).min().and_then(|at| at.try_into().ok());
+            return Ok(Some(Seen { place, signed, at_s: at_s.unwrap_or(0), is_accepted: true }));
+        }
+        Err(unmet) => unmet,
+    };
+    // A signature that does not verify is `Unmet::Forged`, so with `TooFew` all lines are valid.
+    let has_signed = |it: &Witness| signed.signatures.iter().any(|line| it.key.is_named_by(line));
+    let is_met_by = |counts: &dyn Fn(&Witness) -> bool| {
+        let witnesses = policy.witnesses().iter().filter(|it| counts(it));
+        let names: BTreeSet<&str> = witnesses.map(|it| it.name.as_str()).collect();
+        policy.is_met_by(&names).is_ok()
+    };
+    let is_external = |it: &Witness| it.url.is_some();
+    if !matches!(unmet, Unmet::TooFew { .. }) || !is_met_by(&|it| is_external(it) || has_signed(it))
+    {
+        return Err(Coded {
+            reason: LOG_BROKEN,
+            text: format!("do not rely on {place}: {unmet}"),
+            hint: "if the registry has a later policy, check its proof in the folder `policies` with \
+                   `verify --out`, and give that policy; otherwise tell the registry",
+        });
+    }
+    let hint = "do not rely on this checkpoint yet; if this persists, ask the witness why it does \
+                not cosign";
+    let text = format!("the checkpoint of {place} is waiting for an external witness: {unmet}");
+    alarms.push(Alarm { hint: hint.to_owned(), ..outage(text) });
+    // Under a policy that needs no node, only the log's key may have signed, which proves nothing.
+    let needs_nodes = !is_met_by(&is_external);
+    Ok(needs_nodes.then_some(Seen { place, signed, at_s: 0, is_accepted: false }))
 }
 
 impl Monitor {
@@ -66,13 +102,9 @@ impl Monitor {
         }
         let (mut seen, mut alarms, mut failure) = (Vec::new(), Vec::new(), None);
         for place in &self.from {
-            match source::file(place, CHECKPOINT).await {
-                Ok(Some(bytes)) => match checked(place, &bytes, &policy) {
-                    Ok(it) => seen.push(it),
-                    Err(refused) => failure = failure.or(Some(refused.into())),
-                },
-                Ok(None) => alarms.push(unseen(format!("{place} has no checkpoint"))),
-                Err(why) => alarms.push(unseen(format!("{why:#}"))),
+            match fetch(place, &policy, &mut alarms).await {
+                Ok(checkpoint) => seen.extend(checkpoint),
+                Err(refused) => failure = failure.or(Some(refused.into())),
             }
         }
         // A place that is broken must not keep the others from being compared.
@@ -80,12 +112,17 @@ impl Monitor {
         left.sort_by_key(|it| (it.signed.checkpoint.size, it.at_s));
         while let Some(latest) = left.pop() {
             match self.compare(latest, &left, alarms.is_empty() && failure.is_none()).await {
-                Ok(()) => break,
+                Ok(()) if latest.is_accepted => break,
+                Ok(()) => {}
                 Err(why) if evidence.exists() => return Err(why),
-                Err(why) => failure = failure.or(Some(why)),
+                Err(why) => match why.downcast::<Alarm>() {
+                    Ok(unreadable) => alarms.push(unreadable),
+                    Err(why) => failure = failure.or(Some(why)),
+                },
             }
         }
         failure.map_or(Ok(()), Err)?;
+        seen.retain(|it| it.is_accepted);
         let now_s = OffsetDateTime::now_utc().unix_timestamp();
         let is_old = |it: &&Seen<'_>| {
             let age_s = u64::try_from(now_s.saturating_sub(it.at_s)).unwrap_or(0);
@@ -93,7 +130,7 @@ impl Monitor {
         };
         alarms.extend(seen.iter().filter(is_old).map(|it| {
             let (place, when) = (it.place, moment(it.at_s.saturating_mul(1_000)));
-            unseen(format!("the checkpoint of {place} was signed at {when}"))
+            outage(format!("the checkpoint of {place} was signed at {when}"))
         }));
         let row = |it: &Seen<'_>| {
             Record::default()
@@ -134,7 +171,10 @@ impl Monitor {
             )));
         }
         let others = all.iter().map(|it| &it.signed).chain(&kept);
-        for earlier in others.filter(|it| it.checkpoint.size <= now.size) {
+        let mut others: Vec<_> = others.filter(|it| it.checkpoint.size <= now.size).collect();
+        // Checkpoints of the same size come first: a missing tile must not hide their conflict.
+        others.sort_by_key(|it| it.checkpoint.size != now.size);
+        for earlier in others {
             if !source.goes_on(&earlier.checkpoint, now).await? {
                 replace(&self.evidence(), format!("{earlier}\n{}", latest.signed).as_bytes())?;
                 bail!(two_histories(&self.evidence()));
@@ -148,6 +188,7 @@ impl Monitor {
                 bail!(broken(format!("the log has gone back from {size} to {} events", now.size)))
             }
             Some(_) => Ok(()),
+            None if !latest.is_accepted => Ok(()),
             None => replace(&self.state, latest.signed.to_string().as_bytes()),
         }
     }

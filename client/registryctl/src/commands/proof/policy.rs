@@ -16,7 +16,7 @@ use crate::args::Global;
 use crate::commands::{control, files};
 use crate::exit::Usage;
 use crate::later;
-use crate::output::{Page, Record};
+use crate::output::{self, Page, Record};
 use crate::views::stamp;
 
 /// Whose signatures make a checkpoint.
@@ -34,6 +34,11 @@ pub(crate) enum PolicyCommand {
     Set(Set),
     /// List the policies, and save the one in force.
     Show(Show),
+    /// Print the hash by which nodes know a policy; asks no node.
+    ///
+    /// Append the printed line to `accepted-policies.txt`. Unlike the output of `sha256sum`, it
+    /// does not depend on the file's line endings or encoding.
+    Hash(Hash),
 }
 
 #[derive(Debug, Args)]
@@ -62,12 +67,19 @@ pub(crate) struct Show {
     out: Option<PathBuf>,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct Hash {
+    /// File of the policy.
+    file: PathBuf,
+}
+
 impl PolicyCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Draft(draft) => draft.run(global).await,
             Self::Set(set) => set.run(global).await,
             Self::Show(show) => show.run(global).await,
+            Self::Hash(hash) => hash.run(),
         }
     }
 }
@@ -119,7 +131,7 @@ impl Draft {
         }
         text.parse::<Policy>()
             .map_err(|why| anyhow::anyhow!("the nodes' keys make no policy: {why}"))?;
-        files::write_new(&self.out, &text)?;
+        text::save_policy(&self.out, &text)?;
         let record = Record::default().with("file", self.out.display().to_string());
         let headline = "drafted: read it, then propose it with `journal policy set`".to_owned();
         Ok(Page::default().with_headline(headline).one(record.with("policy_sha256", sha256(&text))))
@@ -132,7 +144,30 @@ impl Set {
         if !self.force {
             check_met(&read, &answering(global).await?)?;
         }
-        control::propose(global, Command::PolicyChange(PolicyChange { policy })).await
+        let policy_sha256 = sha256(&policy);
+        // A pipe cannot be read a second time, and nobody runs `sha256sum` on it afterwards.
+        let bytes = self.file.is_file().then(|| std::fs::read(&self.file).ok()).flatten();
+        let file_sha256 = bytes.map(|bytes| hex(&Sha256::digest(bytes)));
+        if let Some(file_sha256) = file_sha256.filter(|hash| *hash != policy_sha256) {
+            output::note(&format!(
+                "the policy is proposed as UTF-8 with Unix line endings and trimmed lines, so nodes \
+                 know it as {policy_sha256} and not by the file's own hash {file_sha256}; accept it \
+                 with `journal policy hash`"
+            ));
+        }
+        let page = control::propose(global, Command::PolicyChange(PolicyChange { policy })).await?;
+        Ok(page.one(Record::default().with("policy_sha256", policy_sha256)))
+    }
+}
+
+impl Hash {
+    fn run(&self) -> Result<Page> {
+        let (_, policy) = text::policy(&self.file)?;
+        let policy_sha256 = sha256(&policy);
+        // The line has the format of `sha256sum`. Nodes read only its first word.
+        let line = format!("{policy_sha256}  {}\n", self.file.display());
+        let record = Record::default().with("policy_sha256", policy_sha256);
+        Ok(Page::default().one(record).verbatim("line", line))
     }
 }
 
@@ -166,7 +201,7 @@ impl Show {
         };
         if let Some(out) = &self.out {
             let Some(last) = reply.policies.last() else { bail!("no policy was set yet") };
-            files::write_new(out, &last.policy)?;
+            text::save_policy(out, &last.policy)?;
         }
         Ok(Page::default().list("policies", &reply.policies, row).stamp(stamp(reply.stamp)))
     }

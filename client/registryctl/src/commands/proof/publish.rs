@@ -2,11 +2,11 @@
 //! and policies, and no entry.
 
 use std::fs::{self, File};
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
+use futures::future::join_all;
 use registry_client::proof::merkle::root_of;
 use registry_client::proof::{
     Checkpoint, Policy, ProofClient, SignedCheckpoint, TILE_WIDTH, Tile, Witness,
@@ -17,6 +17,7 @@ use super::source::{self, Source, broken, tiles_differ};
 use super::witness::{self, Overtaken};
 use super::{client, text};
 use crate::args::Global;
+use crate::commands::files::output_file::{self, Audience};
 use crate::exit::{Alarm, UNAVAILABLE, Usage};
 use crate::later;
 use crate::output::{Page, Record};
@@ -38,18 +39,11 @@ pub(crate) struct Publish {
     witnesses: Option<PathBuf>,
 }
 
-/// Nobody finds half a file, also after a power cut.
+/// Replaces a public file atomically, and creates its folder if necessary.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
-    let write = || {
-        let mut name = path.as_os_str().to_owned();
-        name.push(format!(".{}.partial", std::process::id()));
-        path.parent().map_or(Ok(()), fs::create_dir_all)?;
-        let mut file = File::create(&name)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        fs::rename(&name, path)
-    };
-    write().with_context(|| format!("cannot write {}", path.display()))
+    let folder = path.parent().map_or(Ok(()), fs::create_dir_all);
+    folder.with_context(|| format!("cannot write {}", path.display()))?;
+    output_file::replace(path, bytes, Audience::Public)
 }
 
 fn not_yet(text: String) -> Alarm {
@@ -75,22 +69,42 @@ async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoin
     Ok((signed, first))
 }
 
-/// Adds the signatures of those who have an address; answers who gave none, and why.
+/// Requests cosignatures from all witnesses that have an address, concurrently, and adds them to
+/// the checkpoint. Returns the witnesses that did not sign, each with the reason.
 async fn witnessed<'a>(
     witnesses: &'a [Witness],
     signed: &mut SignedCheckpoint,
     source: &Source<'_>,
     before: u64,
-) -> Vec<(&'a str, anyhow::Error)> {
+) -> Vec<(&'a Witness, anyhow::Error)> {
+    let external = witnesses.iter().filter_map(|it| Some((it, it.url.as_deref()?)));
+    let checkpoint = &*signed;
+    let responses = join_all(external.map(|(it, url)| async move {
+        (it, witness::cosignature((url, &it.key), checkpoint, source, before).await)
+    }))
+    .await;
     let mut lacking = Vec::new();
-    for it in witnesses {
-        let Some(url) = &it.url else { continue };
-        match witness::cosignature((url, &it.key), signed, source, before).await {
+    for (it, response) in responses {
+        match response {
             Ok(line) => signed.signatures.push(line),
-            Err(why) => lacking.push((it.name.as_str(), why)),
+            Err(why) => lacking.push((it, why)),
         }
     }
     lacking
+}
+
+/// Copies a witness's cosignature from the published checkpoint, if the tree has not grown since.
+/// Returns whether there was one.
+fn reuse_cosignature(
+    witness: &Witness,
+    published: Option<&SignedCheckpoint>,
+    signed: &mut SignedCheckpoint,
+) -> bool {
+    let text = signed.checkpoint.to_string();
+    let mut lines = published.into_iter().flat_map(|published| &published.signatures);
+    let valid = lines.find(|line| witness.key.signed_at_s(&text, line).is_some());
+    signed.signatures.extend(valid.cloned());
+    valid.is_some()
 }
 
 impl Publish {
@@ -101,20 +115,32 @@ impl Publish {
         let nodes = client(global)?;
         let (source, mut asked) = (Source::Nodes(&nodes), 0);
         // Witnesses first: writing tiles gives the other city's publisher time to overtake this one.
-        let (signed, first, before, lacking) = loop {
+        let (mut signed, first, published, lacking) = loop {
             let (mut signed, first) = newest(&nodes, global).await?;
-            let before = self.published_before(&source, &signed.checkpoint).await?;
+            let published = self.published_before(&source, &signed.checkpoint).await?;
+            let before = published.as_ref().map_or(0, |it| it.checkpoint.size);
             let lacking = witnessed(outside, &mut signed, &source, before).await;
             asked += 1;
             if asked == CHECKPOINTS_TRIED || !lacking.iter().any(|(_, why)| why.is::<Overtaken>()) {
-                break (signed, first, before, lacking);
+                break (signed, first, published, lacking);
             }
         };
         let now = signed.checkpoint.clone();
-        let tiles = self.write_tiles(&source, &now, (before, first)).await?;
+        let before = published.as_ref().map_or(0, |it| it.checkpoint.size);
+        let tiles = match self.write_tiles(&source, &now, (before, first)).await {
+            // A tile of an earlier run has disappeared from the folder, so others may have too.
+            Err(why) if why.is::<Alarm>() => self.write_tiles(&source, &now, (0, first)).await?,
+            written => written?,
+        };
         self.write_policies(&nodes, &signed).await?;
-        let page = lacking.into_iter().fold(Page::default(), |page, (name, why)| {
-            let text = format!("published without the witness {name}: {why:#}");
+        let page = lacking.into_iter().fold(Page::default(), |page, (witness, why)| {
+            let name = &witness.name;
+            let text = match reuse_cosignature(witness, published.as_ref(), &mut signed) {
+                true => {
+                    format!("published with the earlier cosignature of the witness {name}: {why:#}")
+                }
+                false => format!("published without the witness {name}: {why:#}"),
+            };
             let hint = "ask who runs it; the next run tries again".to_owned();
             page.with_alarm(Alarm { text, exit_code: UNAVAILABLE, hint })
         });
@@ -145,21 +171,25 @@ impl Publish {
         Ok(folder)
     }
 
-    /// Events of the folder's checkpoint, which the new one must go on from.
-    async fn published_before(&self, source: &Source<'_>, now: &Checkpoint) -> Result<u64> {
-        let Some(bytes) = source::file(&self.out, CHECKPOINT).await? else { return Ok(0) };
+    /// Returns the folder's checkpoint, after checking that the new checkpoint extends it.
+    async fn published_before(
+        &self,
+        source: &Source<'_>,
+        now: &Checkpoint,
+    ) -> Result<Option<SignedCheckpoint>> {
+        let Some(bytes) = source::file(&self.out, CHECKPOINT).await? else { return Ok(None) };
         let before = text::decoded(&bytes).parse::<SignedCheckpoint>();
-        let before =
+        let published =
             before.with_context(|| format!("cannot read {}", self.path(CHECKPOINT).display()))?;
-        let before = before.checkpoint;
+        let before = &published.checkpoint;
         if before.origin != now.origin {
-            let (folder, other) = (&self.out, before.origin);
+            let (folder, other) = (&self.out, &before.origin);
             bail!(Usage(format!(
                 "{folder} has the log {other}: keep it, and choose another --out"
             )));
         }
-        match source.goes_on(&before, now).await? {
-            true => Ok(before.size),
+        match source.goes_on(before, now).await? {
+            true => Ok(Some(published)),
             false => bail!(broken(format!(
                 "the registry's {} events do not go on from the {} that were published",
                 now.size, before.size

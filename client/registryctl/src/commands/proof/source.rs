@@ -11,7 +11,7 @@ use registry_client::proof::{Checkpoint, ProofClient, Tile, TiledTree};
 use registry_client::proto::GetTileRequest;
 
 use super::web;
-use crate::exit::{Coded, LOG_BROKEN};
+use crate::exit::{Alarm, Coded, LOG_BROKEN, UNAVAILABLE};
 
 type Fetched = BTreeMap<Tile, Vec<Hash>>;
 
@@ -44,31 +44,55 @@ pub(super) fn broken(text: String) -> Coded {
     Coded { reason: LOG_BROKEN, text, hint }
 }
 
+/// Reports that a published log cannot be read or is late, which is no evidence of a forgery.
+pub(super) fn outage(text: String) -> Alarm {
+    let hint = "see whether `journal publish` runs there; the next run looks again".to_owned();
+    Alarm { text, exit_code: UNAVAILABLE, hint }
+}
+
+/// Recognizes a web page that happens to have the length of a tile. Hashes are practically never
+/// valid UTF-8.
+fn is_web_page(bytes: &[u8]) -> bool {
+    str::from_utf8(bytes)
+        .is_ok_and(|text| text.trim_start_matches('\u{feff}').trim_start().starts_with('<'))
+}
+
+/// Reads a tile of a published log. The publisher removes a partial tile once the full tile
+/// exists, and web servers report a missing file in many ways, so any failure tries the full tile.
+async fn published_tile(place: &str, tile: Tile) -> Result<Vec<Hash>, Alarm> {
+    let mut failure = None;
+    for stored in std::iter::once(tile).chain((!tile.is_full()).then(|| tile.full())) {
+        match file(place, &stored.path()).await {
+            Ok(bytes) => {
+                let bytes = bytes.filter(|bytes| !is_web_page(bytes));
+                if let Some(hashes) = bytes.and_then(|bytes| tile.hashes_in(&bytes)) {
+                    return Ok(hashes);
+                }
+            }
+            Err(why) => failure = Some(format!("{why:#}")),
+        }
+    }
+    let missing = || format!("the tile {} is missing or incomplete at {place}", tile.path());
+    Err(outage(failure.unwrap_or_else(missing)))
+}
+
 pub(super) fn tiles_differ() -> Coded {
     broken("the tiles are not those of the signed checkpoint".to_owned())
 }
 
 impl Source<'_> {
-    /// A narrow tile goes once the full one is there.
+    /// Reads a tile. The error is an [`outage`] if a published log does not have it.
     pub(super) async fn tile(&self, tile: Tile) -> Result<Vec<Hash>> {
-        let bytes = match self {
+        match self {
             Self::Nodes(nodes) => {
                 let (level, width) = (tile.level.into(), tile.width.into());
-                Some(
-                    nodes
-                        .get_tile(GetTileRequest { level, index: tile.index, width })
-                        .await?
-                        .hashes
-                        .into(),
-                )
+                let reply =
+                    nodes.get_tile(GetTileRequest { level, index: tile.index, width }).await?;
+                let damaged = || broken(format!("{} is missing or damaged", tile.path()));
+                Ok(tile.hashes_in(&reply.hashes).ok_or_else(damaged)?)
             }
-            Self::Published(place) => match file(place, &tile.path()).await? {
-                None => file(place, &tile.full().path()).await?,
-                found => found,
-            },
-        };
-        let missing = || broken(format!("{} is missing or damaged", tile.path()));
-        Ok(bytes.and_then(|bytes| tile.hashes_in(&bytes)).ok_or_else(missing)?)
+            Self::Published(place) => Ok(published_tile(place, tile).await?),
+        }
     }
 
     /// Fetches the few tiles that some work on a tree needs.

@@ -1,8 +1,11 @@
 //! Asks a witness from outside to cosign (c2sp.org/tlog-witness).
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, bail};
 use data_encoding::BASE64;
 use hyper::StatusCode;
+use hyper::body::Bytes;
 use registry_client::proof::{NamedKey, NoteSignature, SignedCheckpoint};
 
 use super::source::Source;
@@ -11,6 +14,9 @@ use super::web;
 /// The witness says what it signed last when it is told another size; the other city's publisher
 /// may come between.
 const ATTEMPTS: usize = 3;
+/// Pauses before a request is repeated. Three requests of at most 15 s each and these pauses fit
+/// into the minute between two runs of the publisher.
+const RETRY_DELAYS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(3)];
 
 /// The witness has signed a later checkpoint already, of the other city's publisher.
 #[derive(Debug, thiserror::Error)]
@@ -33,7 +39,7 @@ pub(super) async fn cosignature(
         let head: Vec<String> =
             [["old", &old.to_string()].join(" ")].into_iter().chain(hashes).collect();
         let body = head.join("\n") + "\n\n" + &signed.to_string();
-        let (status, answer) = web::ask(url, "add-checkpoint", Some(body)).await?;
+        let (status, answer) = add_checkpoint(url, &body).await?;
         let answer = String::from_utf8_lossy(&answer);
         match (status, answer.trim().parse()) {
             (StatusCode::OK, _) => {
@@ -42,11 +48,30 @@ pub(super) async fn cosignature(
                 return own.context("its answer has no signature of its key");
             }
             (StatusCode::CONFLICT, Ok(last)) if last != old => old = last,
-            (StatusCode::CONFLICT | StatusCode::UNPROCESSABLE_ENTITY, _) => {
+            (StatusCode::CONFLICT, Ok(_)) | (StatusCode::UNPROCESSABLE_ENTITY, _) => {
                 bail!("it has signed another history of this log")
             }
             (status, _) => bail!("it answers {status}"),
         }
     }
     bail!("others keep it busy with this log")
+}
+
+/// Sends the request, and repeats it while the witness is busy or unreachable. Repeating is safe:
+/// a witness that has already processed the request responds with its new size.
+async fn add_checkpoint(url: &str, body: &str) -> Result<(StatusCode, Bytes)> {
+    let mut delays = RETRY_DELAYS.into_iter();
+    loop {
+        let response = web::ask(url, "add-checkpoint", Some(body.to_owned())).await;
+        let is_final = response.as_ref().is_ok_and(|(status, _)| !is_temporary(*status));
+        match delays.next() {
+            Some(delay) if !is_final => tokio::time::sleep(delay).await,
+            _ => return response,
+        }
+    }
+}
+
+fn is_temporary(status: StatusCode) -> bool {
+    status.is_server_error()
+        || [StatusCode::TOO_MANY_REQUESTS, StatusCode::REQUEST_TIMEOUT].contains(&status)
 }
