@@ -1,5 +1,6 @@
 //! What anybody reads at the public wall, without a certificate.
 
+use std::fs;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use registry_chaos_tests::sample_day::{SampleDay, published_days};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::SERVER_NAME;
-use registry_client::pki;
+use registry_client::pki::{self, Renewal};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -30,7 +31,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 struct Wall {
     address: String,
     tls: TlsConnector,
-    _process: Child,
+    process: Child,
 }
 
 struct Reply {
@@ -43,11 +44,16 @@ impl Wall {
     /// It shows a node's certificate, for the test has no other that a client would take.
     async fn start(cluster: &Cluster) -> anyhow::Result<Self> {
         let pki = cluster.plan().pki_dir();
-        pki::issue_display(&pki, "web")?;
+        for kind in ["pem", "key"] {
+            fs::copy(
+                pki.join(format!("nodes/sh-1/client.{kind}")),
+                pki.join(format!("wall.{kind}")),
+            )?;
+        }
         let mut command = registryctl_command()?;
-        command.current_dir(&pki).kill_on_drop(true).stdout(Stdio::piped());
+        command.current_dir(&pki).kill_on_drop(true).stdout(Stdio::piped()).stderr(Stdio::piped());
         command.args(words("console --wall public --listen 127.0.0.1:0"));
-        command.args(words("--tls-cert nodes/sh-1/client.pem --tls-key nodes/sh-1/client.key"));
+        command.args(words("--tls-cert wall.pem --tls-key wall.key"));
         command.arg("--identity").arg(pki.join("display-web"));
         let mut process =
             command.arg("--endpoints").arg(cluster.plan().endpoints().join(",")).spawn()?;
@@ -61,7 +67,14 @@ impl Wall {
                 .with_root_certificates(roots)
                 .with_no_client_auth();
         let address = link.trim_start_matches("https://").trim_end_matches('/').to_owned();
-        Ok(Self { address, tls: Arc::new(config).into(), _process: process })
+        Ok(Self { address, tls: Arc::new(config).into(), process })
+    }
+
+    async fn presented_certificate(&self) -> anyhow::Result<CertificateDer<'static>> {
+        let stream = TcpStream::connect(&self.address).await?;
+        let stream = self.tls.connect(SERVER_NAME.try_into()?, stream).await?;
+        let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+        chain.first().cloned().context("a certificate")
     }
 
     /// All that is answered on one connection.
@@ -110,6 +123,7 @@ async fn the_public_reads_the_report_and_the_index_as_they_were_published() -> a
     let day = SampleDay::make(day, 40, 1)?;
     let loaded = day.load(&cluster.officers()?, DATE, |_| {}).await?;
     day.settle(&cluster.registry()?, &cluster.exchange()?, &loaded.accounts, DATE, |_| {}).await?;
+    pki::issue_display(&cluster.plan().pki_dir(), "web")?;
     let wall = Wall::start(&cluster).await?;
 
     let report = wall.json("/v1/report.json").await?;
@@ -135,6 +149,42 @@ async fn the_public_reads_the_report_and_the_index_as_they_were_published() -> a
 
     nothing_else_is_served(&wall).await?;
     ever_new_questions_are_turned_away(&wall).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_wall_loads_renewed_certificates_without_a_restart() -> anyhow::Result<()> {
+    const LIST: &str = "/v1/cancellations.json";
+    let plan = scratch::plan("wall-renewal", Layout::DualCity, |_| {})?;
+    let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
+    let pki = cluster.plan().pki_dir();
+    pki::issue_display(&pki, "web")?;
+    pki::renew_display(&pki, "web", Renewal { days: -1, new_key: false })?;
+    let mut wall = Wall::start(&cluster).await?;
+    let mut log = BufReader::new(wall.process.stderr.take().context("its log")?).lines();
+    let mut wait_for_log = async |text: &str| {
+        loop {
+            let line = tokio::time::timeout(PATIENCE, log.next_line()).await;
+            if line.with_context(|| text.to_owned())??.context("the wall ended")?.contains(text) {
+                return anyhow::Ok(());
+            }
+        }
+    };
+
+    assert_eq!(wall.ask("GET", LIST).await?.status, 503, "its identity has expired");
+    pki::renew_display(&pki, "web", Renewal { new_key: true, ..Renewal::default() })?;
+    wait_for_log("loaded the renewed identity").await?;
+    wall.get(LIST).await?;
+
+    // A renewal replaces two files, and the wall may read them in between.
+    let before = wall.presented_certificate().await?;
+    fs::copy(pki.join("nodes/sh-2/client.key"), pki.join("wall.key"))?;
+    wait_for_log("are not a certificate and its key").await?;
+    assert_eq!(wall.presented_certificate().await?, before);
+    fs::copy(pki.join("nodes/sh-2/client.pem"), pki.join("wall.pem"))?;
+    wait_for_log("loaded the renewed TLS certificate").await?;
+    let renewed = CertificateDer::from_pem_file(pki.join("wall.pem"))?;
+    assert_eq!(wall.presented_certificate().await?, renewed);
+    Ok(())
 }
 
 async fn nothing_else_is_served(wall: &Wall) -> anyhow::Result<()> {

@@ -2,7 +2,7 @@ import js from '@eslint/js';
 import globals from 'globals';
 
 export default [
-  { ignores: ['web/vendor'] },
+  { ignores: ['web/vendor', '**/*.d.ts'] },
   js.configs.recommended,
   { files: ['web/**'], languageOptions: { globals: globals.browser } },
   // Parts of a test run in the page.

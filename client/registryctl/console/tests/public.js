@@ -6,7 +6,7 @@ import { before, it } from 'node:test';
 import { DESK, PHONE, axe, fits, isRead, look, overflows, picture, sees, serve, turn } from './browser.js';
 import { WORK, byTwo, issue, market, officer } from './cluster.js';
 import { INSTRUMENT, MARKUP, forMany, holder, newCode, withService } from './market.js';
-import { wall } from './walls.js';
+import { behindProxy, wall } from './walls.js';
 
 const FORMULA = '=1+2';
 const PAGE_ROWS = 1_000;
@@ -80,7 +80,7 @@ export function publicWall() {
     }
   });
 
-  it('leads to the next page of the cancellations, whose file is that page', async (t) => {
+  it('leads to the next page of the cancellations and to its file, also under a path behind a proxy', async (t) => {
     const account = await holder('Generous Power', PAGE_ROWS + 40);
     await issue('firm', account);
     const cancel = { account_id: account, instrument: INSTRUMENT, quantity_tco2e: 1, beneficiary: 'the games', reason: 'neutral' };
@@ -88,7 +88,11 @@ export function publicWall() {
       await forMany(PAGE_ROWS + 39, () => call('CancelUnits', cancel));
       return call('CancelUnits', cancel);
     });
-    const page = await look(t, await serve(t, 'display-web', wall('public')), 'cancellations');
+    const origin = await behindProxy(t, { '/carbon/': (await serve(t, 'display-web', wall('public'))).port });
+    const page = await look(t, { origin, link: `${origin}/carbon/` }, 'cancellations');
+    const address = `${origin}/carbon/v1/cancellations.json`;
+    const [, next] = /^<(.*)>; rel="next"$/.exec((await page.request.get(address)).headers().link);
+    assert.equal(new URL(next, address).href, `${address}?after=${PAGE_ROWS}`);
     const [first, second] = await bothPages(page, 'cancellations', 'Next page', 1);
     assert.deepEqual([...first, ...second], Array.from({ length: last }, (_, place) => String(place + 1)));
     assert.equal(await page.evaluate(() => scrollY), 0, 'it is read from its top');

@@ -1,11 +1,12 @@
 // Screens in a hall: what they may have, and a night in which nobody touches them.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PHONE, WALL, axe, isRead, look, overflows, picture, sees, serve } from './browser.js';
 import { WORK, ctl, issue, market, officer } from './cluster.js';
+import { startProxy } from './proxy.js';
 
 const KEY = 'a1'.repeat(16);
 const TLS = ['--tls-cert', 'pki/nodes/sh-1/client.pem', '--tls-key', 'pki/nodes/sh-1/client.key'];
@@ -18,6 +19,18 @@ const STEP_MS = HOUR_MS / 4;
 async function settlementWall(t) {
   const site = await serve(t, 'auditor-1', wall('settlement', '--wall-key', 'wall.key'));
   return { ...site, link: site.link.replace('WALL_KEY', KEY) };
+}
+
+/**
+ * Serves walls under paths of one site until the test ends, and returns the site's origin.
+ * @param {import('node:test').TestContext} t
+ * @param {Record<string, number>} ports
+ */
+export async function behindProxy(t, ports) {
+  const [cert, key, ca] = [TLS[1], TLS[3], 'pki/client-ca.pem'].map((file) => readFileSync(join(WORK, file)));
+  const proxy = await startProxy({ cert, key, ca, servername: 'carbon-registry' }, ports);
+  t.after(proxy.close);
+  return proxy.origin;
 }
 
 /** What a page keeps alive, in bytes. */
@@ -76,6 +89,18 @@ export function walls() {
       assert.ok(!(await overflows(page)));
       await page.close();
     }
+  });
+
+  it('works under a path behind a proxy, and keeps its key there after a reload', async (t) => {
+    const [prices, settlement] = [await serve(t, 'display-hall', wall('prices')), await settlementWall(t)];
+    const origin = await behindProxy(t, { '/hall/prices/': prices.port, '/hall/settlement/': settlement.port });
+    const board = await look(t, { origin, link: `${origin}/hall/prices/` });
+    await board.locator('[data-drawn="true"]').waitFor();
+    const day = await look(t, { origin, link: `${origin}/hall/settlement/#key=${KEY}` });
+    await day.locator('main.settlement table').first().waitFor();
+    assert.equal(day.url(), `${origin}/hall/settlement/`);
+    await day.reload();
+    await day.locator('main.settlement table').first().waitFor();
   });
 
   it('neither grows in a night nor shows yesterday as today', async (t) => {

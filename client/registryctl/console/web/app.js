@@ -1,13 +1,13 @@
 // The frame of every page: header, bands, and the page that the address names.
-import { html, render, useEffect, useState } from '/vendor/ui.js';
-import settings from '/settings.js';
-import { Bands } from '/bands.js';
-import { Header, titles } from '/header.js';
-import { load, present, start, useLine } from '/line.js';
-import { useRoute } from '/route.js';
-import { language, t } from '/words.js';
+import { html, render, useEffect, useState } from './vendor/ui.js';
+import settings from './settings.js';
+import { Bands } from './bands.js';
+import { Header, titles } from './header.js';
+import { load, present, start, useLine } from './line.js';
+import { useRoute } from './route.js';
+import { language, t } from './words.js';
 
-/** @import { Now } from '/line.js' */
+/** @import { Now } from './line.js' */
 
 /** Where a role begins. @type {Record<string, string>} */
 const START = { firm: 'account', bank: 'pledges', province: 'compliance', operator: 'cluster' };
@@ -23,7 +23,7 @@ function usePage(page) {
   useEffect(() => {
     if (!page) return undefined;
     let isWanted = true;
-    load(`/pages/${page}.js`).then(({ Page }) => isWanted && setLoaded({ page, Page }));
+    load(`./pages/${page}.js`).then(({ Page }) => isWanted && setLoaded({ page, Page }));
     return () => void (isWanted = false);
   }, [page]);
   return loaded.page === page ? loaded.Page : undefined;

@@ -1,10 +1,10 @@
 // What nobody may overlook, across the whole page.
-import { html } from '/vendor/ui.js';
-import { moment } from '/format.js';
-import { useLine } from '/line.js';
-import { t } from '/words.js';
+import { html } from './vendor/ui.js';
+import { moment } from './format.js';
+import { useLine } from './line.js';
+import { t } from './words.js';
 
-/** @import { Line, Now } from '/line.js' */
+/** @import { Line, Now } from './line.js' */
 /** @typedef {{ kind: string, says: string, more: string }} Band */
 
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000;

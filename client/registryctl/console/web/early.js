@@ -3,8 +3,9 @@
   const takeKey = () => {
     const key = /^#key=(\w+)$/.exec(location.hash)?.[1];
     if (!key) return;
-    localStorage.setItem('key', key);
-    history.replaceState(null, '', '/');
+    // Walls behind one proxy share their storage, so each path has its own item.
+    localStorage.setItem(location.pathname === '/' ? 'key' : `key:${location.pathname}`, key);
+    history.replaceState(null, '', location.pathname);
   };
   takeKey();
   addEventListener('hashchange', takeKey);

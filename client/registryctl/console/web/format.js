@@ -1,6 +1,6 @@
 // Figures as people read them. Amounts arrive as decimal texts and are counted in whole fen:
 // no float touches money. Times are Beijing's, wherever the browser stands.
-import { isChinese, named, t } from '/words.js';
+import { isChinese, named, t } from './words.js';
 
 /** @typedef {string | number | bigint | null | undefined} Figure */
 
@@ -52,7 +52,7 @@ export const yuanHeadline = (amount) => headline(amount, t('CNY'), hundredths(am
 /** @param {bigint} tonnes */
 export const tonnesHeadline = (tonnes) => headline(tonnes * 100n, t('t'), grouped(tonnes));
 
-/** What a posting moved in an account. @param {import('/line.js').Row} posting */
+/** What a posting moved in an account. @param {import('./line.js').Row} posting */
 export function posted(posting) {
   return 'quantity_tco2e' in posting
     ? `${posting.instrument} ${named(posting.position, 'POSITION_PART_')} ${grouped(posting.quantity_tco2e)} ${t('t')}`

@@ -1,12 +1,12 @@
 // Menu, choices of language and theme, and the line between the cities.
-import { html } from '/vendor/ui.js';
-import settings from '/settings.js';
-import { clock, moment } from '/format.js';
-import { isBroken, useLine } from '/line.js';
-import { link } from '/route.js';
-import { city, isChinese, nodeState, otherLanguage, t } from '/words.js';
+import { html } from './vendor/ui.js';
+import settings from './settings.js';
+import { clock, moment } from './format.js';
+import { isBroken, useLine } from './line.js';
+import { link } from './route.js';
+import { city, isChinese, nodeState, otherLanguage, t } from './words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from './line.js' */
 
 /** @returns {Record<string, string>} */
 export const titles = () => ({

@@ -1,7 +1,7 @@
 // The line to the console, and through it to the registry: what every figure rests on.
-import { useEffect, useState } from '/vendor/ui.js';
-import { dateOf } from '/format.js';
-import { language } from '/words.js';
+import { useEffect, useState } from './vendor/ui.js';
+import { dateOf } from './format.js';
+import { language } from './words.js';
 
 /**
  * An object as `registryctl --output json` prints it; docs/registryctl.md has the rules.
@@ -33,6 +33,8 @@ const EVERY_MS = 300;
 /** The console answers within 1.1 s, whatever the nodes do. */
 const SILENT_MS = 1_300;
 const GIVE_UP_MS = 5_000;
+/** The storage item in which early.js saves the key. */
+const KEY_ITEM = location.pathname === '/' ? 'key' : `key:${location.pathname}`;
 
 /** The console does not know this browser's key. */
 class Refused extends Error {}
@@ -52,8 +54,8 @@ export async function ask(view, asked, signal) {
   for (const [name, value] of Object.entries(asked)) {
     if (value !== undefined && value !== '') query.set(name, String(value));
   }
-  const headers = { authorization: `Bearer ${localStorage.getItem('key') ?? ''}` };
-  const reply = await fetch(`/api/${view}?${query}`, { headers, signal });
+  const headers = { authorization: `Bearer ${localStorage.getItem(KEY_ITEM) ?? ''}` };
+  const reply = await fetch(`api/${view}?${query}`, { headers, signal });
   if (reply.status === 401) throw new Refused();
   if (!reply.ok) throw new Error(`${view}: ${reply.status}`);
   return reply;
@@ -62,7 +64,7 @@ export async function ask(view, asked, signal) {
 /**
  * A module, however long the console is away. A browser remembers that one failed, and asks only
  * for another address again.
- * @param {string} path
+ * @param {string} path relative to this module
  * @returns {Promise<any>}
  */
 export async function load(path) {

@@ -1,12 +1,12 @@
 // What pages are made of.
-import { html, useState } from '/vendor/ui.js';
-import { clock, dateOf, grouped, moment } from '/format.js';
-import { ask, present, today, useLine } from '/line.js';
-import { link } from '/route.js';
-import { t } from '/words.js';
+import { html, useState } from './vendor/ui.js';
+import { clock, dateOf, grouped, moment } from './format.js';
+import { ask, present, today, useLine } from './line.js';
+import { link } from './route.js';
+import { t } from './words.js';
 
-/** @import { Asked, Row } from '/line.js' */
-/** @import { Got } from '/read.js' */
+/** @import { Asked, Row } from './line.js' */
+/** @import { Got } from './read.js' */
 
 /** Where in the ledger an answer holds. @param {{ stamp?: Row }} props */
 export function Stamp({ stamp }) {

@@ -1,9 +1,9 @@
 // Reading a view, and reading it again when the registry has changed.
-import { useEffect, useRef, useState } from '/vendor/ui.js';
-import { ask, listen, present, useLine } from '/line.js';
-import { t } from '/words.js';
+import { useEffect, useRef, useState } from './vendor/ui.js';
+import { ask, listen, present, useLine } from './line.js';
+import { t } from './words.js';
 
-/** @import { Asked, Row } from '/line.js' */
+/** @import { Asked, Row } from './line.js' */
 /**
  * @typedef {object} Got
  * @property {Row} [data] with its stamp; it stays while the registry cannot be asked

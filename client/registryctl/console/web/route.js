@@ -1,8 +1,8 @@
 // What is looked at stands in the address, behind the #: it can be kept, and Back works.
-import { useEffect, useState } from '/vendor/ui.js';
+import { useEffect, useState } from './vendor/ui.js';
 
 /** @typedef {{ page: string, chosen: Record<string, string | undefined> }} Route */
-/** @typedef {{ chosen: Route['chosen'], now: import('/line.js').Now }} PageProps */
+/** @typedef {{ chosen: Route['chosen'], now: import('./line.js').Now }} PageProps */
 
 /** @returns {Route} */
 function here() {
@@ -10,14 +10,14 @@ function here() {
   return { page, chosen: Object.fromEntries(new URLSearchParams(query)) };
 }
 
-/** @param {string} page @param {import('/line.js').Asked} [chosen] */
+/** @param {string} page @param {import('./line.js').Asked} [chosen] */
 export function link(page, chosen = {}) {
   const given = Object.entries(chosen).filter(([, value]) => value !== undefined && value !== '');
   const query = String(new URLSearchParams(given.map(([name, value]) => [name, String(value)])));
   return `#/${page}${query && `?${query}`}`;
 }
 
-/** @param {string} page @param {import('/line.js').Asked} chosen */
+/** @param {string} page @param {import('./line.js').Asked} chosen */
 export function go(page, chosen) {
   location.hash = link(page, chosen);
 }

@@ -1,10 +1,10 @@
 // Tables. Of a long one only the rows in sight are in the page.
-import { html, useEffect, useRef, useState } from '/vendor/ui.js';
-import { grouped, narrow } from '/format.js';
-import { Empty } from '/parts.js';
-import { t } from '/words.js';
+import { html, useEffect, useRef, useState } from './vendor/ui.js';
+import { grouped, narrow } from './format.js';
+import { Empty } from './parts.js';
+import { t } from './words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from './line.js' */
 /**
  * @typedef {object} Column
  * @property {string} title

@@ -1,5 +1,5 @@
 // Texts are English in the code; Chinese comes from the command line's catalogue (zh/*.po).
-import settings from '/settings.js';
+import settings from './settings.js';
 
 const root = document.documentElement;
 
@@ -53,14 +53,14 @@ export function heldFor(code) {
   return code;
 }
 
-/** Whose tonnes a surrender takes, if not the firm's own. @param {import('/line.js').Row} surrender */
+/** Whose tonnes a surrender takes, if not the firm's own. @param {import('./line.js').Row} surrender */
 export function giver({ helper_account_id: account, entrusted, offset_id: offset }) {
   if (offset) return t('registry of CCER: offset {offset}', { offset });
   if (entrusted) return t('entrusted by the province');
   return account ? t('helper: account {account}', { account }) : '';
 }
 
-/** @param {import('/line.js').Row} obligation */
+/** @param {import('./line.js').Row} obligation */
 export function deadline({ deadline_date: date, deadline_passed: isPassed, shortfall_tco2e: shortfall }) {
   return isPassed && shortfall !== '0' ? t('{date}, in arrears', { date }) : date;
 }

@@ -6,6 +6,7 @@
 //! - `console/web`: the pages, plain modules with types in JSDoc, served as they are; `assets.rs`
 //!   lists them. `views.rs` has a row for each route, `menu.rs` which page reads it and who has
 //!   that page.
+//!   All addresses in the pages are relative, because a proxy may serve a wall under a path.
 //! - `console/web/public`: the public wall's pages; `public.rs` has its addresses, `kept.rs` its
 //!   limits.
 //! - `zh/console.po`: the pages' Chinese. `WRITE_TEXTS=1 cargo test -p registryctl` notes new
@@ -23,7 +24,9 @@ mod listen;
 mod menu;
 mod public;
 mod pulse;
+mod renewal;
 mod routes;
+mod server_certificate;
 mod told;
 mod views;
 mod wall;
@@ -40,11 +43,11 @@ use clap::Args;
 use registry_client::Holder;
 use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
-use tokio_rustls::TlsAcceptor;
 
 use self::guard::{Guard, Key};
 use self::menu::Menu;
 use self::pulse::Pulse;
+use self::server_certificate::ServerCertificate;
 use self::wall::Wall;
 use crate::args::{Cli, Global};
 use crate::commands::stop::stop_asked;
@@ -94,35 +97,38 @@ struct Site {
 /// Where the pages are served, and to whom.
 struct Door {
     listener: TcpListener,
-    tls: Option<TlsAcceptor>,
+    /// A wall has a TLS certificate. The console on the loopback interface has none.
+    certificate: Option<Arc<ServerCertificate>>,
     guard: Guard,
     link: String,
 }
 
 impl Console {
     pub(crate) async fn run(&self, cli: &Cli) -> Result<Page> {
-        let site = Arc::new(self.site(&cli.global)?);
+        let identity = cli.global.own_identity()?;
+        let site = Arc::new(self.site(&cli.global, identity.holder()?)?);
         let door = match self.wall.door().await? {
             Some(door) => door,
             None => self.on_loopback().await?,
         };
+        let tls = door.certificate.clone().map(ServerCertificate::acceptor).transpose()?;
         output::answer(Page::default().verbatim("link", format!("{}\n", door.link)), cli)?;
         let Holder { role, name, .. } = &site.holder;
         output::note(&format!("the console reads as {role}/{name} until Ctrl-C ends it"));
-        let is_opened = door.tls.is_none() && !self.no_browser;
+        let is_opened = tls.is_none() && !self.no_browser;
         // It is removed when the console ends.
         let _redirect = is_opened.then(|| open_browser(&door.link)).transpose()?;
         let router = routes::router(Arc::clone(&site), door.guard);
         tokio::select! {
-            never = listen::serve(door.listener, door.tls, router) => match never {},
+            never = listen::serve(door.listener, tls, router) => match never {},
+            never = Box::pin(renewal::watch(&site, identity, door.certificate)) => match never {},
             never = Box::pin(site.pulse.beat(&site.global, &site.holder)) => match never {},
             asked = stop_asked() => asked?,
         }
         Ok(Page::default())
     }
 
-    fn site(&self, global: &Global) -> Result<Site> {
-        let holder = global.own_identity()?.holder()?;
+    fn site(&self, global: &Global, holder: Holder) -> Result<Site> {
         let menu = match self.wall.shown() {
             Some(wall) => Menu::of_wall(wall, &holder.role)?,
             None => Menu::of_role(&holder.role)?,
@@ -154,7 +160,7 @@ impl Console {
         let port = listener.local_addr()?.port();
         let key = Key::random().context("this machine gives no random numbers")?;
         let link = format!("http://127.0.0.1:{port}/#key={}", key.text());
-        Ok(Door { listener, tls: None, guard: Guard::on_loopback(port, key), link })
+        Ok(Door { listener, certificate: None, guard: Guard::on_loopback(port, key), link })
     }
 }
 

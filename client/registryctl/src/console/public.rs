@@ -135,12 +135,13 @@ impl Question {
         })
     }
 
-    /// The address of the following page.
+    /// Returns the address of the next page. It is relative, because a proxy may serve the wall
+    /// under a path.
     fn next(&self, answer: &Value) -> Option<String> {
         let (name, from) = answer["next"].as_str()?.strip_prefix("--")?.split_once(' ')?;
         let mut next = self.clone();
         next.asked.insert(name.to_owned(), from.to_owned());
-        Some(next.address())
+        Some(format!("..{}", next.address()))
     }
 }
 

@@ -31,8 +31,6 @@ const READ_TIMEOUT: Duration = Duration::from_secs(2);
 const STATUS_TIMEOUT: Duration = Duration::from_millis(700);
 /// Nobody looks any more.
 const IDLE_AFTER: Duration = Duration::from_secs(3);
-/// Between two looks at the certificate's file.
-const RENEWAL_EVERY: Duration = Duration::from_secs(5);
 
 /// What the ledger said last.
 #[derive(Clone, Default)]
@@ -103,13 +101,16 @@ impl Pulse {
         *self.expires_at_ms.borrow()
     }
 
+    pub(super) fn set_expires_at_ms(&self, expires_at_ms: i64) {
+        self.expires_at_ms.send_replace(expires_at_ms);
+    }
+
     pub(super) async fn beat(&self, global: &Global, holder: &Holder) -> Infallible {
         let role = holder.role.as_str();
         let sees_nodes = STAFF.contains(&role);
         tokio::select! {
             never = self.while_wanted(EVERY, async || self.read_ledger(global, role).await) => never,
             never = self.while_wanted(EVERY, async || self.ask_nodes(global).await), if sees_nodes => never,
-            never = self.while_wanted(RENEWAL_EVERY, async || self.renew(global, holder)) => never,
         }
     }
 
@@ -149,21 +150,6 @@ impl Pulse {
         };
         let status = asked.await.map(|page| page.into_json()).ok();
         self.cluster.send_modify(|before| *before = remembering(before, status, now_ms()));
-    }
-
-    /// A wall outlives its certificate. One that cannot be read may be half written.
-    fn renew(&self, global: &Global, holder: &Holder) {
-        let renewed = || -> Result<()> {
-            let identity = global.own_identity()?;
-            let found = identity.holder()?;
-            let is_same = (&found.role, &found.name) == (&holder.role, &holder.name);
-            if is_same && found.expires_at_ms != self.expires_at_ms() {
-                global.connector()?.renew(&identity)?;
-                self.expires_at_ms.send_replace(found.expires_at_ms);
-            }
-            Ok(())
-        };
-        let _ = renewed();
     }
 }
 

@@ -6,14 +6,11 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
-use rustls::ServerConfig;
-use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::net::TcpListener;
-use tokio_rustls::TlsAcceptor;
 
 use super::Door;
 use super::guard::{Guard, Key};
+use super::server_certificate::ServerCertificate;
 use crate::exit::Usage;
 
 #[derive(Debug, Args)]
@@ -22,8 +19,8 @@ pub(super) struct Wall {
     /// Serve one page to the screens of a hall, in place of all pages to this machine.
     ///
     /// A wall takes no other role than the one named below. It has 512 connections at most, and
-    /// reads --tls-cert only at its start. It calls a day today only while no clock knows a later
-    /// one: the screen's, the console's or the ledger's.
+    /// loads renewed certificates without a restart. It calls a day today only while no clock knows
+    /// a later one: the screen's, the console's or the ledger's.
     #[arg(long, value_enum, requires_all = ["listen", "tls_cert", "tls_key"])]
     wall: Option<Shown>,
     /// With --wall: address and port at which screens reach it, such as 0.0.0.0:7443.
@@ -66,29 +63,20 @@ impl Wall {
         if self.wall == Some(Shown::Public) && self.wall_key.is_some() {
             bail!(Usage("the public wall serves anybody: leave --wall-key out".to_owned()));
         }
-        let tls = acceptor(cert, tls_key)?;
+        let certificate = Arc::new(ServerCertificate::load(cert, tls_key)?);
         let key = self.wall_key.as_deref().map(key_in).transpose()?;
         let listener = TcpListener::bind(address).await;
         let listener = listener.with_context(|| format!("cannot listen at {address}"))?;
         // What a service prints is kept in logs: the secret stays in its file.
         let fragment = if key.is_some() { "#key=WALL_KEY" } else { "" };
         let link = format!("https://{}/{fragment}", listener.local_addr()?);
-        Ok(Some(Door { listener, tls: Some(tls), guard: Guard::behind_tls(key), link }))
+        Ok(Some(Door {
+            listener,
+            certificate: Some(certificate),
+            guard: Guard::behind_tls(key),
+            link,
+        }))
     }
-}
-
-fn acceptor(cert: &Path, key: &Path) -> Result<TlsAcceptor> {
-    let chain = CertificateDer::pem_file_iter(cert).and_then(Iterator::collect);
-    let chain = chain.with_context(|| format!("--tls-cert {}", cert.display()))?;
-    let key = PrivateKeyDer::from_pem_file(key)
-        .with_context(|| format!("--tls-key {}", key.display()))?;
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = ServerConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()?
-        .with_no_client_auth()
-        .with_single_cert(chain, key)
-        .context("--tls-cert and --tls-key are not a certificate and its key")?;
-    Ok(Arc::new(config).into())
 }
 
 fn key_in(file: &Path) -> Result<Key> {

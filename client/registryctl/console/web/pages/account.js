@@ -1,14 +1,14 @@
 // Everything about one account, and its statement.
-import { html } from '/vendor/ui.js';
-import { dateOf, grouped, moment, narrow, posted } from '/format.js';
-import { Ask, Empty, Facts, PledgeNotice, Save, Section, accountLink } from '/parts.js';
-import { useConfirmed, useList, useView } from '/read.js';
-import { go, link } from '/route.js';
-import { Table, figure, text } from '/table.js';
-import { deadline, giver, heldFor, named, t } from '/words.js';
+import { html } from '../vendor/ui.js';
+import { dateOf, grouped, moment, narrow, posted } from '../format.js';
+import { Ask, Empty, Facts, PledgeNotice, Save, Section, accountLink } from '../parts.js';
+import { useConfirmed, useList, useView } from '../read.js';
+import { go, link } from '../route.js';
+import { Table, figure, text } from '../table.js';
+import { deadline, giver, heldFor, named, t } from '../words.js';
 
-/** @import { Row } from '/line.js' */
-/** @import { Column } from '/table.js' */
+/** @import { Row } from '../line.js' */
+/** @import { Column } from '../table.js' */
 
 const USUAL_PERIOD_MS = 30 * 86_400_000;
 /** A table with more takes the whole width: its last column would be out of sight. */
@@ -18,7 +18,7 @@ const LONG = { everyMs: 60_000, isLong: true };
 /** A number needs no search, and a bank may not make one by number. @param {string} typed */
 const find = (typed) => go('account', /^\d{1,17}$/.test(narrow(typed)) ? { account: narrow(typed) } : { find: typed });
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ chosen, now }) {
   const isOwn = now.role === 'firm';
   const found = useView('accounts', chosen.find && !isOwn ? { text: chosen.find } : null, { version: 0, everyMs: 60_000 });
@@ -124,7 +124,7 @@ function Overview({ account }) {
 
 /** Locks and applications to carry over, the newest first, of an account that has some. @param {{ account: string }} props */
 function SetAside({ account }) {
-  /** @param {string} name @param {string} title @param {import('/read.js').Got} got @param {Column[]} columns */
+  /** @param {string} name @param {string} title @param {import('../read.js').Got} got @param {Column[]} columns */
   const part = (name, title, got, columns) => {
     // A node of an earlier release has none, and refuses the call; of a wrong account the overview tells.
     const isTold = got.fault && !['NOT_AUTHORISED', 'UNKNOWN_ACCOUNT'].includes(got.fault.reason);
@@ -145,7 +145,7 @@ function SetAside({ account }) {
   ];
 }
 
-/** @param {{ account: string, chosen: import('/route.js').Route['chosen'] }} props */
+/** @param {{ account: string, chosen: import('../route.js').Route['chosen'] }} props */
 function Statement({ account, chosen }) {
   const from = chosen.from ?? dateOf(Date.now() - USUAL_PERIOD_MS);
   const period = { account, 'from-date': from, 'to-date': chosen.to };

@@ -1,11 +1,11 @@
 // What waits for a checker, in plain words.
-import { html } from '/vendor/ui.js';
-import { moment } from '/format.js';
-import { Command, Empty, Facts, PledgeNotice, Section, State } from '/parts.js';
-import { useList } from '/read.js';
-import { t } from '/words.js';
+import { html } from '../vendor/ui.js';
+import { moment } from '../format.js';
+import { Command, Empty, Facts, PledgeNotice, Section, State } from '../parts.js';
+import { useList } from '../read.js';
+import { t } from '../words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
 /** The oldest are decided first; others come into sight then. */
 const SHOWN = 100;

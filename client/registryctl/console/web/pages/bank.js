@@ -1,15 +1,15 @@
 // A settlement bank's own money: its balance, a day's payments, withdrawals that wait.
-import { html } from '/vendor/ui.js';
-import { fen, grouped, moment } from '/format.js';
-import { DayChoice, Empty, Facts, Save, Section, accountLink } from '/parts.js';
-import { useList, useView } from '/read.js';
-import { go } from '/route.js';
-import { Table, figure, text } from '/table.js';
-import { t } from '/words.js';
+import { html } from '../vendor/ui.js';
+import { fen, grouped, moment } from '../format.js';
+import { DayChoice, Empty, Facts, Save, Section, accountLink } from '../parts.js';
+import { useList, useView } from '../read.js';
+import { go } from '../route.js';
+import { Table, figure, text } from '../table.js';
+import { t } from '../words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export const Page = ({ chosen }) => html`<${Balance} /><${Payments} chosen=${chosen.date} /><${Withdrawals} />`;
 
 function Balance() {

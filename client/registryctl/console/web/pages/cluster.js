@@ -1,17 +1,17 @@
 // The two cities for whoever is woken at night. It needs no quorum: every node is asked itself.
-import { html } from '/vendor/ui.js';
-import { grouped, moment } from '/format.js';
-import { Dot, byCity } from '/header.js';
-import { isBroken, useLine } from '/line.js';
-import { Command, Empty, Facts, Section } from '/parts.js';
-import { useView } from '/read.js';
-import { link } from '/route.js';
-import { Table, text } from '/table.js';
-import { city, nodeState, t } from '/words.js';
+import { html } from '../vendor/ui.js';
+import { grouped, moment } from '../format.js';
+import { Dot, byCity } from '../header.js';
+import { isBroken, useLine } from '../line.js';
+import { Command, Empty, Facts, Section } from '../parts.js';
+import { useView } from '../read.js';
+import { link } from '../route.js';
+import { Table, text } from '../table.js';
+import { city, nodeState, t } from '../words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ chosen }) {
   const got = useView('cluster', {}, { everyMs: 0 });
   const isGone = useLine(({ state }) => state === 'stopped' || state === 'refused');

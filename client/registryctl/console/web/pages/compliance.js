@@ -1,19 +1,19 @@
 // A year's obligations: who is short, which surrenders wait, and by which parameters.
-import { html, useMemo, useState } from '/vendor/ui.js';
-import { dateOf, grouped, moment, narrow, tonnesHeadline } from '/format.js';
-import { Ask, Command, Facts, Filter, Section, State, accountLink } from '/parts.js';
-import { useList, useView } from '/read.js';
-import { go } from '/route.js';
-import { Count, Table, figure, matching, text } from '/table.js';
-import { deadline, giver, named, t } from '/words.js';
+import { html, useMemo, useState } from '../vendor/ui.js';
+import { dateOf, grouped, moment, narrow, tonnesHeadline } from '../format.js';
+import { Ask, Command, Facts, Filter, Section, State, accountLink } from '../parts.js';
+import { useList, useView } from '../read.js';
+import { go } from '../route.js';
+import { Count, Table, figure, matching, text } from '../table.js';
+import { deadline, giver, named, t } from '../words.js';
 
-/** @import { Now, Row } from '/line.js' */
+/** @import { Now, Row } from '../line.js' */
 /** @typedef {Map<string, bigint>} Confirming tonnes of offsets, by firm and year */
 
 /** Applications that stand with their commands at one time. */
 const DECIDED_AT_ONCE = 10;
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ chosen, now }) {
   const surrenders = useList('surrenders', 'surrenders', {}, { everyMs: 60_000 });
   // The year that firms surrender for at present; before the first does, the year before this.
@@ -104,7 +104,7 @@ function Obligations({ year, confirming }) {
   return html`<${Section} name="obligations" title=${t('Obligations')} got=${got} tools=${tools} show=${show} />`;
 }
 
-/** @param {{ got: import('/read.js').Got, now: Now }} props */
+/** @param {{ got: import('../read.js').Got, now: Now }} props */
 function Surrenders({ got, now }) {
   /** @type {Row[]} */
   const all = got.data?.rows ?? [];

@@ -1,16 +1,16 @@
 // Drills: the one under way, how to start one, and the reports that the chain vouches for.
-import { html, useState } from '/vendor/ui.js';
-import { grouped, moment } from '/format.js';
-import { Choice, Command, Facts, Section, State } from '/parts.js';
-import { useView } from '/read.js';
-import { link } from '/route.js';
-import { Table, figure, text } from '/table.js';
-import { t } from '/words.js';
-import { Timeline } from '/pages/drills/timeline.js';
+import { html, useState } from '../vendor/ui.js';
+import { grouped, moment } from '../format.js';
+import { Choice, Command, Facts, Section, State } from '../parts.js';
+import { useView } from '../read.js';
+import { link } from '../route.js';
+import { Table, figure, text } from '../table.js';
+import { t } from '../words.js';
+import { Timeline } from './drills/timeline.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ chosen }) {
   const running = useView('drill-running', {}, { everyMs: 0 }).data;
   const kept = useView('drills', running ? {} : null, { version: running?.chain_bytes, everyMs: 60_000 });
@@ -36,7 +36,7 @@ function Report({ sha256 }) {
   /** @param {Row} of */
   const show = (of) => {
     const { rto_ms_p99: longest, limit_ms_p99: limit } = measure(of);
-    /** @param {string} title @param {number} count @param {string} [unit] @returns {import('/parts.js').Fact} */
+    /** @param {string} title @param {number} count @param {string} [unit] @returns {import('../parts.js').Fact} */
     const harm = (title, count, unit) => [title, grouped(count), unit, count > 0 ? 'attention' : ''];
     return html`
       <div class="huge"><${Facts} large facts=${[

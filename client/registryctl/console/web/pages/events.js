@@ -1,13 +1,13 @@
 // Events as they commit, the newest first.
-import { html, useMemo, useRef, useState } from '/vendor/ui.js';
-import { grouped, moment, posted } from '/format.js';
-import { ask, present } from '/line.js';
-import { Facts, Filter, Section } from '/parts.js';
-import { useRead } from '/read.js';
-import { Table, matching, text } from '/table.js';
-import { named, t } from '/words.js';
+import { html, useMemo, useRef, useState } from '../vendor/ui.js';
+import { grouped, moment, posted } from '../format.js';
+import { ask, present } from '../line.js';
+import { Facts, Filter, Section } from '../parts.js';
+import { useRead } from '../read.js';
+import { Table, matching, text } from '../table.js';
+import { named, t } from '../words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
 const KEPT = 5_000;
 const POSTINGS_SHOWN = 8;
@@ -85,10 +85,10 @@ function useEvents(lookedAt) {
   });
 }
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ now }) {
   const live = useEvents(['firm', 'bank'].includes(now.role) ? LOOKED_AT.own : LOOKED_AT.all);
-  const [paused, setPaused] = useState(/** @type {import('/read.js').Got | null} */ (null));
+  const [paused, setPaused] = useState(/** @type {import('../read.js').Got | null} */ (null));
   const [typed, setTyped] = useState('');
   const [opened, setOpened] = useState(/** @type {Row | null} */ (null));
   const got = paused ?? live;

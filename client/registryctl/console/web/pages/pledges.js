@@ -1,20 +1,20 @@
 // Is this pledge recognised? And all that hold tonnes, the nearest to its warning line first.
-import { html, useMemo, useState } from '/vendor/ui.js';
-import { fen, narrow, perCent, signed } from '/format.js';
-import { isBroken, useLine } from '/line.js';
-import { Ask, Empty, Filter, PledgeNotice, Section, State, accountLink } from '/parts.js';
-import { useConfirmed, useList } from '/read.js';
-import { go, link } from '/route.js';
-import { Count, Table, figure, matching, text } from '/table.js';
-import { named, t } from '/words.js';
-import { Unverifiable, Verdict } from '/pages/pledges/verdict.js';
+import { html, useMemo, useState } from '../vendor/ui.js';
+import { fen, narrow, perCent, signed } from '../format.js';
+import { isBroken, useLine } from '../line.js';
+import { Ask, Empty, Filter, PledgeNotice, Section, State, accountLink } from '../parts.js';
+import { useConfirmed, useList } from '../read.js';
+import { go, link } from '../route.js';
+import { Count, Table, figure, matching, text } from '../table.js';
+import { named, t } from '../words.js';
+import { Unverifiable, Verdict } from './pledges/verdict.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
 const SEARCHED = ['pledge_id', 'pledgor_account', 'pledgee_bank', 'instrument', 'quantity_tco2e', 'told'];
 const IN_TROUBLE = ['MARGIN_CALL', 'DEFAULTED', 'ENFORCING'];
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ chosen: { pledge }, now }) {
   const broken = useLine(isBroken);
   return html`

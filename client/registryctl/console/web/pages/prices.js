@@ -1,23 +1,23 @@
 // The price board.
-import { html, useMemo, useState } from '/vendor/ui.js';
-import settings from '/settings.js';
-import { fen, grouped, hundredths, perCent, share, signed, tonnesHeadline, yuanHeadline } from '/format.js';
-import { otherLook } from '/header.js';
-import { today, useLine } from '/line.js';
-import { Empty, Facts, Fault, Stamp } from '/parts.js';
-import { useList, useView } from '/read.js';
-import { link } from '/route.js';
-import { Table, figure, text } from '/table.js';
-import { t } from '/words.js';
-import { Chart } from '/pages/prices/chart.js';
-import { auctioned, change, mostTraded, trend, turnover, volume, withOrigin } from '/pages/prices/days.js';
+import { html, useMemo, useState } from '../vendor/ui.js';
+import settings from '../settings.js';
+import { fen, grouped, hundredths, perCent, share, signed, tonnesHeadline, yuanHeadline } from '../format.js';
+import { otherLook } from '../header.js';
+import { today, useLine } from '../line.js';
+import { Empty, Facts, Fault, Stamp } from '../parts.js';
+import { useList, useView } from '../read.js';
+import { link } from '../route.js';
+import { Table, figure, text } from '../table.js';
+import { t } from '../words.js';
+import { Chart } from './prices/chart.js';
+import { auctioned, change, mostTraded, trend, turnover, volume, withOrigin } from './prices/days.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
 /** Days beside the chart of a wall, which nobody scrolls. */
 const DAYS_OF_A_WALL = 7;
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ chosen }) {
   const instruments = useView('instruments', {});
   /** @type {Row[]} */
@@ -66,7 +66,7 @@ function Headline({ day, isLatest }) {
   const before = fen(day.previous_close_yuan);
   const moved = change(day);
   const range = day.high_yuan && `${hundredths(perCent(fen(day.high_yuan) - fen(day.low_yuan), before))}%`;
-  /** @param {string} title @param {string} price @returns {import('/parts.js').Fact} */
+  /** @param {string} title @param {string} price @returns {import('../parts.js').Fact} */
   const price = (title, price) => [title, price, '', price && trend(fen(price) - before)];
   const kind = day.instrument.startsWith('CEA') ? t('Allowance') : day.instrument === 'CCER' ? t('Certified reduction') : '';
   const meaning = day.close_fixed ? t('Close, CNY per tonne') : t('Average so far, CNY per tonne');

@@ -1,16 +1,16 @@
 // A settlement day: how far it is, what is held, and whether the banks add up.
-import { html } from '/vendor/ui.js';
-import settings from '/settings.js';
-import { fen, grouped, moment, tonnesHeadline, yuanHeadline } from '/format.js';
-import { isBroken, today, useLine } from '/line.js';
-import { Command, DayChoice, Empty, Facts, Section, Told } from '/parts.js';
-import { useConfirmed, useList, useView } from '/read.js';
-import { go } from '/route.js';
-import { Table, figure, text } from '/table.js';
-import { named, t } from '/words.js';
-import { Story, Trades, heldColumns } from '/pages/settlement/trades.js';
+import { html } from '../vendor/ui.js';
+import settings from '../settings.js';
+import { fen, grouped, moment, tonnesHeadline, yuanHeadline } from '../format.js';
+import { isBroken, today, useLine } from '../line.js';
+import { Command, DayChoice, Empty, Facts, Section, Told } from '../parts.js';
+import { useConfirmed, useList, useView } from '../read.js';
+import { go } from '../route.js';
+import { Table, figure, text } from '../table.js';
+import { named, t } from '../words.js';
+import { Story, Trades, heldColumns } from './settlement/trades.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../line.js' */
 
 const STEPS = ['OPEN', 'CLOSED', 'CLEARED', 'CONFIRMED', 'DELIVERED', 'FINAL'];
 /** As many as one `day retry-held` takes. */
@@ -18,7 +18,7 @@ const MOST_RETRIED = 1_000;
 const HELD_ON_A_WALL = 8;
 const SHORTAGES_SHOWN = 20;
 
-/** @param {import('/route.js').PageProps} props */
+/** @param {import('../route.js').PageProps} props */
 export function Page({ chosen, now }) {
   const days = useView('days', {});
   const latest = days.data?.days[0]?.date;
@@ -63,7 +63,7 @@ function Day({ day, isLatest }) {
   /** @param {string} step @param {number} place */
   const step = (step, place) => html`<li class=${place < at ? 'done' : place > at ? '' : isStopped ? 'here attention' : 'here'}
     aria-current=${place === at ? 'step' : undefined}>${named(place === at ? day.state : step, 'DAY_STATE_')}</li>`;
-  /** @param {string} title @param {number} count @returns {import('/parts.js').Fact} */
+  /** @param {string} title @param {number} count @returns {import('../parts.js').Fact} */
   const trouble = (title, count) => [title, grouped(count), '', count > 0 ? 'attention' : ''];
   return html`
     ${isLatest && day.date < date && html`<p class="when">${t('This is the latest day. Today, {date}, is not opened; the registry opens it.', { date })}</p>`}

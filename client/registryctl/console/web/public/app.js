@@ -1,9 +1,9 @@
 // The frame of the public pages. Unlike the console's it asks once, and watches nothing.
-import { html, render, useState } from '/vendor/ui.js';
-import { Choices } from '/header.js';
-import { link, useRoute } from '/route.js';
-import { t } from '/words.js';
-import { Cancellations, Index, Reorganisations, Report, Status } from '/public/pages.js';
+import { html, render, useState } from '../vendor/ui.js';
+import { Choices } from '../header.js';
+import { link, useRoute } from '../route.js';
+import { t } from '../words.js';
+import { Cancellations, Index, Reorganisations, Report, Status } from './pages.js';
 
 /** @returns {[string, string, Function][]} */
 const pages = () => [

@@ -1,13 +1,13 @@
 // What the registry publishes.
-import { html } from '/vendor/ui.js';
-import { dateOf, grouped, moment } from '/format.js';
-import { Facts, State } from '/parts.js';
-import { Table, figure, text } from '/table.js';
-import { named, t } from '/words.js';
-import { Choose, Published, usePublic } from '/public/parts.js';
+import { html } from '../vendor/ui.js';
+import { dateOf, grouped, moment } from '../format.js';
+import { Facts, State } from '../parts.js';
+import { Table, figure, text } from '../table.js';
+import { named, t } from '../words.js';
+import { Choose, Published, usePublic } from './parts.js';
 
-/** @import { Row } from '/line.js' */
-/** @typedef {{ chosen: import('/route.js').Route['chosen'] }} Props */
+/** @import { Row } from '../line.js' */
+/** @typedef {{ chosen: import('../route.js').Route['chosen'] }} Props */
 
 const thisYear = () => Number(dateOf(Date.now()).slice(0, 4));
 
@@ -87,7 +87,7 @@ export function Status({ chosen: { year = String(thisYear() - 1), province, afte
     <${Published} title=${t('Surrender status')} read=${usePublic('status', { year, province, after })} tools=${choose('province', t('Province'))} show=${list} />`;
 }
 
-/** @param {{ view: string, title: string, columns: import('/table.js').Column[], after?: string }} props */
+/** @param {{ view: string, title: string, columns: import('../table.js').Column[], after?: string }} props */
 const Register = ({ view, title, columns, after }) => html`<${Published} title=${title} read=${usePublic(view, { after })}
   show=${(/** @type {Row} */ of) => html`<${Table} isWhole title=${title} columns=${columns} rows=${of[view]} />`} />`;
 

@@ -1,15 +1,15 @@
 // Reading the public addresses, and showing an answer with the way to its files.
-import { html, useEffect, useState } from '/vendor/ui.js';
-import { narrow } from '/format.js';
-import { Ask, Section } from '/parts.js';
-import { go, link } from '/route.js';
-import { t } from '/words.js';
+import { html, useEffect, useState } from '../vendor/ui.js';
+import { narrow } from '../format.js';
+import { Ask, Section } from '../parts.js';
+import { go, link } from '../route.js';
+import { t } from '../words.js';
 
-/** @import { Asked, Row } from '/line.js' */
+/** @import { Asked, Row } from '../line.js' */
 /** @typedef {{ view: string, asked: Asked, data?: Row, status?: number, reason?: string }} Read */
 
 /** @param {string} view @param {string} form @param {Asked} asked */
-const address = (view, form, asked) => `/v1/${link(`${view}.${form}`, asked).slice(2)}`;
+const address = (view, form, asked) => `v1/${link(`${view}.${form}`, asked).slice(2)}`;
 
 /** @param {string} view @param {Asked | null} asked null while there is nothing to ask @returns {Read} */
 export function usePublic(view, asked) {

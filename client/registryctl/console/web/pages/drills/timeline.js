@@ -1,10 +1,10 @@
 // A drill over time: in each city what every node was, and what its probe was answered.
-import { html } from '/vendor/ui.js';
-import { grouped } from '/format.js';
-import { byCity } from '/header.js';
-import { city, nodeState, t } from '/words.js';
+import { html } from '../../vendor/ui.js';
+import { grouped } from '../../format.js';
+import { byCity } from '../../header.js';
+import { city, nodeState, t } from '../../words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../../line.js' */
 
 /** Probes are counted by so much time. */
 const BUCKET_MS = 100;

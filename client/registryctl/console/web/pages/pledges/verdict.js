@@ -1,13 +1,13 @@
 // The answer that a bank lends on. It is shown only while it is the present's: read by a quorum
 // within the last seconds, with no gap in the line since.
-import { html } from '/vendor/ui.js';
-import { grouped, hundredths, moment } from '/format.js';
-import { isBroken, useLine } from '/line.js';
-import { Command, Facts, Fault, Stamp, Told } from '/parts.js';
-import { useView } from '/read.js';
-import { named, t } from '/words.js';
+import { html } from '../../vendor/ui.js';
+import { grouped, hundredths, moment } from '../../format.js';
+import { isBroken, useLine } from '../../line.js';
+import { Command, Facts, Fault, Stamp, Told } from '../../parts.js';
+import { useView } from '../../read.js';
+import { named, t } from '../../words.js';
 
-/** @import { Now, Row } from '/line.js' */
+/** @import { Now, Row } from '../../line.js' */
 
 const EVERY_MS = 1_000;
 const GOOD_FOR_MS = 2_500;

@@ -1,13 +1,13 @@
 // Candles over volumes. Floats only place things on the canvas; figures are shown as they came.
-import { html, useEffect, useRef, useState } from '/vendor/ui.js';
-import settings from '/settings.js';
-import { grouped } from '/format.js';
-import { load } from '/line.js';
-import { isChinese, t } from '/words.js';
-import { candleTrend, volume } from '/pages/prices/days.js';
+import { html, useEffect, useRef, useState } from '../../vendor/ui.js';
+import settings from '../../settings.js';
+import { grouped } from '../../format.js';
+import { load } from '../../line.js';
+import { isChinese, t } from '../../words.js';
+import { candleTrend, volume } from './days.js';
 
-/** @import { Row } from '/line.js' */
-/** @typedef {typeof import('/vendor/charts.js')} Library */
+/** @import { Row } from '../../line.js' */
+/** @typedef {typeof import('../../vendor/charts.js')} Library */
 /** @typedef {ReturnType<typeof draw>} Drawn */
 
 /** A year of trading days. */
@@ -98,7 +98,7 @@ export function Chart({ days, day, onPick }) {
     /** @type {Drawn | undefined} */
     let made;
     const resized = () => place.current && made?.chart.applyOptions({ layout: { fontSize: Math.round(rem(place.current) * 0.75) } });
-    Promise.all([load('/vendor/charts.js'), document.fonts.load('1em Figures', '0').catch(() => [])]).then(([library]) => {
+    Promise.all([load('./vendor/charts.js'), document.fonts.load('1em Figures', '0').catch(() => [])]).then(([library]) => {
       if (!place.current) return;
       made = draw(library, place.current);
       made.chart.subscribeClick(({ time }) => time && pick.current(String(time)));

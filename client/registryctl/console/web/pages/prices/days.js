@@ -1,7 +1,7 @@
 // What follows from a day's line of prices.
-import { fen } from '/format.js';
+import { fen } from '../../format.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../../line.js' */
 
 /** Of the close against the one before, in fen. @param {Row} day */
 export const change = (day) => fen(day.close_yuan) - fen(day.previous_close_yuan);

@@ -1,14 +1,14 @@
 // The trades of a day, and what became of one.
-import { html, useEffect, useMemo, useRef, useState } from '/vendor/ui.js';
-import settings from '/settings.js';
-import { clock, narrow } from '/format.js';
-import { Ask, Choice, Filter, Section, State, Told, accountLink } from '/parts.js';
-import { useList, useView } from '/read.js';
-import { go, link } from '/route.js';
-import { Count, Table, figure, matching, text } from '/table.js';
-import { heldFor, named, t } from '/words.js';
+import { html, useEffect, useMemo, useRef, useState } from '../../vendor/ui.js';
+import settings from '../../settings.js';
+import { clock, narrow } from '../../format.js';
+import { Ask, Choice, Filter, Section, State, Told, accountLink } from '../../parts.js';
+import { useList, useView } from '../../read.js';
+import { go, link } from '../../route.js';
+import { Count, Table, figure, matching, text } from '../../table.js';
+import { heldFor, named, t } from '../../words.js';
 
-/** @import { Row } from '/line.js' */
+/** @import { Row } from '../../line.js' */
 
 const STATUSES = ['ACCEPTED', 'DELIVERED', 'HELD', 'FAILED', 'VOIDED', 'RESERVE_COVERED'];
 const SEARCHED = ['trade_number', 'kind', 'instrument', 'buyer_account', 'seller_account', 'quantity_tco2e', 'price_yuan'];

@@ -1,0 +1,63 @@
+//! The TLS certificate that a wall presents to browsers. It can be replaced while the wall runs.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError, RwLock};
+
+use anyhow::{Context as _, Result};
+use rustls::ServerConfig;
+use rustls::crypto::ring::default_provider;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use tokio_rustls::TlsAcceptor;
+
+#[derive(Debug)]
+pub(super) struct ServerCertificate {
+    cert_file: PathBuf,
+    key_file: PathBuf,
+    current: RwLock<Arc<CertifiedKey>>,
+}
+
+impl ServerCertificate {
+    pub(super) fn load(cert_file: &Path, key_file: &Path) -> Result<Self> {
+        let current = RwLock::new(Arc::new(read(cert_file, key_file)?));
+        Ok(Self { cert_file: cert_file.to_owned(), key_file: key_file.to_owned(), current })
+    }
+
+    /// Reads the files again, and returns whether the certificate has changed. After an error the
+    /// previous certificate stays in use.
+    pub(super) fn reload(&self) -> Result<bool> {
+        let found = read(&self.cert_file, &self.key_file)?;
+        let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
+        let has_changed = found.cert != current.cert;
+        if has_changed {
+            *current = Arc::new(found);
+        }
+        Ok(has_changed)
+    }
+
+    /// Returns an acceptor that presents the current certificate in each handshake.
+    pub(super) fn acceptor(self: Arc<Self>) -> Result<TlsAcceptor> {
+        let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_cert_resolver(self);
+        Ok(Arc::new(config).into())
+    }
+}
+
+impl ResolvesServerCert for ServerCertificate {
+    fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        Some(Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner)))
+    }
+}
+
+fn read(cert: &Path, key: &Path) -> Result<CertifiedKey> {
+    let chain = CertificateDer::pem_file_iter(cert).and_then(Iterator::collect);
+    let chain = chain.with_context(|| format!("--tls-cert {}", cert.display()))?;
+    let key = PrivateKeyDer::from_pem_file(key)
+        .with_context(|| format!("--tls-key {}", key.display()))?;
+    CertifiedKey::from_der(chain, key, &default_provider())
+        .context("--tls-cert and --tls-key are not a certificate and its key")
+}
