@@ -55,6 +55,14 @@ impl Identity {
         Ok(Self { signing_key: Some(signing_key), ..self })
     }
 
+    /// Returns whether both identities make the same TLS connections. A long-running program
+    /// calls [`Connector::renew`](crate::Connector::renew) when this is no longer so for its files.
+    #[must_use]
+    pub fn has_same_tls_files(&self, other: &Self) -> bool {
+        (&self.ca_pem, &self.cert_pem, &self.key_pem)
+            == (&other.ca_pem, &other.cert_pem, &other.key_pem)
+    }
+
     /// How connections are made with it.
     fn client_config(&self) -> Result<ClientConfig, ClientError> {
         let unusable = |why: &dyn std::fmt::Display| {
