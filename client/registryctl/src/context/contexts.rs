@@ -13,15 +13,15 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use serde::Deserialize;
+use tempfile::NamedTempFile;
 use toml_edit::{DocumentMut, de};
 
 use super::settings::Settings;
-use crate::commands::files::output_file::{self, Audience};
 use crate::exit::{Coded, Place, Usage};
 
 /// Names another file than the usual one.
@@ -164,7 +164,7 @@ impl Contexts {
         edit(&before, &mut document)?;
         let text = document.to_string();
         let after = Self::parse(&text, &path)?;
-        output_file::replace(&path, text.as_bytes(), Audience::Owner)?;
+        write(&path, folder, &text).with_context(written)?;
         Ok(after)
     }
 
@@ -182,6 +182,15 @@ fn text(path: &Path) -> Result<String, Unreadable> {
             place: path.display().to_string(),
         }),
     }
+}
+
+/// The file is whole at any moment. A temporary file is its owner's alone to read.
+fn write(path: &Path, folder: &Path, text: &str) -> io::Result<()> {
+    let mut file = NamedTempFile::new_in(folder)?;
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    file.persist(path)?;
+    Ok(())
 }
 
 /// Where the file is, if anybody knows.
