@@ -17,6 +17,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::TcpStream;
 use tokio::process::Child;
 use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::client::Resumption;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
@@ -61,11 +62,13 @@ impl Wall {
         let link = printed.next_line().await?.context("the wall ended")?;
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(pki.join("client-ca.pem"))?)?;
-        let config =
+        let mut config =
             ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
                 .with_safe_default_protocol_versions()?
                 .with_root_certificates(roots)
                 .with_no_client_auth();
+        // A resumed session would report the certificate of its first handshake.
+        config.resumption = Resumption::disabled();
         let address = link.trim_start_matches("https://").trim_end_matches('/').to_owned();
         Ok(Self { address, tls: Arc::new(config).into(), process })
     }
