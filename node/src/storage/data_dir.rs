@@ -10,6 +10,7 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use registry_core::backup::is_stray;
 use rustix::fs::{Access, AtFlags, CWD, StatxAttributes, StatxFlags, access, statvfs, statx};
 
 use super::{StorageError, io_error, sync_folder};
@@ -18,8 +19,6 @@ use super::{StorageError, io_error, sync_folder};
 pub(super) const RECOVERY_COPY: &str = "before-epoch-";
 /// Name of the directory in which a restore assembles its result.
 pub(crate) const RESTORING: &str = "restoring";
-/// Created by `mkfs` in the root of a file system, and readable by root only.
-const LOST_AND_FOUND: &str = "lost+found";
 
 /// Keeps other processes out of the data directory until it is dropped.
 #[derive(Debug)]
@@ -41,10 +40,11 @@ pub(crate) fn lock(data_dir: &Path) -> Result<DataDirLock, StorageError> {
     }
 }
 
-/// Lists the node's own entries, which excludes recovery copies and `lost+found`.
+/// Lists the node's own entries, which excludes recovery copies and whatever the system
+/// adds, such as `lost+found`, which only root can read.
 pub(crate) fn own_entries(data_dir: &Path) -> Result<Vec<DirEntry>, StorageError> {
     let is_own = |name: &OsStr| {
-        name != LOST_AND_FOUND && !name.as_encoded_bytes().starts_with(RECOVERY_COPY.as_bytes())
+        !is_stray(name) && !name.as_encoded_bytes().starts_with(RECOVERY_COPY.as_bytes())
     };
     let mut found = entries(data_dir)?;
     found.retain(|entry| is_own(&entry.file_name()));
@@ -137,7 +137,7 @@ mod tests {
     fn a_wipe_keeps_the_directory_its_recovery_copies_and_lost_and_found() {
         let home = tempfile::tempdir().expect("a directory");
         let data = home.path();
-        for directory in ["log/inner", "before-epoch-1/log", LOST_AND_FOUND] {
+        for directory in ["log/inner", "before-epoch-1/log", "lost+found"] {
             fs::create_dir_all(data.join(directory)).expect("created");
         }
         fs::write(data.join("storage.id"), "id").expect("written");
@@ -145,7 +145,7 @@ mod tests {
         let mut left: Vec<_> =
             entries(data).expect("listed").iter().map(DirEntry::file_name).collect();
         left.sort();
-        assert_eq!(left, ["before-epoch-1", LOST_AND_FOUND]);
+        assert_eq!(left, ["before-epoch-1", "lost+found"]);
     }
 
     #[test]
