@@ -29,10 +29,20 @@ use crate::services::reading::Basis;
 use crate::services::{encode, encode_event, status};
 use crate::storage::StoredEvent;
 
-/// Events of one message of a stream.
-const EVENTS_PER_MESSAGE: usize = 1_000;
-/// Their bytes, unless one alone has more.
-const BYTES_PER_MESSAGE: usize = 512 << 10;
+/// The stored bytes of one page of `ListEvents`.
+const LIST_PAGE_BYTES: usize = 512 << 10;
+/// The size of one message of a feed. A feed reads its next message only when the transport asks
+/// for it, and the transport keeps that message for as long as the subscriber does not read. So
+/// this limit decides how much memory a stalled feed holds.
+const FEED_MESSAGE: PageLimit = PageLimit { events: 128, bytes: 8 << 10 };
+
+/// Where a page of events ends. An event is never split, so a page can exceed `bytes` by one event.
+#[derive(Clone, Copy)]
+struct PageLimit {
+    events: usize,
+    /// Counts the events as they are stored.
+    bytes: usize,
+}
 
 pub(super) struct Events(pub(super) Gateway);
 
@@ -159,6 +169,7 @@ impl Events {
     ) -> Result<ListEventsReply, Status> {
         let journal = |ledger: &Ledger| {
             wanted.check_party(ledger)?;
+            check_position(ledger, message.after_event)?;
             Ok((ledger.journal().leaves(), ledger.ledger_time()))
         };
         let (stamp, (last, now)) = self.0.look(basis, journal).await?;
@@ -168,6 +179,7 @@ impl Events {
             0 => message.after_event,
             index => event_of(history.clone(), end, index).await?,
         };
+        let limit = PageLimit { events: limit, bytes: LIST_PAGE_BYTES };
         let page = page(history, wanted, after, last, limit).await?;
         let next_after_event = if page.through < last { page.through } else { 0 };
         #[cfg(feature = "planted")]
@@ -179,6 +191,18 @@ impl Events {
     }
 }
 
+/// Refuses a position beyond the journal's end. The caller has seen events that this registry
+/// does not have, for example before a restore, and would miss the new events with those numbers.
+fn check_position(ledger: &Ledger, after_event: u64) -> Result<(), Rejection> {
+    let last = ledger.journal().leaves();
+    if after_event <= last {
+        return Ok(());
+    }
+    let message =
+        format!("event {after_event} is beyond the end of the journal, whose last event is {last}");
+    Err(Rejection::new(Reason::PositionAhead, "after_event", message))
+}
+
 /// The events after one as they come, without an end.
 pub(super) fn watch(
     gateway: Gateway,
@@ -186,7 +210,8 @@ pub(super) fn watch(
     after: u64,
 ) -> Pin<Box<dyn Stream<Item = Result<WatchEventsReply, Status>> + Send>> {
     let last = gateway.replica.journal().last();
-    let watch = Watch { gateway, wanted, after, last, pulse: Pulse::default() };
+    let (is_position_valid, pulse) = (after <= *last.borrow(), Pulse::default());
+    let watch = Watch { gateway, wanted, after, is_position_valid, last, pulse };
     let replies = futures::stream::unfold(Some(watch), |watch| async move {
         let mut watch = watch?;
         match watch.next().await {
@@ -259,7 +284,7 @@ async fn page(
     wanted: Wanted,
     after: u64,
     last: u64,
-    limit: usize,
+    limit: PageLimit,
 ) -> Result<Page, Status> {
     history
         .read_little(move |history| {
@@ -285,29 +310,29 @@ fn found(
     wanted: Wanted,
     after: u64,
     last: u64,
-    limit: usize,
+    limit: PageLimit,
 ) -> Result<(Vec<StoredEvent>, u64), HistoryError> {
     let journal = history.journal();
     if after >= last {
         return Ok((Vec::new(), after));
     }
     let Some(subject) = wanted.about else {
-        let events = journal.read(after.saturating_add(1)..=last, limit, BYTES_PER_MESSAGE)?;
+        let events = journal.read(after.saturating_add(1)..=last, limit.events, limit.bytes)?;
         let through = events.last().map_or(after, |event| event.ordinal);
         return Ok((events, through));
     };
     let numbers = match subject {
         Subject::Trade(date, number) => {
             let numbers = history::trade_events(history, date, number)?;
-            numbers.into_iter().filter(|event| *event > after).take(limit).collect()
+            numbers.into_iter().filter(|event| *event > after).take(limit.events).collect()
         }
-        subject => journal.history(subject, after, limit)?,
+        subject => journal.history(subject, after, limit.events)?,
     };
     // A short answer, or one that goes beyond, holds all there is.
-    let all = numbers.len() < limit || numbers.last().is_some_and(|number| *number > last);
+    let all = numbers.len() < limit.events || numbers.last().is_some_and(|number| *number > last);
     let (mut events, mut bytes, mut through) = (Vec::new(), 0, after);
     for number in numbers.into_iter().filter(|number| *number <= last) {
-        if bytes > BYTES_PER_MESSAGE {
+        if bytes > limit.bytes {
             return Ok((events, through));
         }
         let event = journal.event(number)?;
@@ -375,6 +400,8 @@ struct Watch {
     gateway: Gateway,
     wanted: Wanted,
     after: u64,
+    /// Whether the journal is known to reach `after`.
+    is_position_valid: bool,
     last: watch::Receiver<u64>,
     pulse: Pulse,
 }
@@ -382,6 +409,10 @@ struct Watch {
 impl Watch {
     async fn next(&mut self) -> Result<WatchEventsReply, Status> {
         let reply = loop {
+            if !self.is_position_valid {
+                // Boxed, because few feeds need the quorum round and every feed would carry it.
+                self.is_position_valid = Box::pin(self.validate_position()).await?;
+            }
             let after = self.after;
             let gateway = self.gateway.clone();
             let stopped = || gateway.unavailable(&Unavailable::Stopped);
@@ -407,6 +438,18 @@ impl Watch {
         Ok(reply)
     }
 
+    /// Whether the journal reaches the feed's position. A follower that lags cannot tell from its
+    /// own state, so only a quorum round can refuse the position. Without a quorum the result is
+    /// false, and the check is repeated before the next message.
+    async fn validate_position(&self) -> Result<bool, Status> {
+        let check = |ledger: &Ledger| check_position(ledger, self.after);
+        match self.gateway.read(Consistency::StaleOk.into(), check).await {
+            Ok(_) => Ok(true),
+            Err(status) if status::is_not_known_here(&status) => Ok(false),
+            Err(status) => Err(status),
+        }
+    }
+
     async fn events(&mut self, last: u64) -> Result<WatchEventsReply, Status> {
         let (gateway, wanted, after) = (&self.gateway, self.wanted, self.after);
         gateway.must_serve()?;
@@ -414,8 +457,7 @@ impl Watch {
         // or the first of them.
         let (stamp, applied) = gateway.applied_here().await;
         let last = last.max(applied);
-        let look =
-            |basis| page(LiveHistory::of(gateway, basis), wanted, after, last, EVENTS_PER_MESSAGE);
+        let look = |basis| page(LiveHistory::of(gateway, basis), wanted, after, last, FEED_MESSAGE);
         let page = gateway.answer(Consistency::StaleOk.into(), look).await?;
         self.after = page.through;
         Ok(WatchEventsReply {
@@ -456,5 +498,24 @@ mod tests {
             assert!(begun.elapsed() >= SIGN_OF_LIFE);
             assert!(feed.next().await.is_none());
         }
+    }
+
+    /// A copy stands for any node without a quorum: the other nodes may have more events.
+    #[tokio::test]
+    async fn a_node_without_a_quorum_never_says_that_a_position_is_beyond_the_end() {
+        let copy = Served::new().await;
+        let ahead = *copy.gateway.replica.journal().last().borrow() + 1;
+        let everything = Wanted { about: None, only_own: None, only_pledged_to: None };
+        let request = ListEventsRequest { after_event: ahead, ..Default::default() };
+        let events = Events(copy.gateway.clone());
+        let listed = events.events(Basis::OwnState, everything, &request, 10).await;
+        assert_eq!(reason(&listed.expect_err("the page is not empty")), "NOT_KNOWN_HERE");
+
+        tokio::time::pause();
+        let mut feed = watch(copy.gateway.clone(), everything, ahead);
+        let first = feed.next().await.expect("a message").expect("a heartbeat");
+        assert_eq!(first.stamp.expect("a stamp").stale_ms, -1);
+        let ended = feed.next().await.expect("a message").expect_err("the node is cut off");
+        assert_eq!(reason(&ended), "READ_ONLY_COPY");
     }
 }
