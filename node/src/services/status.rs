@@ -396,6 +396,9 @@ pub(crate) fn code(reason: Reason) -> Code {
 }
 
 /// The cluster cannot answer now. `client_address` says where clients find a node.
+///
+/// The metadata `outcome` describes this attempt only. A node that refuses an attempt cannot
+/// know whether an earlier attempt with the same request id is still waiting in a log.
 pub(crate) fn unavailable(
     unavailable: &Unavailable,
     client_address: impl Fn(u64) -> String,
@@ -415,7 +418,9 @@ pub(crate) fn unavailable(
             Code::Unavailable,
             transport::NO_LEADER,
             &[NOT_APPLIED],
-            "no leader is known here; nothing was applied, retry".to_owned(),
+            "no leader is known here; this attempt was not applied, but an earlier attempt with \
+             the same request id may still be applied; retry with the same request id"
+                .to_owned(),
         ),
         Unavailable::NoQuorum => status(
             Code::Unavailable,
@@ -453,7 +458,9 @@ pub(crate) fn unavailable(
             Code::ResourceExhausted,
             transport::OVERLOADED,
             &[NOT_APPLIED],
-            "too many commands wait; nothing was applied, retry later".to_owned(),
+            "too many requests are waiting; this attempt was not applied, but an earlier attempt \
+             with the same request id may still be applied; retry later with the same request id"
+                .to_owned(),
         ),
         Unavailable::Stopped => status(
             Code::Unavailable,

@@ -199,6 +199,16 @@ fn only_an_unknown_outcome_leaves_open_whether_it_was_applied() {
 }
 
 #[test]
+fn a_refused_attempt_does_not_deny_an_earlier_attempt() {
+    for reason in [Unavailable::NotLeader { leader_id: None }, Unavailable::Overloaded] {
+        let status = unavailable(&reason, |_| String::new());
+        let message = status.message();
+        assert!(message.contains("this attempt was not applied"), "{message}");
+        assert!(message.contains("same request id may still be applied"), "{message}");
+    }
+}
+
+#[test]
 fn access_and_bootstrap_have_their_reasons() {
     let denied = AccessError::NotAuthorised {
         role: Role::Firm,

@@ -10,11 +10,13 @@ use super::system;
 use super::template::{ENDS, Template};
 
 /// Sentences: what clap shows, what this program says, the client library, the nodes.
-pub(super) const SENTENCES: [(&str, &str); 4] = [
+/// The last file has the sentences that only nodes of older releases send. It is edited by hand.
+pub(super) const SENTENCES: [(&str, &str); 5] = [
     ("help.po", include_str!("../../zh/help.po")),
     ("registryctl.po", include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
+    ("older-nodes.po", include_str!("../../zh/older-nodes.po")),
 ];
 /// Titles of fields by their keys, and enumerated values by their names on the wire.
 pub(super) const FIELDS: &str = include_str!("../../zh/fields.po");
