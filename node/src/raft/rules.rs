@@ -138,8 +138,8 @@ pub(super) fn check_proposal(
             let next = in_force.saturating_add(1);
             let message = format!(
                 "{name} comes with version {since} of the rules, and version {in_force} is in \
-                 force: nothing was applied. Once every node knows it, two registry officers put \
-                 version {since} in force, one version after the other, the next with \
+                 force: this attempt was not applied. Once every node knows it, two registry \
+                 officers put version {since} in force, one version after the other, the next with \
                  `registryctl cluster rules activate --to {next}` \
                  (`registryctl runbook rolling-upgrade`)"
             );
