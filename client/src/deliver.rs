@@ -38,9 +38,8 @@ pub(crate) async fn deliver_day(
     mut on_results: impl FnMut(&DeliverDayReply),
 ) -> Result<DeliveryReport, ClientError> {
     let mut report = DeliveryReport { through_sequence: after_sequence, ..Default::default() };
-    // The day's own cursor makes the call safe to repeat, so nothing is unknown
-    // that a retry would not tell.
-    let mut attempts = Attempts::new(connector, Call::read("deliver_day"), Route::Leader);
+    // The day's own cursor makes the call safe to repeat.
+    let mut attempts = Attempts::new(connector, Call::idempotent("deliver_day"), Route::Leader);
     loop {
         let attempt = attempts.next().await?;
         let stream = run_stream(connector, &attempt, date, &mut report, |reply| {

@@ -146,8 +146,27 @@ fn source<E: StdError + 'static>(status: &Status) -> Option<&E> {
     None
 }
 
+/// Whether an error is the log's decision, which every attempt with the same request id gets.
+pub(crate) fn is_decided_by_log(error: &ClientError) -> bool {
+    matches!(error, ClientError::Rejected(rejected) if rejected.metadata.contains_key("log_index"))
+}
+
+/// Whether a refusal also holds for earlier attempts with the same content. Every node refuses a
+/// malformed request. Other refusals before the log depend on the node and on the moment.
+pub(crate) fn holds_for_earlier_attempts(error: &ClientError) -> bool {
+    is_decided_by_log(error)
+        || matches!(error, ClientError::Rejected(rejected) if rejected.code == Code::InvalidArgument)
+}
+
+/// Nodes of older releases end some messages with "; nothing was applied, …". They cannot know
+/// that about earlier attempts, so that part is not passed on.
+fn without_outdated_claim(message: &str) -> &str {
+    message.split_once(r"; nothing was applied,").map_or(message, |(cause, _)| cause)
+}
+
 fn describe(reason: &str, status: &Status) -> String {
-    let mut text = format!("{}: {}", or_code(reason, status.code()), status.message());
+    let message = without_outdated_claim(status.message());
+    let mut text = format!("{}: {message}", or_code(reason, status.code()));
     let mut source = StdError::source(status);
     while let Some(error) = source {
         let cause = error.to_string();
@@ -227,6 +246,12 @@ mod tests {
                 "{status:?}"
             );
         }
+    }
+
+    #[test]
+    fn an_older_nodes_claim_that_nothing_was_applied_is_not_passed_on() {
+        let older = Status::unavailable("no leader is known here; nothing was applied, retry");
+        assert_eq!(describe("NO_LEADER", &older), "NO_LEADER: no leader is known here");
     }
 
     #[test]

@@ -14,11 +14,12 @@ use tonic::transport::Channel;
 use tonic::{Response, Status};
 
 use crate::connect::{Connector, Route};
-use crate::error::{ClientError, Failure, Reach, Retry, classify};
+use crate::error::{ClientError, Failure, Reach, Retry, classify, holds_for_earlier_attempts};
 use crate::hedge;
 use crate::retry::Backoff;
 use crate::ticket::Way;
 use crate::tls_fault;
+use crate::write_tracker::TrackedWrite;
 
 /// Header of calls and answers after a recovery.
 pub(crate) const RECOVERY_EPOCH: &str = "recovery-epoch";
@@ -32,20 +33,27 @@ pub(crate) struct Call {
     request_id: Option<String>,
     /// Not to be repeated once it may have been applied.
     once: bool,
+    /// The call has an effect but needs no request id, because repeating it is harmless.
+    is_idempotent: bool,
 }
 
 impl Call {
     pub(crate) fn read(name: &'static str) -> Self {
-        Self { name, request_id: None, once: false }
+        Self { name, request_id: None, once: false, is_idempotent: false }
+    }
+
+    /// A call with an effect that can be repeated without a request id.
+    pub(crate) fn idempotent(name: &'static str) -> Self {
+        Self { is_idempotent: true, ..Self::read(name) }
     }
 
     pub(crate) fn write(name: &'static str, request_id: &str) -> Self {
-        Self { name, request_id: Some(request_id.to_owned()), once: false }
+        Self { request_id: Some(request_id.to_owned()), ..Self::read(name) }
     }
 
     /// A call without a request id: a retry would not tell what became of it.
     pub(crate) fn once(name: &'static str) -> Self {
-        Self { name, request_id: Some(String::new()), once: true }
+        Self { once: true, ..Self::write(name, "") }
     }
 }
 
@@ -200,13 +208,32 @@ impl<'a> Attempts<'a> {
             Failure::Retry(_) | Failure::Final(_) => self.connector.hanging().clear(attempt.node),
         }
         match classified {
-            Failure::Final(error) => Err(error),
+            Failure::Final(error) => Err(self.final_error(attempt, error)),
             Failure::Retry(retry) => {
                 self.retry(attempt, retry);
                 self.other_certificates()?;
                 self.known_nowhere()
             }
         }
+    }
+
+    /// The error of a call whose last attempt was refused. A refusal before the log does not
+    /// decide an earlier attempt that may be in the log, so the outcome then stays unknown.
+    fn final_error(&mut self, attempt: &Attempt, refusal: ClientError) -> ClientError {
+        let is_in_doubt = self.outcome_unknown && self.call.request_id.is_some();
+        if !is_in_doubt || holds_for_earlier_attempts(&refusal) {
+            return refusal;
+        }
+        let met = Met {
+            reach: Reach::Node,
+            could_not_lead: false,
+            lacked_it: false,
+            names_missing: None,
+            at: Instant::now(),
+            cause: refusal.to_string(),
+        };
+        self.met.insert(attempt.node, met);
+        self.deadline_error()
     }
 
     /// Fails when no endpoint is left that may serve: certificates that do not
@@ -227,7 +254,7 @@ impl<'a> Attempts<'a> {
             "{}: {}{}no node can be talked to with {}: {}",
             self.call.name,
             advice.map(|advice| format!("{advice}; ")).unwrap_or_default(),
-            if self.call.request_id.is_some() { "nothing was applied; " } else { "" },
+            if self.call.request_id.is_some() { "this attempt was not applied; " } else { "" },
             credentials.files,
             self.causes()
         )))
@@ -328,18 +355,13 @@ impl<'a> Attempts<'a> {
     }
 
     fn deadline_error(&self) -> ClientError {
-        match &self.call.request_id {
-            Some(request_id) if self.outcome_unknown => ClientError::Unknown {
-                call: self.call.name,
-                request_id: request_id.clone(),
-                cause: self.causes(),
-            },
-            request_id => ClientError::Unavailable {
-                call: self.call.name,
-                write: request_id.is_some(),
-                cause: self.causes(),
-            },
+        let (call, cause) = (self.call.name, self.causes());
+        let write = self.call.request_id.is_some();
+        if self.outcome_unknown && (write || self.call.is_idempotent) {
+            let request_id = self.call.request_id.clone().unwrap_or_default();
+            return ClientError::Unknown { call, request_id, cause };
         }
+        ClientError::Unavailable { call, write, cause }
     }
 
     fn causes(&self) -> String {
@@ -389,7 +411,10 @@ impl Connector {
             // An `async` block would have room for what is sent twice, some kilobytes.
             Box::pin(send(attempt).map(keep))
         };
-        self.until_answered(call, route, &ask).await?;
+        let tracked = TrackedWrite::begin(call.request_id.as_deref().unwrap_or_default()).await;
+        let outcome = self.until_answered(call, route, &ask).await;
+        tracked.end(outcome.as_ref().err());
+        outcome?;
         let answer = answer.into_inner().unwrap_or_else(PoisonError::into_inner);
         answer.ok_or_else(|| ClientError::Protocol(format!("{name}: an answer without a message")))
     }

@@ -10,7 +10,7 @@ use tonic::{Code, Status};
 use crate::connect::Route;
 use crate::fake_node::{FakeNode, Nobody, Script, not_leader, outcome_unknown, status};
 use crate::leader::{Attempts, Call, causes};
-use crate::{ClientError, Connector, RegistryClient};
+use crate::{ClientError, Connector, RegistryClient, WriteTracker};
 
 const PATIENT: Duration = Duration::from_secs(20);
 /// For calls that fail when it is over; long enough for several attempts.
@@ -89,6 +89,61 @@ async fn a_rejection_is_final() {
     assert_eq!(node.asked(), ["a"]);
 }
 
+/// The error of a write whose first attempt has an unknown outcome and whose second is refused.
+async fn refused_after_unknown(refusal: Status) -> ClientError {
+    let node = FakeNode::start(answers(move |call| match call {
+        0 => Err(outcome_unknown()),
+        _ => Err(refusal.clone()),
+    }))
+    .await;
+    client(&[&node.address], PATIENT).open_account(request("a")).await.expect_err("refused")
+}
+
+#[tokio::test]
+async fn a_refusal_before_the_log_leaves_an_unknown_outcome_unknown() {
+    for (code, reason) in [
+        (Code::PermissionDenied, "NOT_AUTHORISED"),
+        (Code::Unauthenticated, "NO_IDENTITY"),
+        (Code::FailedPrecondition, "READ_ONLY_COPY"),
+        (Code::FailedPrecondition, "RULES_VERSION"),
+    ] {
+        let error = refused_after_unknown(status(code, reason, &[])).await;
+        let ClientError::Unknown { request_id, cause, .. } = &error else { panic!("{error:?}") };
+        assert!(request_id == "a" && cause.contains(reason), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn a_refusal_that_holds_for_every_attempt_resolves_an_unknown_outcome() {
+    let decided = status(Code::AlreadyExists, "ACCOUNT_EXISTS", &[("log_index", "9")]);
+    assert!(refused_after_unknown(decided).await.is_rejected_with("ACCOUNT_EXISTS"));
+    let malformed = status(Code::InvalidArgument, "FIELD_MISSING", &[]);
+    assert!(refused_after_unknown(malformed).await.is_rejected_with("FIELD_MISSING"));
+}
+
+#[tokio::test]
+async fn a_tracker_knows_the_outcome_of_each_write_and_lets_none_begin_once_stopped() {
+    let node = FakeNode::start(answers(|call| match call {
+        0 => account(1),
+        1 => Err(status(Code::AlreadyExists, "ACCOUNT_EXISTS", &[("log_index", "9")])),
+        2 => Err(outcome_unknown()),
+        _ => Err(status(Code::PermissionDenied, "NOT_AUTHORISED", &[])),
+    }))
+    .await;
+    let (client, tracker) = (client(&[&node.address], PATIENT), WriteTracker::default());
+    for id in ["applied", "rejected", "unknown", "denied"] {
+        drop(tracker.track(client.open_account(request(id))).await);
+    }
+    let summary = tracker.stop();
+    assert_eq!(summary.unresolved.iter().collect::<Vec<_>>(), ["unknown"]);
+    assert_eq!(summary.last_applied.as_deref(), Some("applied"));
+    assert!(summary.has_final_rejection);
+
+    let late = tracker.track(client.open_account(request("late")));
+    assert!(futures::FutureExt::now_or_never(late).is_none());
+    assert_eq!(tracker.summary(), summary);
+}
+
 #[tokio::test]
 async fn a_dead_node_is_passed_over() {
     let node = FakeNode::start(answers(|_| account(3))).await;
@@ -111,7 +166,7 @@ async fn an_overloaded_leader_is_retried_not_left() {
 }
 
 #[tokio::test]
-async fn past_the_deadline_nothing_applied_is_unavailable() {
+async fn a_write_that_no_node_accepted_is_unavailable_and_does_not_deny_an_earlier_attempt() {
     let metadata = [("outcome", "not_applied")];
     let no_leader =
         FakeNode::start(answers(move |_| Err(status(Code::Unavailable, "NO_LEADER", &metadata))))
@@ -124,7 +179,7 @@ async fn past_the_deadline_nothing_applied_is_unavailable() {
     // Every endpoint with what it met last.
     let told = error.to_string();
     let answered = format!("{}: NO_LEADER", no_leader.address);
-    for part in [&format!("{}: ", nobody.address), &answered, "nothing was applied"] {
+    for part in [&format!("{}: ", nobody.address), &answered, "same request id may still be"] {
         assert!(told.contains(part), "{part} is not in {told}");
     }
 }

@@ -114,6 +114,7 @@ mod watch;
 #[cfg(test)]
 mod watch_tests;
 pub mod workflow;
+mod write_tracker;
 
 pub use registry_core::{amount, formats, signed};
 pub use registry_proto::registry as proto;
@@ -152,6 +153,7 @@ pub use submit::{SubmitOptions, SubmitReport};
 pub use tls_fault::ENDED as CERTIFICATE_ENDED;
 pub use two_officers::{MAX_SHARED_ID_BYTES, TwoOfficers};
 pub use watch::WatchReport;
+pub use write_tracker::{WriteSummary, WriteTracker};
 
 /// The program on the page compiles.
 #[cfg(doctest)]

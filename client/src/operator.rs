@@ -194,7 +194,7 @@ impl OperatorClient {
     /// Tells where a node is found from now on.
     ///
     /// # Errors
-    /// `Rejected` with `MEMBER_UNREACHABLE` when it does not answer there: nothing was changed.
+    /// `Rejected` with `MEMBER_UNREACHABLE` when it does not answer there: this call changed nothing.
     /// Any other [`ClientError`]; `Unknown` names the request id to retry with.
     pub fn move_node(
         &self,
@@ -229,7 +229,7 @@ impl OperatorClient {
     ) -> Result<HandOverReply, ClientError> {
         let request = HandOverRequest { to_city: to_city.to_owned(), to_node_id };
         self.connector
-            .call(Call::read("hand_over"), Route::Leader, |attempt| {
+            .call(Call::idempotent("hand_over"), Route::Leader, |attempt| {
                 let message = attempt.message(request.clone());
                 async move { ClusterServiceClient::new(attempt.channel).hand_over(message).await }
             })

@@ -55,7 +55,7 @@ impl Book {
                 let trades_accepted = u64::from(*number);
                 Ok(SubmitTradesReply { stamp: None, chunk_number: *number, trades_accepted })
             }
-            Err(()) => Err(status(Code::FailedPrecondition, "CHUNK_GAP", &[])),
+            Err(()) => Err(status(Code::FailedPrecondition, "CHUNK_GAP", &[("log_index", "9")])),
         }
     }
 }
@@ -292,6 +292,18 @@ async fn each_delivery_result_comes_once_across_broken_streams() {
     assert_eq!(seen, [1, 2, 3, 4, 5]);
     assert_eq!(node.asked(), ["0", "2", "3"]);
     assert_eq!((report.delivered, report.held.len(), report.resumptions), (4, 1, 2));
+}
+
+#[tokio::test]
+async fn a_delivery_that_may_have_begun_has_an_unknown_outcome() {
+    let node = FakeNode::start(Script {
+        deliver_day: Box::new(|_| vec![Err(crate::fake_node::outcome_unknown())]),
+        ..Default::default()
+    })
+    .await;
+    let client = client(&node.address).with_timeout(Duration::from_secs(1));
+    let outcome = client.deliver_day(DATE, 0, |_| {}).await;
+    assert!(matches!(outcome, Err(crate::ClientError::Unknown { .. })), "{outcome:?}");
 }
 
 #[tokio::test]

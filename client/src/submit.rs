@@ -24,6 +24,7 @@ use crate::error::ClientError;
 use crate::leader::{Attempt, Attempts, Call};
 use crate::reads::ReadClient;
 use crate::signer::Signer;
+use crate::write_tracker::TrackedWrite;
 use registry_core::ids::{is_valid_request_id, new_request_id};
 
 /// Times that the window gets new request ids; see [`Window::renew_ids`].
@@ -74,26 +75,39 @@ pub(crate) async fn submit_trades(
         window.pipeline_after(chunks_taken(connector, date).await?);
     }
     let signer = Signer::of(connector).await?;
+    let mut tracked = TrackedWrite::begin(window.front_id()).await;
+    let sent = send_window(connector, signer, &mut window, |reply, next_id| {
+        tracked.advance(next_id);
+        on_ack(reply);
+    })
+    .await;
+    tracked.end(sent.as_ref().err());
+    sent
+}
+
+/// Sends every chunk. `on_ack` also gets the request id of the next unanswered chunk, which is
+/// empty after the last chunk.
+async fn send_window<I: Iterator<Item = Vec<Trade>>>(
+    connector: &Connector,
+    signer: Option<Signer>,
+    window: &mut Window<I>,
+    mut on_ack: impl FnMut(&SubmitTradesReply, &str),
+) -> Result<SubmitReport, ClientError> {
     let mut report = SubmitReport { chunks: 0, trades_accepted: 0, resumptions: 0 };
     let call = Call::write("submit_trades", window.front_id());
     let mut attempts = Attempts::new(connector, call, Route::Leader);
     while !window.is_empty() {
         let attempt = attempts.next().await?;
-        let stream = Box::pin(run_stream(
-            connector,
-            &attempt,
-            signer.clone(),
-            &mut window,
-            |reply, left| {
+        let stream =
+            Box::pin(run_stream(connector, &attempt, signer.clone(), window, |reply, left| {
                 report.chunks += 1;
                 report.trades_accepted = reply.trades_accepted;
                 match left {
                     Left { front_id, in_doubt: true } => attempts.progressed_in_part(front_id),
                     Left { front_id, in_doubt: false } => attempts.progressed(front_id),
                 }
-                on_ack(reply);
-            },
-        ));
+                on_ack(reply, left.front_id.unwrap_or_default());
+            }));
         let ended = stream.await;
         window.in_doubt = window.unanswered.len();
         match ended {

@@ -104,7 +104,9 @@ async fn who_calls_with_an_expired_certificate_is_told_when_it_ended() {
     let identity = Identity::from_pki(dir.path(), "registry-officer-1").expect("made by init");
     let cluster = Cluster::new([one.address.clone(), other.address.clone()], identity);
     let told = refused(&RegistryClient::new(cluster.connector().expect("well-formed"))).await;
-    for part in [crate::CERTIFICATE_ENDED, "nothing was applied", &one.address, &other.address] {
+    for part in
+        [crate::CERTIFICATE_ENDED, "this attempt was not applied", &one.address, &other.address]
+    {
         assert!(told.contains(part), "{part} is not in {told}");
     }
     assert!(one.asked().is_empty() && other.asked().is_empty());

@@ -50,7 +50,7 @@ impl TwoOfficers {
     /// approval is refused is withdrawn: nobody else is to approve it later.
     ///
     /// # Errors
-    /// Any [`ClientError`]; `Unknown` is resolved by a retry with the same id.
+    /// Any [`ClientError`]; `Unknown` names the shared id, and a retry with that id resolves it.
     pub async fn carry_out(
         &self,
         request_id: &str,
@@ -65,6 +65,13 @@ impl TwoOfficers {
                 )));
             }
         };
+        // A retry with the id of one step would begin a second pair of steps.
+        let with_shared_id = |error: ClientError| match error {
+            ClientError::Unknown { call, cause, .. } => {
+                ClientError::Unknown { call, request_id: id.clone(), cause }
+            }
+            other => other,
+        };
         let content = ControlledCommand { command: Some(command) }.encode_to_vec();
         // Computed here, not taken from the answer: this is what is approved.
         let content_sha256 = Sha256::digest(&content).to_vec();
@@ -73,13 +80,13 @@ impl TwoOfficers {
             content: content.into(),
             ..Default::default()
         };
-        let proposal_id = self.maker.propose(propose).await?.proposal_id;
+        let proposal_id = self.maker.propose(propose).await.map_err(with_shared_id)?.proposal_id;
         let approve = ApproveRequest {
             request_id: format!("{id}:approve"),
             proposal_id,
             content_sha256: content_sha256.into(),
         };
-        let approved = self.checker.approve(approve).await;
+        let approved = self.checker.approve(approve).await.map_err(with_shared_id);
         if let Err(ClientError::Rejected(_) | ClientError::Denied { .. }) = &approved {
             let withdraw = WithdrawRequest { request_id: format!("{id}:undo"), proposal_id };
             // The refusal is the answer, also where the proposal is gone already.
@@ -231,7 +238,8 @@ mod tests {
     #[tokio::test]
     async fn a_proposal_that_may_be_approved_stays() {
         let (outcome, withdrawn) = suspend(|| Err(outcome_unknown())).await;
-        assert!(matches!(outcome, Err(ClientError::Unknown { .. })), "{outcome:?}");
+        let Err(ClientError::Unknown { request_id, .. }) = outcome else { panic!("{outcome:?}") };
+        assert_eq!(request_id, "a", "the id to retry with is the shared id");
         assert!(withdrawn.is_empty(), "{withdrawn:?}");
         let day = Some(Approved::Day(Day::default()));
         let (outcome, withdrawn) =

@@ -10,7 +10,10 @@ pub const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
 /// Why a call did not give its answer.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ClientError {
-    /// The rules said no. Nothing was applied; the same request id gets the same answer again.
+    /// The request was refused. With `log_index` in its metadata, the refusal is final for the
+    /// request id: no attempt was applied, and a retry gets the same response. The exception is
+    /// `REQUEST_ID_REUSED`, where the id belongs to a request with other content. Without
+    /// `log_index`, the refusal says nothing about an earlier call with the same request id.
     #[error("{0}")]
     Rejected(Box<RejectedError>),
     /// The certificate does not allow this call.
@@ -21,9 +24,10 @@ pub enum ClientError {
         /// The node's sentence.
         message: String,
     },
-    /// The deadline passed. A read has no answer, of a write nothing was applied. So has a
-    /// read that accepts old answers, once no node that can be reached knows what it asks
-    /// for: see [`ClientError::is_not_known_here`].
+    /// The deadline passed without a response. If the call was a write, this call was not
+    /// applied, but an earlier call with the same request id may still be: keep the id.
+    /// A stale read also ends this way once no reachable node knows the requested item: see
+    /// [`ClientError::is_not_known_here`].
     #[error("{call}: {}: {cause}", unanswered(*write, cause))]
     Unavailable {
         /// RPC.
@@ -33,7 +37,8 @@ pub enum ClientError {
         /// What the last attempt at each endpoint met.
         cause: String,
     },
-    /// The deadline passed and the write may or may not be applied.
+    /// The write may or may not be applied: an attempt may have reached the log, and no later
+    /// attempt got the log's decision.
     /// A retry with the same request id resolves it.
     #[error("{call}: outcome unknown; {}: {cause}", resolve(request_id))]
     Unknown {
@@ -54,7 +59,10 @@ pub enum ClientError {
 
 fn unanswered(write: bool, cause: &str) -> &'static str {
     match write {
-        true => "no node took the call before its deadline; nothing was applied",
+        true => {
+            "no node accepted the call before its deadline; this attempt was not applied, but an \
+             earlier attempt with the same request id may still be applied"
+        }
         false if cause.contains(NOT_KNOWN_HERE) => {
             "whether there is such a thing nobody can tell now"
         }
@@ -112,7 +120,8 @@ impl ClientError {
         matches!(self, Self::Unavailable { cause, .. } if cause.contains(NOT_KNOWN_HERE))
     }
 
-    /// Whether the call may have been applied.
+    /// Whether this call may have been applied. `false` says nothing about an earlier call with
+    /// the same request id.
     #[must_use]
     pub fn outcome_unknown(&self) -> bool {
         matches!(self, Self::Unknown { .. })

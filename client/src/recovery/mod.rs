@@ -143,7 +143,8 @@ impl OperatorClient {
     /// Carries a plan out at one survivor.
     ///
     /// # Errors
-    /// `Rejected` with `NOT_RECOVERED` says why not; nothing was changed then.
+    /// `Rejected` with `NOT_RECOVERED` says why not; this call changed nothing then.
+    /// `Unknown` when the node may have executed the plan without responding.
     pub async fn recover(
         &self,
         endpoint: &str,
@@ -158,18 +159,19 @@ impl OperatorClient {
         }
         let request = self.connector().named(request);
         let mut client = self.recovery_at(endpoint)?;
-        self.answer("recover", client.recover(request)).await.map(drop)
+        self.effect("recover", client.recover(request)).await
     }
 
     /// Removes the data of a node that others went on without.
     ///
     /// # Errors
     /// `Rejected` with `NOT_WIPED` when it takes part, or is another one.
+    /// `Unknown` when the node may have removed its data without responding.
     pub async fn wipe_node(&self, endpoint: &str, node_name: &str) -> Result<(), ClientError> {
         let request = WipeNodeRequest { node_name: node_name.to_owned() };
         let request = self.connector().named(request);
         let mut client = self.recovery_at(endpoint)?;
-        self.answer("wipe_node", client.wipe_node(request)).await.map(drop)
+        self.effect("wipe_node", client.wipe_node(request)).await
     }
 
     /// One node's answer within a call's time.
@@ -187,6 +189,28 @@ impl OperatorClient {
                 Failure::Retry(retry) => unavailable(retry.cause),
             }),
             Err(_) => Err(unavailable(format!("no answer within {} ms", within.as_millis()))),
+        }
+    }
+
+    /// Waits for one node's response to a call that changes the node. If the node may have
+    /// received the call and does not respond, the outcome is unknown.
+    async fn effect<T>(
+        &self,
+        call: &'static str,
+        response: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
+    ) -> Result<(), ClientError> {
+        let within = self.connector().call_timeout();
+        let unknown = |cause| ClientError::Unknown { call, request_id: String::new(), cause };
+        match tokio::time::timeout(within, Box::pin(response)).await {
+            Ok(Ok(_)) => Ok(()),
+            Ok(Err(status)) => Err(match classify(&status) {
+                Failure::Final(error) => error,
+                Failure::Retry(retry) if retry.not_applied => {
+                    ClientError::Unavailable { call, write: false, cause: retry.cause }
+                }
+                Failure::Retry(retry) => unknown(retry.cause),
+            }),
+            Err(_) => Err(unknown(format!("no answer within {} ms", within.as_millis()))),
         }
     }
 

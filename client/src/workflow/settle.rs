@@ -18,6 +18,9 @@ use super::{During as _, WorkflowError};
 use crate::amount::format_fen;
 use crate::{ExchangeClient, RegistryClient, SubmitOptions};
 
+/// The refusals of a step that the day has already passed.
+const STEP_PASSED: [&str; 3] = ["DAY_STATE", "DAY_CLOSED", "DAY_ORDER"];
+
 /// Settles one day: open, chunks, manifest, clear, compare, confirm, deliver,
 /// top up and retry what is held, statements, final. Trades of auctions get their
 /// notices from [`announce_auctions`].
@@ -52,6 +55,13 @@ struct Job<'a, P> {
     still_held: Vec<HeldTrade>,
     stages: Vec<(Stage, Duration)>,
     resumptions: u32,
+    /// How far the day was when the current step was chosen.
+    position: Option<(DayState, bool)>,
+}
+
+/// How far a day is: its state, and whether its statements are issued.
+fn position(day: Option<&Day>) -> Option<(DayState, bool)> {
+    day.map(|day| (day.state(), day.statements_issued))
 }
 
 impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
@@ -75,12 +85,29 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             still_held: Vec::new(),
             stages: Vec::new(),
             resumptions: 0,
+            position: None,
         })
     }
 
     async fn run(&mut self) -> Result<SettleReport, WorkflowError> {
         let mut day = self.find_day().await?;
         loop {
+            let outcome = self.run_from(day).await;
+            let Err(WorkflowError::Call { cause, .. }) = &outcome else { return outcome };
+            if !STEP_PASSED.iter().any(|reason| cause.is_rejected_with(reason)) {
+                return outcome;
+            }
+            // The last write of an interrupted run can commit after this run has read the day.
+            day = self.find_day().await?;
+            if position(day.as_ref()) == self.position {
+                return outcome;
+            }
+        }
+    }
+
+    async fn run_from(&mut self, mut day: Option<Day>) -> Result<SettleReport, WorkflowError> {
+        loop {
+            self.position = position(day.as_ref());
             if let Some(day) = &day {
                 self.books.must_match(day)?;
             }
@@ -260,7 +287,15 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             TopUps::Given(topups) => topups.clone(),
             TopUps::CoverShortfall => held::shortfalls(self.registry, &held).await?,
         };
-        held::top_up(self.registry, &self.plan.run, date, &held, &self.topups).await?;
+        // A repeated run computes only the shortfalls that remain. Each is therefore sent as a
+        // list of its own, so that its request id does not depend on the others.
+        let list_length = match self.plan.topups {
+            TopUps::CoverShortfall => 1,
+            TopUps::Leave | TopUps::Given(_) => usize::MAX,
+        };
+        for topups in self.topups.chunks(list_length) {
+            held::top_up(self.registry, &self.plan.run, date, &held, topups).await?;
+        }
         held::retry(self.registry, date, &held).await?;
         self.still_held = held::list_held(self.registry, date).await?;
         let done = total.saturating_sub(self.still_held.len() as u64);

@@ -60,6 +60,14 @@ async fn settle(
     plan: &DayPlan,
     days: Vec<Day>,
 ) -> (Result<SettleReport, WorkflowError>, Vec<String>, usize) {
+    settle_with_chunks_refused(plan, days, "CHUNK_CONFLICT").await
+}
+
+async fn settle_with_chunks_refused(
+    plan: &DayPlan,
+    days: Vec<Day>,
+    reason: &'static str,
+) -> (Result<SettleReport, WorkflowError>, Vec<String>, usize) {
     let reads = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&reads);
     let node = FakeNode::start(Script {
@@ -67,7 +75,7 @@ async fn settle(
             let turn = counted.fetch_add(1, Ordering::Relaxed).min(days.len() - 1);
             Ok(DayReply { stamp: None, day: Some(days[turn].clone()) })
         }),
-        submit_chunk: Box::new(|_| Err(status(Code::AlreadyExists, "CHUNK_CONFLICT", &[]))),
+        submit_chunk: Box::new(move |_| Err(status(Code::AlreadyExists, reason, &[]))),
         ..Default::default()
     })
     .await;
@@ -85,6 +93,18 @@ async fn a_final_day_with_the_plans_trades_is_reported() {
     let (outcome, asked, _) = settle(&plan, vec![day_of(&plan, DayState::Final)]).await;
     assert_eq!(outcome.expect("settled").day.state(), DayState::Final);
     assert!(asked.is_empty(), "{asked:?}");
+}
+
+#[tokio::test]
+async fn a_job_continues_when_an_interrupted_run_has_moved_the_day_past_its_step() {
+    let plan = plan(40);
+    let (open, done) = (day_of(&plan, DayState::Open), day_of(&plan, DayState::Final));
+    let (outcome, ..) =
+        settle_with_chunks_refused(&plan, vec![open.clone(), done], "DAY_CLOSED").await;
+    assert_eq!(outcome.expect("settled").day.state(), DayState::Final);
+
+    let (outcome, ..) = settle_with_chunks_refused(&plan, vec![open], "DAY_CLOSED").await;
+    assert!(matches!(outcome, Err(WorkflowError::Call { .. })), "the day has not moved");
 }
 
 #[tokio::test]

@@ -1,0 +1,109 @@
+//! Records which writes a job has in flight, so that a program that is interrupted can name their
+//! request ids, including the random ids that this library chose.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use crate::error::{ClientError, is_decided_by_log};
+
+tokio::task_local! {
+    static CURRENT: WriteTracker;
+}
+
+/// What became of the writes of a job.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WriteSummary {
+    /// The request ids of the writes whose outcome is unknown. For a stream of trade chunks, this
+    /// has the first unanswered chunk.
+    pub unresolved: BTreeSet<String>,
+    /// The request id of the write that was acknowledged last.
+    pub last_applied: Option<String>,
+    /// Whether the log rejected a write, which is final for its request id.
+    pub has_final_rejection: bool,
+}
+
+/// Observes the writes of a job. Clones share their records, so another thread can read them.
+#[derive(Clone, Debug, Default)]
+pub struct WriteTracker(Arc<Mutex<State>>);
+
+#[derive(Debug, Default)]
+struct State {
+    summary: WriteSummary,
+    is_stopped: bool,
+}
+
+impl WriteTracker {
+    /// Runs a job and records its writes. Writes of tasks that the job spawns are not recorded.
+    pub fn track<F: Future>(&self, job: F) -> impl Future<Output = F::Output> + use<F> {
+        CURRENT.scope(self.clone(), job)
+    }
+
+    /// The writes so far.
+    #[must_use]
+    pub fn summary(&self) -> WriteSummary {
+        self.state().summary.clone()
+    }
+
+    /// Returns the writes so far, and makes every later call of a write wait indefinitely. The
+    /// summary therefore stays complete while the program reports it and exits.
+    #[must_use]
+    pub fn stop(&self) -> WriteSummary {
+        let mut state = self.state();
+        state.is_stopped = true;
+        state.summary.clone()
+    }
+
+    /// Records a write as unresolved. Returns false if the write must not be sent.
+    fn try_begin(&self, request_id: &str) -> bool {
+        let mut state = self.state();
+        if !state.is_stopped {
+            state.summary.unresolved.insert(request_id.to_owned());
+        }
+        !state.is_stopped
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// One write of a tracked job. If it is dropped before its end, the write stays unresolved.
+pub(crate) struct TrackedWrite(Option<(WriteTracker, String)>);
+
+impl TrackedWrite {
+    /// Call this before the first attempt. A call without a request id is not recorded.
+    pub(crate) async fn begin(request_id: &str) -> Self {
+        let tracker = CURRENT.try_with(WriteTracker::clone).ok();
+        let Some(tracker) = tracker.filter(|_| !request_id.is_empty()) else { return Self(None) };
+        if !tracker.try_begin(request_id) {
+            std::future::pending::<()>().await;
+        }
+        Self(Some((tracker, request_id.to_owned())))
+    }
+
+    /// Records that a stream's write was applied, and that `next_id` is now its first unanswered
+    /// write. `next_id` is empty at the end of the stream.
+    pub(crate) fn advance(&mut self, next_id: &str) {
+        let Some((tracker, request_id)) = self.0.take() else { return };
+        if !next_id.is_empty() {
+            tracker.state().summary.unresolved.insert(next_id.to_owned());
+            self.0 = Some((tracker.clone(), next_id.to_owned()));
+        }
+        Self(Some((tracker, request_id))).end(None);
+    }
+
+    /// Records how the call ended.
+    pub(crate) fn end(self, error: Option<&ClientError>) {
+        let Some((tracker, request_id)) = self.0 else { return };
+        if matches!(error, Some(ClientError::Unknown { .. } | ClientError::Protocol(_))) {
+            return;
+        }
+        let summary = &mut tracker.state().summary;
+        summary.unresolved.remove(&request_id);
+        match error {
+            None => summary.last_applied = Some(request_id),
+            Some(error) => summary.has_final_rejection |= is_decided_by_log(error),
+        }
+    }
+}
