@@ -101,7 +101,7 @@ async fn nodes_people_and_authorities_get_new_certificates_under_load() -> anyho
     let refused = async |told: &str| {
         let refused = tokio::time::timeout(AT_ONCE, registry.open_bank(bank(902))).await?;
         let Err(ClientError::Setup(why)) = refused else { panic!("{refused:?}") };
-        assert!(why.contains(told) && why.contains("nothing was applied"), "{why}");
+        assert!(why.contains(told) && why.contains("this attempt was not applied"), "{why}");
         anyhow::Ok(())
     };
     registry.connector().renew(&formerly)?;
