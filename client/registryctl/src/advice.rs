@@ -29,6 +29,14 @@ const DENIED: &str = "{role} may not call {rpc}";
 /// One sentence for a failed call.
 pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
     match error {
+        ClientError::Rejected(rejected)
+            if rejected.reason == "POSITION_AHEAD" && rejected.field == "after_event" =>
+        {
+            "check the number; if you did receive that event, the registry was restored to an \
+             earlier state: ask the registry for the last event that was kept, reconcile what you \
+             received after it, and resume from there"
+                .to_owned()
+        }
         ClientError::Rejected(rejected) => {
             // Only what the log decided has its place there: the request id keeps that answer.
             let refused = match rejected.metadata.contains_key("log_index") {
@@ -51,6 +59,11 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
         error if error.is_not_known_here() => {
             for_reason("NOT_KNOWN_HERE", Refused::BeforeTheLog, asked).to_owned()
         }
+        ClientError::Unavailable { .. } if asked.task.has_several_steps() => {
+            "earlier steps may have been applied; run the same command again, and it continues \
+             where it stopped"
+                .to_owned()
+        }
         ClientError::Unavailable { .. } if asked.may_see_cluster() => {
             "check `cluster status`, then retry".to_owned()
         }
@@ -68,7 +81,8 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
     }
 }
 
-fn unknown(request_id: &str, asked: &Asked) -> String {
+/// How to resolve the outcome of the write with this request id.
+pub(crate) fn unknown(request_id: &str, asked: &Asked) -> String {
     match asked.task {
         Task::Submit => match request_id.split_once(":chunk:") {
             Some((run, _)) => format!(

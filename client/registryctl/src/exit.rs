@@ -17,6 +17,7 @@ use tonic::Code;
 use crate::advice::{self, Asked};
 use crate::language::say;
 use crate::output::{self, Format};
+use crate::write_outcome::{Interrupted, RequestOutcome};
 
 /// Flags that do not fit together.
 #[derive(Debug, thiserror::Error)]
@@ -77,7 +78,7 @@ pub(crate) const OTHER: u8 = 1;
 const USAGE: u8 = 2;
 /// The rules said no.
 pub(crate) const REJECTED: u8 = 3;
-/// Deadline passed, nothing applied.
+/// The deadline passed. This attempt was not applied, but an earlier attempt may still be.
 pub(crate) const UNAVAILABLE: u8 = 4;
 /// Deadline passed, maybe applied.
 const UNKNOWN: u8 = 5;
@@ -119,9 +120,10 @@ pub(crate) fn report(error: &anyhow::Error, format: Format, asked: &Asked) -> Ex
 fn message(error: &anyhow::Error) -> String {
     let place = error.downcast_ref::<Place>().map(|place| place.0.as_str());
     let advice = error.downcast_ref::<Advice>().map(|advice| advice.0.as_str());
+    let outcome = error.downcast_ref::<RequestOutcome>().map(|outcome| outcome.text.as_str());
     let parts = error.chain().map(ToString::to_string);
     let mut told: Vec<String> = Vec::new();
-    for part in parts.filter(|part| ![place, advice].contains(&Some(part.as_str()))) {
+    for part in parts.filter(|part| ![place, advice, outcome].contains(&Some(part.as_str()))) {
         if !told.iter().any(|told| told.contains(&part)) {
             told.push(part);
         }
@@ -146,6 +148,9 @@ fn for_people(error: &anyhow::Error, asked: &Asked) -> String {
     if let Some(place) = error.downcast_ref::<Place>() {
         let place = output::lines(&say(&place.0));
         lines.push(format!("  {} {place}", say("where:")));
+    }
+    if let Some(outcome) = error.downcast_ref::<RequestOutcome>() {
+        lines.push(format!("  {} {}", say("outcome:"), output::lines(&say(&outcome.text))));
     }
     let hint = output::lines(&say(&hint(error, asked)));
     if !hint.is_empty() {
@@ -174,6 +179,16 @@ pub(crate) fn as_json(error: &anyhow::Error, asked: &Asked) -> Value {
     });
     if let Some(place) = error.downcast_ref::<Place>() {
         object["where"] = place.0.as_str().into();
+    }
+    if let Some(outcome) = error.downcast_ref::<RequestOutcome>() {
+        object["request_id"] = outcome.request_id.as_str().into();
+        object["request_outcome"] = outcome.text.as_str().into();
+    }
+    if let Some(Interrupted { request_ids, .. }) = error.downcast_ref()
+        && let Some(first) = request_ids.first()
+    {
+        object["request_id"] = first.as_str().into();
+        object["request_ids"] = json!(request_ids);
     }
     if let Some(fault) = error.downcast_ref::<Fault>() {
         object["cell"] = json!({
@@ -232,7 +247,7 @@ fn code_name(code: Code) -> String {
 
 /// Reasons that no node gives: `docs/errors.md` lists them apart.
 #[cfg(test)]
-pub(crate) const OWN_REASONS: [&str; 25] = [
+pub(crate) const OWN_REASONS: [&str; 26] = [
     "UNAVAILABLE",
     "MESSAGE_TOO_LARGE",
     "PROTOCOL",
@@ -256,12 +271,16 @@ pub(crate) const OWN_REASONS: [&str; 25] = [
     "NO_PLAN",
     "TARGET_DIFFERS",
     "STOPPED",
+    "INTERRUPTED",
     "FILE",
     "OTHER",
 ];
 
 /// The node's reason code, or the kind of error where no node gave one.
 fn reason(error: &anyhow::Error) -> &str {
+    if let Some(interrupted) = error.downcast_ref::<Interrupted>() {
+        return interrupted.reason;
+    }
     match client_error(error) {
         Some(error) if error.is_not_known_here() => "NOT_KNOWN_HERE",
         Some(ClientError::Unavailable { .. }) => "UNAVAILABLE",
@@ -385,6 +404,9 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
     }
     if let Some(alarm) = error.downcast_ref::<Alarm>() {
         return alarm.exit_code;
+    }
+    if let Some(interrupted) = error.downcast_ref::<Interrupted>() {
+        return interrupted.signal.exit_code();
     }
     let broken = is_other_root(error) || is_broken_backup(error) || is_broken_report(error);
     let reason = error.downcast_ref::<Coded>().map(|coded| coded.reason);

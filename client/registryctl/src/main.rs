@@ -17,6 +17,7 @@ mod help;
 #[cfg(test)]
 mod hints_tests;
 mod instrument_arg;
+mod interrupt;
 mod language;
 mod later;
 mod lists;
@@ -27,8 +28,11 @@ mod reasons;
 mod task;
 mod views;
 mod words;
+mod write_outcome;
 
 use std::process::ExitCode;
+
+use registry_client::WriteTracker;
 
 use crate::advice::Asked;
 use crate::args::Cli;
@@ -55,18 +59,25 @@ fn main() -> ExitCode {
     // A whole day is settled by two roles, neither of them the caller's own.
     let role = if task == Task::SettleDay { None } else { task::role(&cli.global) };
     let asked = Asked { task, role: role.unwrap_or_default() };
-    match run(&cli, task) {
+    let writes = WriteTracker::default();
+    match run(&cli, &asked, &writes) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             let error = cli.global.told_who_meant_the_cluster(error);
+            let request_id = cli.global.request_id.as_deref();
+            let error = write_outcome::annotate(error, task, request_id, &writes.summary());
             exit::report(&error, cli.global.output, &asked)
         }
     }
 }
 
-fn run(cli: &Cli, task: Task) -> anyhow::Result<()> {
-    task.check(&cli.global)?;
+fn run(cli: &Cli, asked: &Asked, writes: &WriteTracker) -> anyhow::Result<()> {
+    asked.task.check(&cli.global)?;
     output::check(cli)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    output::answer(runtime.block_on(commands::run(cli))?, cli)
+    if !task::changes_cluster(&cli.command) {
+        return output::answer(runtime.block_on(commands::run(cli))?, cli);
+    }
+    let _reporter = interrupt::report_signals(&runtime, &cli.global, asked, writes)?;
+    output::answer(runtime.block_on(writes.track(commands::run(cli)))?, cli)
 }

@@ -163,6 +163,11 @@ impl Task {
         matches!(self, Self::Read | Self::Prices)
     }
 
+    /// Whether the job consists of several writes, so that a failure can leave it half done.
+    pub(crate) fn has_several_steps(self) -> bool {
+        matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay)
+    }
+
     /// Refuses flags that the job would ignore.
     pub(crate) fn check(self, global: &Global) -> Result<(), Usage> {
         if global.request_id.is_none() {
@@ -179,6 +184,22 @@ impl Task {
         };
         Err(Usage(format!("--request-id cannot be used here: {why}")))
     }
+}
+
+/// Whether a command changes the ledger or a node and then ends, so that an interruption must be
+/// reported. Services and drills handle signals themselves.
+pub(crate) fn changes_cluster(command: &Command) -> bool {
+    let has_effect_without_request_id = matches!(
+        command,
+        Command::Cluster(ClusterCommand::Bootstrap(_))
+            | Command::Failover(
+                FailoverCommand::Switchover(_)
+                    | FailoverCommand::Recover(_)
+                    | FailoverCommand::Approve(_)
+                    | FailoverCommand::Wipe(_)
+            )
+    );
+    has_effect_without_request_id || !Task::of(command).is_read()
 }
 
 /// Whether a command is asked for its answer alone: it changes neither the registry nor a file.

@@ -1,73 +1,13 @@
 //! The program with a standard output and a standard error that nobody reads or that have no
 //! room, against a node that opens accounts: what it does and returns stays the same.
 
+mod account_node;
+
 use std::fs::File;
 use std::io::pipe;
-use std::path::Path;
 use std::process::{Command, Output, Stdio};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
-use registry_client::pki::{self, Layout, Role};
-use registry_client::proto::account_service_server::{AccountService, AccountServiceServer};
-use registry_client::proto::{
-    Account, FindAccountsReply, FindAccountsRequest, GetAccountReply, GetAccountRequest,
-    ListAccountsReply, ListAccountsRequest, MoveHoldingReply, MoveHoldingRequest, OpenAccountReply,
-    OpenAccountRequest,
-};
-use tokio::runtime::Runtime;
-use tonic::transport::server::TcpIncoming;
-use tonic::transport::{Certificate, Identity, Server, ServerTlsConfig};
-use tonic::{Request, Response, Status};
-
-/// Opens an account whenever it is asked to.
-#[derive(Clone, Default)]
-struct Node {
-    opened: Arc<AtomicU64>,
-}
-
-#[tonic::async_trait]
-impl AccountService for Node {
-    async fn open_account(
-        &self,
-        request: Request<OpenAccountRequest>,
-    ) -> Result<Response<OpenAccountReply>, Status> {
-        if request.get_ref().name.is_empty() {
-            return Err(Status::invalid_argument("a name is needed"));
-        }
-        let account_id = 4_000 + self.opened.fetch_add(1, Ordering::Relaxed);
-        Ok(Response::new(OpenAccountReply { stamp: None, account_id }))
-    }
-
-    async fn list_accounts(
-        &self,
-        _: Request<ListAccountsRequest>,
-    ) -> Result<Response<ListAccountsReply>, Status> {
-        let accounts = vec![Account { account_id: 17, ..Default::default() }];
-        Ok(Response::new(ListAccountsReply { accounts, ..Default::default() }))
-    }
-
-    async fn find_accounts(
-        &self,
-        _: Request<FindAccountsRequest>,
-    ) -> Result<Response<FindAccountsReply>, Status> {
-        Err(Status::unimplemented("not in this test"))
-    }
-
-    async fn move_holding(
-        &self,
-        _: Request<MoveHoldingRequest>,
-    ) -> Result<Response<MoveHoldingReply>, Status> {
-        Err(Status::unimplemented("not in this test"))
-    }
-
-    async fn get_account(
-        &self,
-        _: Request<GetAccountRequest>,
-    ) -> Result<Response<GetAccountReply>, Status> {
-        Err(Status::unimplemented("not in this test"))
-    }
-}
+use account_node::Bed;
 
 /// What a descriptor leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,35 +39,7 @@ impl End {
     }
 }
 
-struct Bed {
-    node: Node,
-    address: String,
-    dir: tempfile::TempDir,
-    _runtime: Runtime,
-}
-
 impl Bed {
-    fn new() -> Self {
-        let dir = tempfile::tempdir().expect("a folder");
-        let pki = dir.path().join("pki");
-        let layout = Layout {
-            nodes: vec![(11, "sh-1".to_owned())],
-            users: vec![(Role::Registry, "officer-1".to_owned())],
-        };
-        pki::init(&pki, &layout).expect("a fresh folder");
-        let runtime = Runtime::new().expect("a runtime");
-        let node = Node::default();
-        let address = runtime.block_on(async {
-            let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).expect("a free port");
-            let address = incoming.local_addr().expect("bound").to_string();
-            let mut server = Server::builder().tls_config(tls(&pki)).expect("good certificates");
-            let server = server.add_service(AccountServiceServer::new(node.clone()));
-            tokio::spawn(server.serve_with_incoming(incoming));
-            address
-        });
-        Self { node, address, dir, _runtime: runtime }
-    }
-
     fn run(&self, line: &str, [out, err]: [End; 2]) -> Output {
         let close =
             |end: End, how: &str| if end == End::Closed { how.to_owned() } else { String::new() };
@@ -148,15 +60,8 @@ impl Bed {
     }
 
     fn opened(&self) -> u64 {
-        self.node.opened.load(Ordering::Relaxed)
+        self.request_ids().len() as u64
     }
-}
-
-fn tls(pki: &Path) -> ServerTlsConfig {
-    let read = |path: &str| std::fs::read(pki.join(path)).expect("made by init");
-    ServerTlsConfig::new()
-        .identity(Identity::from_pem(read("nodes/sh-1/client.pem"), read("nodes/sh-1/client.key")))
-        .client_ca_root(Certificate::from_pem(read("client-ca.pem")))
 }
 
 fn told(output: &Output) -> String {

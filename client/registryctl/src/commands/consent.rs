@@ -21,7 +21,8 @@ pub(super) fn ask(effects: &[String], word: &str) -> Result<()> {
     if effects.is_empty() {
         return Ok(());
     }
-    ask_on(&mut io::stdin().lock(), &mut io::stderr().lock(), effects, word)
+    // Standard error stays unlocked, so that Ctrl-C at the prompt can be reported.
+    ask_on(&mut io::stdin().lock(), &mut io::stderr(), effects, word)
 }
 
 fn ask_on(
@@ -40,7 +41,7 @@ fn ask_on(
     let mut answer = String::new();
     answers.read_line(&mut answer)?;
     if answer.trim() != word {
-        bail!("nothing was done, for {word} was not typed");
+        bail!("this run did nothing, because {word} was not typed");
     }
     Ok(())
 }

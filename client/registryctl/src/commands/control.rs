@@ -1,5 +1,6 @@
 //! `control`: commands under maker-checker.
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
@@ -11,12 +12,15 @@ use registry_client::proto::{
     ApproveRequest, ControlledCommand, DeclineRequest, FirmOrder, ListProposalsRequest, Proposal,
     ProposeReply, ProposeRequest, WithdrawRequest,
 };
-use registry_client::{ClientError, RegistryClient, RejectedError, TwoOfficers, hex, unhex};
+use registry_client::{
+    ClientError, RegistryClient, RejectedError, TwoOfficers, hex, new_request_id, unhex,
+};
 use sha2::{Digest as _, Sha256};
 
 use super::effect::{present_name, with_effects};
 use crate::args::Global;
 use crate::exit::{Advice, Usage};
+use crate::interrupt;
 use crate::output::{Page, Record};
 use crate::views::approval::approved;
 use crate::views::{carry_over, order, pledge, proposal, proposal_words, stamp};
@@ -124,11 +128,48 @@ impl Checker {
 
 /// Proposes a command; prints what the checker needs.
 pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
+    propose_unless_open(global, command, &OpenProposals::default()).await
+}
+
+/// The caller's proposals that wait for approval, by the SHA-256 of their content. A command that
+/// is run again after an interruption finds its earlier proposals here.
+#[derive(Default)]
+pub(super) struct OpenProposals(HashMap<Vec<u8>, ProposeReply>);
+
+impl OpenProposals {
+    pub(super) async fn read(global: &Global) -> Result<Self> {
+        let caller = global.holder()?.map(|of| format!("{}/{}", of.role, of.name));
+        let (reads, mut open) = (global.reads()?, HashMap::new());
+        let mut request = ListProposalsRequest { page_size: PAGE_SIZE, ..Default::default() };
+        loop {
+            let page = reads.list_proposals(request).await?;
+            for proposal in page.proposals {
+                if !proposal.expired && Some(&proposal.maker) == caller.as_ref() {
+                    let Proposal { proposal_id, content_sha256, expires_at_ms, .. } = proposal;
+                    let (key, stamp) = (content_sha256.to_vec(), page.stamp);
+                    let reply = ProposeReply { stamp, proposal_id, content_sha256, expires_at_ms };
+                    open.insert(key, reply);
+                }
+            }
+            if page.next_after_proposal_id == 0 {
+                return Ok(Self(open));
+            }
+            request.after_proposal_id = page.next_after_proposal_id;
+        }
+    }
+}
+
+/// Proposes a command unless it is among the open proposals, and prints what the checker needs.
+pub(super) async fn propose_unless_open(
+    global: &Global,
+    command: Command,
+    open: &OpenProposals,
+) -> Result<Page> {
     let name = Box::pin(present_name(global, &command)).await;
     let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
     let does = proposal_words::does_to(&command, name.as_deref());
     let command = ControlledCommand { command: Some(command) };
-    let (reply, record) = send(global, &command).await?;
+    let (reply, record) = send(global, &command, open).await?;
     let headline = match is_firm {
         true => format!(
             "proposal {} waits for another representative; it would {does}",
@@ -148,18 +189,21 @@ pub(super) async fn propose_each(
     page: Page,
     orders: Vec<Command>,
 ) -> Result<Page> {
+    const RESUME: &str = "run the same command again: it keeps the proposals that are already \
+                          waiting (`control list`) and makes the remaining ones";
     if orders.len() > 1 && global.request_id.is_some() {
         bail!(Usage("--request-id cannot be used here: this makes several proposals".to_owned()));
     }
     let (count, mut proposals, mut at) = (orders.len(), Vec::new(), None);
+    let mut open = OpenProposals::default();
+    if count > 1 {
+        interrupt::set_resume_advice(RESUME.to_owned());
+        open = OpenProposals::read(global).await?;
+    }
     for order in orders {
-        let (reply, record) = match send(global, &ControlledCommand { command: Some(order) }).await
-        {
-            Err(error) if count > 1 => {
-                let advice = "`control list` shows which orders were proposed: withdraw them, and \
-                              run the command again";
-                return Err(error.context(Advice(advice.to_owned())));
-            }
+        let command = ControlledCommand { command: Some(order) };
+        let (reply, record) = match send(global, &command, &open).await {
+            Err(error) if count > 1 => return Err(error.context(Advice(RESUME.to_owned()))),
             sent => sent?,
         };
         proposals.push(record);
@@ -169,13 +213,20 @@ pub(super) async fn propose_each(
     Ok(page.with_headline(headline).many("proposals", proposals).stamp(stamp(at)))
 }
 
-async fn send(global: &Global, command: &ControlledCommand) -> Result<(ProposeReply, Record)> {
+async fn send(
+    global: &Global,
+    command: &ControlledCommand,
+    open: &OpenProposals,
+) -> Result<(ProposeReply, Record)> {
     let request = ProposeRequest {
         request_id: global.write_id(),
         content: command.encode_to_vec().into(),
         ..Default::default()
     };
-    let reply = global.registry()?.propose(request).await?;
+    let reply = match open.0.get(&Sha256::digest(&request.content)[..]) {
+        Some(reply) => reply.clone(),
+        None => global.registry()?.propose(request).await?,
+    };
     let record = Record::default()
         .with("proposal_id", reply.proposal_id)
         .with("content_sha256", hex(&reply.content_sha256))
@@ -292,14 +343,19 @@ impl Approve {
                 hex(&content_sha256)
             )));
         }
+        let request_id = global.request_id.clone().map_or_else(new_request_id, Ok)?;
+        // An approved proposal can no longer be read, so a repetition needs the whole hash.
+        let sha256 = hex(&content_sha256);
+        interrupt::set_resume_advice(format!(
+            "repeat the command with --request-id {request_id} and --sha256 {sha256}"
+        ));
         let request = ApproveRequest {
-            request_id: global.write_id(),
+            request_id,
             proposal_id: self.proposal,
             content_sha256: content_sha256.to_vec().into(),
         };
         let reply = match global.registry()?.approve(request).await {
             Err(unknown @ ClientError::Unknown { .. }) => {
-                let sha256 = hex(&content_sha256);
                 let how = format!("to repeat this approval, give all of --sha256 {sha256}");
                 return Err(anyhow::Error::from(unknown).context(how));
             }

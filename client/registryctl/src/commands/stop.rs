@@ -1,12 +1,9 @@
-//! Commands that go on until they are told to end.
+//! Commands that run until a signal stops them.
 
-use tokio::signal::unix::{SignalKind, signal};
+use crate::interrupt::Signals;
 
-/// Ctrl-C, or the service manager.
+/// Waits for Ctrl-C, the service manager's SIGTERM or a closed terminal.
 pub(crate) async fn stop_asked() -> std::io::Result<()> {
-    let mut terminate = signal(SignalKind::terminate())?;
-    tokio::select! {
-        _ = terminate.recv() => Ok(()),
-        interrupted = tokio::signal::ctrl_c() => interrupted,
-    }
+    Signals::listen()?.next().await;
+    Ok(())
 }

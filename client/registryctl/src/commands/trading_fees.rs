@@ -62,6 +62,7 @@ impl TradingFees {
             bail!(Usage(AGAIN.to_owned()));
         }
         date::check_range(since, &self.through)?;
+        crate::interrupt::set_resume_advice(AGAIN.to_owned());
         let registry = global.registry()?;
         let (mut charged, mut unpaid, mut paid_before) = (Vec::new(), Vec::new(), 0_u64);
         for (account_id, bank_id) in traders(global, since, &self.through).await? {

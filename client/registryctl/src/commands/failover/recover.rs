@@ -81,6 +81,11 @@ pub(crate) struct Wipe {
 impl Recover {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let began = Instant::now();
+        crate::interrupt::set_resume_advice(
+            "run the same command again: it continues an unfinished recovery; if the recovery is \
+             already complete, `failover report` writes its report"
+                .to_owned(),
+        );
         let operator = global.operator()?;
         let sealed_file = self.r#override.as_deref().map(SealedFile::read).transpose()?;
         // A plan is made without opening it.
@@ -179,7 +184,7 @@ impl Recover {
     }
 
     /// Has the plan approved and the chosen survivor carry it out; when it was approved. If
-    /// that fails, nobody has changed anything.
+    /// the survivor refuses, nobody has changed anything.
     async fn begin(
         &self,
         global: &Global,
@@ -227,7 +232,7 @@ impl Recover {
             }
             tokio::time::sleep(INTERVAL).await;
         }
-        bail!("no second operator approved the plan in ten minutes; nothing was changed")
+        bail!("no second operator approved the plan in ten minutes; this run changed nothing")
     }
 }
 

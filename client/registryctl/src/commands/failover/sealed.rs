@@ -1,6 +1,7 @@
 //! Sealed overrides: a secret on paper or a stick, whose hash the ledger of both
 //! cities has, and what nodes of both cities signed of that.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
@@ -16,7 +17,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use crate::args::Global;
-use crate::commands::control;
+use crate::commands::control::{self, OpenProposals};
 use crate::commands::files::output_file::{self, Audience};
 use crate::exit::Usage;
 use crate::output::{self, Page, Record};
@@ -61,29 +62,51 @@ impl Override {
         let known = nodes.iter().filter_map(|node| node.status.as_ref().ok());
         let newest = known.max_by_key(|status| (status.recovery_epoch, status.applied_log_index));
         let newest = newest.context("no node answers")?;
-        let secret = registry_client::random_bytes::<SECRET_BYTES>()?;
-        let file = json!({
+        let description = json!({
             "what": "sealed override: lets the city's survivors recover once in this recovery epoch",
             "cluster_id": newest.cluster_id,
             "recovery_epoch": newest.recovery_epoch,
             "city": self.city,
             "document": self.document,
-            "secret": hex(&secret),
         });
-        let text = serde_json::to_string_pretty(&file)?;
-        output_file::create_new(&self.out, text.as_bytes(), Audience::Owner)?;
+        let (secret, open) = match self.secret_of_earlier_run(&description) {
+            Some(secret) => (secret, OpenProposals::read(global).await?),
+            None => (self.create_secret(description)?, OpenProposals::default()),
+        };
         let order = RecoveryOverride {
             city: self.city.clone(),
             secret_sha256: Sha256::digest(secret).to_vec().into(),
             document: self.document.clone(),
         };
-        let page = control::propose(global, Command::RecoveryOverride(order)).await?;
+        let page =
+            control::propose_unless_open(global, Command::RecoveryOverride(order), &open).await?;
         let file = output::word(&self.out.display().to_string());
         let headline = format!(
             "{file} is of no use yet: another operator approves the proposal, then `failover seal \
              {file}` has nodes of both cities sign it"
         );
         Ok(page.with_headline(headline))
+    }
+
+    /// Writes a new secret to a new file.
+    fn create_secret(&self, mut description: Value) -> Result<Vec<u8>> {
+        let secret = registry_client::random_bytes::<SECRET_BYTES>()?;
+        description["secret"] = hex(&secret).into();
+        let text = serde_json::to_string_pretty(&description)?;
+        output_file::create_new(&self.out, text.as_bytes(), Audience::Owner)?;
+        Ok(secret.to_vec())
+    }
+
+    /// The secret that an interrupted run of the same command left in the file. A file that
+    /// another user could have written or read is not trusted, and a signed file is finished.
+    fn secret_of_earlier_run(&self, description: &Value) -> Option<Vec<u8>> {
+        let file = std::fs::symlink_metadata(&self.out).ok()?;
+        let own_uid = tempfile::tempfile().ok()?.metadata().ok()?.uid();
+        let is_private = file.is_file() && file.uid() == own_uid && file.mode() & 0o077 == 0;
+        let mut earlier = is_private.then(|| SealedFile::read(&self.out))?.ok()?;
+        let secret = earlier.secret().ok()?;
+        earlier.content.as_object_mut()?.remove("secret");
+        (earlier.content == *description).then_some(secret)
     }
 }
 

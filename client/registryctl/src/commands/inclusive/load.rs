@@ -6,7 +6,9 @@ use std::time::Instant;
 
 use anyhow::{Error, Result, bail};
 use clap::Args;
-use registry_client::{ClientError, OwnerId, PlatformClient, hex, is_valid_request_id};
+use registry_client::{
+    ClientError, INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, hex, is_valid_request_id,
+};
 
 use super::file::{self, Saved};
 use super::opening::{self, Opened, Opening};
@@ -14,7 +16,8 @@ use super::stopped::{REUSED, Step, Stopped};
 use crate::args::Global;
 use crate::commands::files::Rows;
 use crate::commands::{dry_run, files, notes, progress};
-use crate::exit::{Advice, Place, Usage};
+use crate::exit::{Advice, Place, Usage, client_error};
+use crate::interrupt;
 use crate::output::{Page, Record};
 use crate::views::inclusive;
 
@@ -68,11 +71,19 @@ impl Load {
             false => (Step::Credit, Opened::default()),
         };
         file.rows.retain(|saved| saved.grams > 0);
-        let first = match self.first_batch.or(opened.next_batch) {
+        let mut first = match self.first_batch.or(opened.next_batch) {
             Some(first) => first,
             None => platform.platform(&self.platform).await?.last_batch_number + 1,
         };
-        self.credit(&platform, &run, first, &file, step).await?;
+        if let Err(error) = self.credit(&platform, &run, first, &file, step).await {
+            let has_begun_before =
+                client_error(&error).and_then(ClientError::reason) == Some(REUSED);
+            if !has_begun_before || self.first_batch.is_some() {
+                return Err(error);
+            }
+            first = self.find_first_batch(&platform, &run, &file.rows).await?.ok_or(error)?;
+            self.credit(&platform, &run, first, &file, step).await?;
+        }
         let record = Record::default()
             .with("accounts_opened", opened.accounts)
             .with("lines_credited", file.rows.len())
@@ -89,6 +100,34 @@ impl Load {
                 record
             }
         }))
+    }
+
+    /// The batch number with which an unfinished earlier run of this load began, if there is one.
+    ///
+    /// Call it only when the request id of the load's first batch is known to be used. Nothing can
+    /// then be credited here: the original batch number gets the remembered response, and every
+    /// other number is refused. For example, if 7 is the platform's last batch and the file has
+    /// 4 batches, an unfinished run began with 7, 6 or 5.
+    async fn find_first_batch(
+        &self,
+        platform: &PlatformClient,
+        run: &str,
+        lines: &[Saved],
+    ) -> Result<Option<u64>, ClientError> {
+        let flags = self.flags(run, None);
+        interrupt::set_resume_advice(format!("give the file again with {flags}"));
+        let batches = lines.len().div_ceil(INCLUSIVE_LINES_PER_REQUEST);
+        let first_lines = lines.iter().take(INCLUSIVE_LINES_PER_REQUEST);
+        let credits: Vec<_> = first_lines.map(|line| (line.owner, line.grams)).collect();
+        let last = platform.platform(&self.platform).await?.last_batch_number;
+        for candidate in (1..=last).rev().take(batches.saturating_sub(1)) {
+            match platform.credit_all(&self.platform, run, candidate, &credits, |_| {}).await {
+                Ok(()) => return Ok(Some(candidate)),
+                Err(error) if error.is_rejected_with(REUSED) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(None)
     }
 
     async fn open(
@@ -132,6 +171,13 @@ impl Load {
         let Rows { rows: lines, file, .. } = file;
         let credits: Vec<(OwnerId, i64)> =
             lines.iter().map(|line| (line.owner, line.grams)).collect();
+        let flags = self.flags(run, Some(first));
+        let again = match step {
+            // The accounts need not be opened again, and a corrected file has others.
+            Step::CreditOpened => format!("give the file to `inclusive credit` with {flags}"),
+            Step::Open | Step::Credit => format!("give the file again with {flags}"),
+        };
+        interrupt::set_resume_advice(again.clone());
         let bar = progress::bar("credits");
         bar.set_length(lines.len() as u64);
         let done = Cell::new(0);
@@ -148,14 +194,6 @@ impl Load {
                      gets another --run"
                 )));
             }
-            let flags = self.flags(run, Some(first));
-            let again = match step {
-                // The accounts need not be opened again, and a corrected file has others.
-                Step::CreditOpened => {
-                    format!("give the file to `inclusive credit` with {flags}")
-                }
-                Step::Open | Step::Credit => format!("give the file again with {flags}"),
-            };
             self.stopped(file, lines, done.get(), step).explain(error, again)
         };
         credited.await.map_err(stopped)?;
