@@ -19,6 +19,7 @@ mod nodes;
 mod partitions;
 mod refused;
 mod restart_catch_up;
+mod resuming;
 mod rolling;
 mod serving;
 mod slow_member;
