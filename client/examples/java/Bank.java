@@ -85,6 +85,9 @@ final class Bank {
   /**
    * Prints every event once, whatever breaks. Only what came just before the program was stopped
    * may come again once it is started: an event's number tells.
+   *
+   * <p>POSITION_AHEAD ends it: the registry was restored to a state before the saved position. A
+   * person must then reconcile the lost events and correct the file.
    */
   private void follow(int bank, Path place) throws IOException {
     AtomicLong after =

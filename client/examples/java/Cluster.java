@@ -83,6 +83,7 @@ final class Cluster implements AutoCloseable {
     /** Another try may help. Until one is answered, a write may be carried out or not. */
     final boolean isTemporary;
 
+    private final boolean isMalformed;
     private final transient Map<String, String> metadata;
 
     Refused(StatusRuntimeException error) {
@@ -93,6 +94,7 @@ final class Cluster implements AutoCloseable {
       super(reason(status, info) + ": " + status.getDescription());
       reason = reason(status, info);
       metadata = info.getMetadataMap();
+      isMalformed = status.getCode() == Status.Code.INVALID_ARGUMENT;
       isTemporary = reason.equals("OVERLOADED") || TEMPORARY.contains(status.getCode());
     }
 
@@ -115,6 +117,20 @@ final class Cluster implements AutoCloseable {
     }
   }
 
+  /** A write may or may not be applied. Only a retry with the same request id can tell. */
+  static final class OutcomeUnknown extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    final String requestId;
+
+    OutcomeUnknown(String requestId, String cause) {
+      super(
+          "the outcome of request id %s is unknown, and the write may still be applied (%s)"
+              .formatted(requestId, cause));
+      this.requestId = requestId;
+    }
+  }
+
   /** The answer. A write is the same write at every try: its request id says so. */
   <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Duration within) {
     Patience patience = new Patience(within);
@@ -131,21 +147,34 @@ final class Cluster implements AutoCloseable {
 
   /**
    * Carries out a write once, however often it is asked for. {@code what} is a word of the
-   * caller's for it, never used for another one; {@code request} gets its id.
+   * caller's for it, never used for another one; {@code request} gets its id. Throws
+   * {@link Refused} if no attempt was applied, and otherwise {@link OutcomeUnknown}.
    */
   <Q, A> A write(
       RequestIds ids, String what, MethodDescriptor<Q, A> method, Function<String, Q> request)
       throws IOException {
+    String id = ids.of(what);
+    // Ctrl-C, SIGTERM and SIGHUP run the shutdown hooks.
+    Thread report =
+        new Thread(() -> System.err.println(new OutcomeUnknown(id, "interrupted").getMessage()));
+    Runtime.getRuntime().addShutdownHook(report);
     try {
-      return call(method, request.apply(ids.of(what)), CALL);
+      return call(method, request.apply(id), CALL);
     } catch (Refused refused) {
+      boolean isDecided = refused.metadata.containsKey("log_index");
+      if (!isDecided && !refused.isMalformed) {
+        // "outcome: not_applied" describes the last attempt only. An earlier attempt, also one
+        // before a restart of this program, may be waiting in a node's log.
+        throw new OutcomeUnknown(id, refused.getMessage());
+      }
       // The log said no, and would say it again under this id. One that belongs to another
       // request may stand for something that was carried out: it stays.
-      if (refused.metadata.containsKey("log_index")
-          && !refused.reason.equals("REQUEST_ID_REUSED")) {
+      if (isDecided && !refused.reason.equals("REQUEST_ID_REUSED")) {
         ids.forget(what);
       }
       throw refused;
+    } finally {
+      Runtime.getRuntime().removeShutdownHook(report);
     }
   }
 

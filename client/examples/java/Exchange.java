@@ -36,8 +36,8 @@ final class Exchange {
     try (Cluster exchange = new Cluster(nodes, pki, "exchange-sh");
         Cluster registry = new Cluster(nodes, pki, "registry-officer-1")) {
       settle(exchange, registry, ids, new Day(args[2], Day.read(Path.of(args[3]))));
-    } catch (Cluster.Refused refused) {
-      System.err.println(refused.getMessage());
+    } catch (Cluster.Refused | Cluster.OutcomeUnknown error) {
+      System.err.println(error.getMessage());
       System.err.println("Start again with the same arguments: nothing is done twice.");
       System.exit(1);
     }

@@ -54,7 +54,11 @@ def told(reply: VerifyPledgeReply) -> str:
 
 def follow(cluster: Cluster, bank: int, place: Path) -> None:
     """Prints every event once, whatever breaks. Only what came just before the program
-    was stopped may come again once it is started: an event's number tells."""
+    was stopped may come again once it is started: an event's number tells.
+
+    POSITION_AHEAD ends it: the registry was restored to a state before the saved position.
+    A person must then reconcile the lost events and correct the file.
+    """
     after = int(place.read_text()) if place.exists() else 0
     messages = cluster.stream(
         lambda node: PledgeServiceStub(node).WatchPledges,

@@ -5,6 +5,7 @@ docs/calling.md has the rules behind it. Not to be shared by threads.
 
 import logging
 import os
+import signal
 import time
 import uuid
 from collections.abc import Callable, Iterator
@@ -33,6 +34,7 @@ class Refused(Exception):
             detail.Unpack(info)  # Leaves it alone if the detail is something else.
         self.reason = info.reason or error.code().name
         self.metadata = dict(info.metadata)
+        self.is_malformed = error.code() == grpc.StatusCode.INVALID_ARGUMENT
         # Another try may help. Until one is answered, a write may be carried out or not.
         self.is_temporary = info.reason == "OVERLOADED" or error.code() in (
             grpc.StatusCode.UNAVAILABLE,
@@ -41,6 +43,25 @@ class Refused(Exception):
             grpc.StatusCode.UNKNOWN,
         )
         super().__init__(f"{self.reason}: {error.details()}")
+
+
+class OutcomeUnknown(Exception):
+    """A write may or may not be applied. Only a retry with the same request id can tell."""
+
+    def __init__(self, request_id: str, cause: str) -> None:
+        self.request_id = request_id
+        super().__init__(
+            f"the outcome of request id {request_id} is unknown, "
+            f"and the write may still be applied ({cause})"
+        )
+
+
+def interrupt_on_signals() -> None:
+    """Makes SIGTERM and SIGHUP act like Ctrl-C, so that a write in flight is reported."""
+    for name in ("SIGTERM", "SIGHUP"):
+        number = getattr(signal, name, None)  # Windows has no SIGHUP.
+        if number and signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, signal.default_int_handler)
 
 
 class Cluster:
@@ -77,14 +98,24 @@ class Cluster:
         request: Any,
     ) -> Answer:
         """Carries out a write once, however often it is asked for. `what` is a word of the
-        caller's for it, never used for another one."""
+        caller's for it, never used for another one.
+
+        Raises `Refused` if no attempt was applied, and otherwise `OutcomeUnknown`.
+        """
         request.request_id = ids.of(what)
         try:
             return self.call(method, request)
+        except KeyboardInterrupt:
+            log.error("%s", OutcomeUnknown(request.request_id, "interrupted"))
+            raise
         except Refused as refused:
+            is_decided = "log_index" in refused.metadata
+            if not is_decided and not refused.is_malformed:
+                # `outcome: not_applied` describes the last attempt only. An earlier attempt,
+                # also one before a restart of this program, may be waiting in a node's log.
+                raise OutcomeUnknown(request.request_id, str(refused)) from refused
             # The log said no, and would say it again under this id. One that belongs to
             # another request may stand for something that was carried out: it stays.
-            is_decided = "log_index" in refused.metadata
             if is_decided and refused.reason != "REQUEST_ID_REUSED":
                 ids.forget(what)
             raise

@@ -14,7 +14,7 @@ from decimal import Decimal
 from pathlib import Path
 
 import grpc
-from cluster import Cluster, Refused, RequestIds
+from cluster import Cluster, OutcomeUnknown, Refused, RequestIds, interrupt_on_signals
 from day import amount_fen, clearing_sha256, read, trades_sha256
 from registry.v1 import settlement_pb2 as wire
 from registry.v1.settlement_pb2_grpc import SettlementServiceStub as Settlement
@@ -113,12 +113,14 @@ def main(nodes: str, pki: str, date: str, trades: str, ids: str) -> None:
     )
     try:
         settle(exchange, registry, RequestIds(Path(ids)), date, read(Path(trades)))
-    except Refused as refused:
+    except (Refused, OutcomeUnknown, KeyboardInterrupt) as error:
+        cause = str(error) or "interrupted"
         sys.exit(
-            f"{refused}\nStart again with the same arguments: nothing is done twice."
+            f"{cause}\nStart again with the same arguments: nothing is done twice."
         )
 
 
 if __name__ == "__main__":
     logging.basicConfig()
+    interrupt_on_signals()
     main(*sys.argv[1:])

@@ -16,6 +16,7 @@ DETAILS = "grpc-status-details-bin"
 PASS = "pass"  # The answer arrives.
 BREAK = "break"  # The connection breaks in place of the answer.
 SILENCE = "silence"  # Nothing comes any more, and nothing breaks.
+DENY = "deny"  # A refusal without a log index comes in place of the answer.
 
 
 class LossyNodes:
@@ -112,6 +113,8 @@ class Relay(grpc.GenericRpcHandler):
                     return
                 if fault == BREAK:
                     context.abort(grpc.StatusCode.UNAVAILABLE, "the connection broke")
+                if fault == DENY:
+                    context.abort(grpc.StatusCode.PERMISSION_DENIED, "revoked")
                 yield answer
         except grpc.RpcError as error:
             context.set_trailing_metadata(

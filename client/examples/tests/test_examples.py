@@ -7,7 +7,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from lossy import BREAK, PASS, SILENCE, LossyNodes
+from lossy import BREAK, DENY, PASS, SILENCE, LossyNodes
 from market import BANK, Market, example, moved, run
 
 LANGUAGES = ["python", "java"]
@@ -81,6 +81,36 @@ def test_a_day_is_settled_once_though_answers_are_lost_and_the_exchange_dies(
     (giver, taker), (had_giver, had_taker) = market.books(), before
     assert giver == (had_giver[0] - tonnes, had_giver[1] + fen)
     assert taker == (had_taker[0] + tonnes, had_taker[1] - fen)
+
+
+def test_a_write_without_a_decision_is_reported_as_unknown_with_its_request_id(
+    market: Market, tmp_path: Path
+) -> None:
+    date, ids = market.next_day(), tmp_path / "ids"
+    file = market.trades(tmp_path / "day.csv", date, 10)
+    for language in LANGUAGES:
+        for faults in ([SILENCE] * 6, [BREAK, DENY]):
+            is_interrupted = SILENCE in faults
+            lossy = LossyNodes(market.nodes, market.pki, {"OpenDay": faults})
+            with closing(lossy) as nodes:
+                addresses = ",".join(nodes.addresses)
+                process = subprocess.Popen(
+                    example(
+                        language, "exchange", addresses, market.pki, date, file, ids
+                    ),
+                    stderr=subprocess.PIPE,
+                    text=True,
+                )
+                if is_interrupted:
+                    assert nodes.silent.wait(PATIENCE_S)
+                    process.terminate()
+                report = process.communicate()[1]
+            _, request_id = ids.read_text().split()
+            assert f"request id {request_id} is unknown" in report, language
+            assert process.returncode != 0
+    addresses = ",".join(market.nodes)
+    run(*example("python", "exchange", addresses, market.pki, date, file, ids))
+    assert market.finish(date)["delivered_count"] == 10
 
 
 class Follower:
