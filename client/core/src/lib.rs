@@ -16,5 +16,6 @@ pub mod holder;
 pub mod ids;
 pub mod random;
 pub mod recovery_report;
+pub mod revocation;
 pub mod sealed_override;
 pub mod signed;
