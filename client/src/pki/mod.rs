@@ -3,6 +3,7 @@
 //! ```text
 //! client-ca.{pem,key}  peer-ca.{pem,key}
 //! client-ca.crl  peer-ca.crl                 once something is revoked
+//! issued/                                    the history of certificates and revocations
 //! log.key
 //! nodes/<node-name>/{client,peer}.{pem,key}
 //! nodes/<node-name>/{cosigner,log}.key
@@ -12,6 +13,7 @@
 //! For development and tests. A production registry brings its own
 //! authorities, whose certificates only need the same names.
 
+mod history;
 mod issue;
 mod renew;
 mod revoke;
@@ -263,6 +265,9 @@ fn write_node(
     let on_peer_port = peer_ca.sign(&node(id, name, AuthorityOf::Peer))?;
     write_pair(&folder, "client", &on_client_port.cert_pem, &on_client_port.key_pem)?;
     write_pair(&folder, "peer", &on_peer_port.cert_pem, &on_peer_port.key_pem)?;
+    for port in [AuthorityOf::Client, AuthorityOf::Peer] {
+        history::record(dir, &folder.join(format!("{}.pem", port.as_str())))?;
+    }
     signing_keys::add_to_node(dir, &folder)?;
     Ok(folder)
 }
@@ -291,7 +296,9 @@ fn write_holder(
     let user = format!("{role}-{}", checked(name)?);
     let pair = client_ca.sign(&self::user(role, name, &user))?;
     write_pair(&dir.join("users"), &user, &pair.cert_pem, &pair.key_pem)?;
-    Ok(dir.join("users").join(format!("{user}.pem")))
+    let path = dir.join("users").join(format!("{user}.pem"));
+    history::record(dir, &path)?;
+    Ok(path)
 }
 
 /// A node on one of its ports.

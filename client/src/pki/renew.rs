@@ -12,7 +12,7 @@ use rustls::pki_types::{CertificateDer, UnixTime};
 use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
 
 use super::issue::{Authority, LEAF_DAYS, Subject};
-use super::{PkiError, Role, checked, node, user, write_new};
+use super::{PkiError, Role, checked, history, node, revoke, user, write_new};
 use registry_core::holder::{self, Holder};
 
 /// Whose certificates an authority makes.
@@ -115,7 +115,7 @@ pub fn renew_later(
 fn renew_holder(dir: &Path, role: &str, name: &str, renewal: Renewal) -> Result<PathBuf, PkiError> {
     let stem = format!("{role}-{}", checked(name)?);
     let authority = AuthorityOf::Client.load(dir)?;
-    renew(&dir.join("users"), &stem, &authority, &user(role, name, &stem), renewal)
+    renew(dir, &dir.join("users"), &stem, &authority, &user(role, name, &stem), renewal)
 }
 
 /// Renews both certificates of a node; answers their folder.
@@ -130,12 +130,13 @@ pub fn renew_node(dir: &Path, name: &str, renewal: Renewal) -> Result<PathBuf, P
             let cause = io::Error::other("it is no node's certificate");
             PkiError::File { path: path.clone(), cause }
         })?;
-        renew(&folder, port.as_str(), &port.load(dir)?, &node(id, name, port), renewal)?;
+        renew(dir, &folder, port.as_str(), &port.load(dir)?, &node(id, name, port), renewal)?;
     }
     Ok(folder)
 }
 
 fn renew(
+    dir: &Path,
     folder: &Path,
     stem: &str,
     authority: &Authority,
@@ -145,6 +146,8 @@ fn renew(
     let (path, key_path) = (folder.join(format!("{stem}.pem")), folder.join(format!("{stem}.key")));
     // Only what is there is renewed.
     read(&path)?;
+    // An older release may have issued the present certificate without recording it.
+    history::record(dir, &path)?;
     let key = match renewal.new_key {
         true => KeyPair::generate()?,
         false => KeyPair::from_pem(&read(&key_path)?)?,
@@ -154,6 +157,7 @@ fn renew(
         replace(&key_path, &pair.key_pem, 0o600)?;
     }
     replace(&path, &pair.cert_pem, 0o644)?;
+    history::record(dir, &path)?;
     Ok(path)
 }
 
@@ -178,7 +182,8 @@ pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiErro
     Ok(path)
 }
 
-/// Lets an authority go that was replaced: its certificates are good no more.
+/// Lets an authority go that was replaced: its certificates are good no more. The new CA signs the
+/// revocation list again, if there is one, so that nodes and clients can still verify it.
 ///
 /// # Errors
 /// `File` names a certificate of it that was not renewed; nothing is changed then.
@@ -188,6 +193,7 @@ pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError
         return Err(PkiError::File { path: left.path, cause });
     }
     let (path, former) = (of.file(dir, "pem"), of.file(dir, "former.key"));
+    revoke::sign_again(dir, of)?;
     let text = read(&path)?;
     const END: &str = "-----END CERTIFICATE-----";
     let first = text.find(END).map_or(text.as_str(), |end| &text[..end + END.len()]);

@@ -1,28 +1,29 @@
-//! Lists of revoked certificates, each beside its authority's file.
+//! Revocation lists of the development CAs. Each list is stored next to its CA file.
 
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use rcgen::{RevokedCertParams, SerialNumber};
-use rustls::pki_types::CertificateRevocationListDer;
+use registry_core::revocation::RevocationList;
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use time::OffsetDateTime;
 use x509_parser::prelude::{CertificateRevocationList, FromDer as _, X509Certificate};
 
-use super::renew::{AuthorityOf, certificate, read, replace};
-use super::{PkiError, checked};
+use super::renew::{AuthorityOf, read, replace};
+use super::{PkiError, checked, history};
 
-/// Revokes the certificate of `<role>-<name>`, and every other one with its key; answers the file
-/// that all nodes must get.
+/// Revokes every certificate that `<role>-<name>` has had, and any later certificate for one of
+/// their keys. Returns the list file that the nodes need.
 ///
 /// # Errors
-/// `File` if the user has none, or `dir` holds no authority.
+/// `File` if the user never had a certificate, or `dir` has no CA.
 pub fn revoke_user(dir: &Path, role: &str, name: &str) -> Result<PathBuf, PkiError> {
     let user = format!("{}-{}.pem", checked(role)?, checked(name)?);
     revoke(dir, AuthorityOf::Client, &dir.join("users").join(user))
 }
 
-/// The same for both certificates of a node.
+/// Revokes every certificate that a node has had, on both ports. Returns both list files.
 ///
 /// # Errors
 /// As [`revoke_user`].
@@ -32,32 +33,78 @@ pub fn revoke_node(dir: &Path, name: &str) -> Result<Vec<PathBuf>, PkiError> {
     [AuthorityOf::Client, AuthorityOf::Peer].into_iter().map(of).collect()
 }
 
+/// Signs the list with the CA's present key, if anything was ever revoked.
+pub(super) fn sign_again(dir: &Path, of: AuthorityOf) -> Result<(), PkiError> {
+    let list = of.file(dir, "crl");
+    if list.exists() || history::file_of(dir, &list).exists() {
+        extend_list(dir, of, Vec::new())?;
+    }
+    Ok(())
+}
+
 fn unreadable(path: &Path) -> PkiError {
     PkiError::File { path: path.to_owned(), cause: io::Error::other("it is damaged") }
 }
 
-/// A serial number follows from the key here, so a renewal with the same key stays revoked.
+/// A serial number is derived from the key here, so a renewal with the same key stays revoked.
 fn revoke(dir: &Path, of: AuthorityOf, path: &Path) -> Result<PathBuf, PkiError> {
-    let (der, list) = (certificate(path)?, of.file(dir, "crl"));
-    let (_, leaf) = X509Certificate::from_der(&der).map_err(|_| unreadable(path))?;
-    let mut revoked = if list.exists() { listed(&list)? } else { Vec::new() };
-    let new = entry(leaf.raw_serial(), OffsetDateTime::now_utc());
-    if revoked.iter().all(|known| known.serial_number != new.serial_number) {
-        revoked.push(new);
+    let history = history::file_of(dir, path);
+    // A holder whose file was deleted can still be revoked from its history.
+    if path.exists() || !history.exists() {
+        history::record(dir, path)?;
     }
-    replace(&list, &of.load(dir)?.list_of(revoked)?, 0o644)?;
-    Ok(list)
+    let text = read(&history)?.replace('\u{feff}', "");
+    let mut entries = Vec::new();
+    for der in CertificateDer::pem_slice_iter(text.as_bytes()) {
+        let der = der.map_err(|_| unreadable(&history))?;
+        let (_, certificate) = X509Certificate::from_der(&der).map_err(|_| unreadable(&history))?;
+        // A holder's file may include its chain, and the CA must not be revoked with the holder.
+        if !certificate.is_ca() {
+            entries.push(entry(certificate.raw_serial(), OffsetDateTime::now_utc()));
+        }
+    }
+    if entries.is_empty() {
+        return Err(unreadable(&history));
+    }
+    extend_list(dir, of, entries)
+}
+
+/// Signs a list with all earlier entries and the new ones. The earlier entries also come from the
+/// history, so that the list does not start again after its file was lost or rolled back.
+fn extend_list(
+    dir: &Path,
+    of: AuthorityOf,
+    new: Vec<RevokedCertParams>,
+) -> Result<PathBuf, PkiError> {
+    let path = of.file(dir, "crl");
+    let history = history::file_of(dir, &path);
+    let (mut entries, mut of_other_issuers) = (Vec::new(), String::new());
+    for file in [&history, &path].into_iter().filter(|file| file.exists()) {
+        let bytes = fs::read(file).map_err(|cause| PkiError::File { path: file.clone(), cause })?;
+        for list in RevocationList::parse_file(&bytes).map_err(|_| unreadable(file))? {
+            let (_, parsed) =
+                CertificateRevocationList::from_der(list.der()).map_err(|_| unreadable(file))?;
+            if parsed.issuer().iter_common_name().any(|name| name.as_str() == Ok(of.name())) {
+                let listed = parsed.iter_revoked_certificates();
+                entries.extend(
+                    listed.map(|it| entry(it.raw_serial(), it.revocation_date.to_datetime())),
+                );
+            } else {
+                of_other_issuers.push_str(&list.to_pem());
+            }
+        }
+    }
+    entries.extend(new);
+    // The sort is stable, so a certificate keeps its first revocation time.
+    entries.sort_by_key(|it| it.serial_number.to_bytes());
+    entries.dedup_by(|later, first| later.serial_number == first.serial_number);
+    let signed = of.load(dir)?.list_of(entries)?;
+    history::write(&history, &signed)?;
+    replace(&path, &(signed + &of_other_issuers), 0o644)?;
+    Ok(path)
 }
 
 fn entry(serial: &[u8], revocation_time: OffsetDateTime) -> RevokedCertParams {
     let serial_number = SerialNumber::from_slice(serial);
     RevokedCertParams { serial_number, revocation_time, reason_code: None, invalidity_date: None }
-}
-
-fn listed(path: &Path) -> Result<Vec<RevokedCertParams>, PkiError> {
-    let der = CertificateRevocationListDer::from_pem_slice(read(path)?.as_bytes());
-    let der = der.map_err(|_| unreadable(path))?;
-    let (_, list) = CertificateRevocationList::from_der(&der).map_err(|_| unreadable(path))?;
-    let all = list.iter_revoked_certificates();
-    Ok(all.map(|it| entry(it.raw_serial(), it.revocation_date.to_datetime())).collect())
 }

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
+use registry_core::revocation::{RevocationList, Revoked};
 use rustls::RootCertStore;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
@@ -201,4 +202,66 @@ fn keys_are_readable_by_their_owner_only() {
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600, "{key}");
         PrivateKeyDer::from_pem_file(&path).unwrap();
     }
+}
+
+fn lists_in(path: &Path) -> Vec<Arc<RevocationList>> {
+    RevocationList::parse_file(&fs::read(path).unwrap()).unwrap()
+}
+
+fn is_revoked(list: &Path, certificate: &CertificateDer<'static>) -> bool {
+    Revoked::new(lists_in(list), &[]).has([certificate])
+}
+
+#[test]
+fn a_revocation_covers_every_earlier_certificate_of_the_holder() {
+    let dir = tempfile::tempdir().unwrap();
+    let (dir, new_key) = (dir.path(), Renewal { new_key: true, ..Renewal::default() });
+    init(dir, &small_layout()).unwrap();
+    // A folder made by an older release has no history.
+    fs::remove_dir_all(dir.join("issued")).unwrap();
+    let files = ["users/exchange-sh.pem", "nodes/sh-1/client.pem", "nodes/sh-1/peer.pem"];
+    let present = || files.map(|file| certificate(&dir.join(file)));
+    let mut generations = vec![present()];
+    for _ in 0..2 {
+        renew_user(dir, Role::Exchange, "sh", new_key).unwrap();
+        renew_node(dir, "sh-1", new_key).unwrap();
+        generations.push(present());
+    }
+    fs::remove_file(dir.join(files[0])).unwrap();
+    let clients = revoke_user(dir, "exchange", "sh").unwrap();
+    let peers = revoke_node(dir, "sh-1").unwrap().remove(1);
+    for [user, on_client_port, on_peer_port] in &generations {
+        assert!(is_revoked(&clients, user) && is_revoked(&clients, on_client_port));
+        assert!(is_revoked(&peers, on_peer_port));
+    }
+    assert!(!is_revoked(&clients, &certificate(&dir.join("users/registry-officer-1.pem"))));
+    assert!(revoke_user(dir, "exchange", "nobody").is_err());
+}
+
+#[test]
+fn the_list_continues_after_its_file_was_replaced_by_the_list_of_another_ca() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    init(dir, &small_layout()).unwrap();
+    let list = revoke_node(dir, "sh-1").unwrap().remove(0);
+    let first = lists_in(&list).remove(0);
+    fs::copy(dir.join("peer-ca.crl"), &list).unwrap();
+    revoke_user(dir, "exchange", "sh").unwrap();
+    assert!(lists_in(&list)[0].supersedes(&first));
+    for file in ["nodes/sh-1/client.pem", "nodes/sh-1/peer.pem", "users/exchange-sh.pem"] {
+        assert!(is_revoked(&list, &certificate(&dir.join(file))), "{file}");
+    }
+}
+
+#[test]
+fn the_list_can_still_be_verified_after_its_ca_is_forgotten() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    init(dir, &small_layout()).unwrap();
+    let list = revoke_node(dir, "sh-1").unwrap().remove(1);
+    let ca = replace_authority(dir, AuthorityOf::Peer).unwrap();
+    renew_node(dir, "sh-1", Renewal::default()).unwrap();
+    forget_authority(dir, AuthorityOf::Peer).unwrap();
+    assert!(lists_in(&list)[0].signer(&[certificate(&ca)]).is_some());
+    assert!(is_revoked(&list, &certificate(&dir.join("nodes/sh-1/peer.pem"))), "the same key");
 }

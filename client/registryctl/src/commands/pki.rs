@@ -30,10 +30,10 @@ pub(crate) enum PkiCommand {
     ReplaceAuthority(OfAuthority),
     /// Stop trusting the former authority.
     ForgetAuthority(OfAuthority),
-    /// Revoke a user's or node's certificates, and all others with their keys.
+    /// Revoke every certificate of a user or node, including those from before a renewal.
     ///
-    /// Give every node the file that is named, beside its authority's: within seconds it refuses
-    /// them, and ends their connections. Then renew with --new-key.
+    /// Copy the files that are named to every node, next to the CA files. Within seconds a node
+    /// refuses the certificates and ends their connections. Then renew with --new-key.
     Revoke(Holder),
     /// Give the nodes the keys for checkpoints that they lack, or new ones.
     SigningKeys(SigningKeys),

@@ -1,0 +1,34 @@
+//! The folder `issued`, which records every certificate of each holder. A renewal overwrites the
+//! holder's file, but the earlier certificate stays valid, so a revocation must still find it.
+//!
+//! `issued/users/bank-102.pem` has all certificates that `users/bank-102.pem` ever had.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::PkiError;
+use super::renew::{read, replace};
+
+/// The history file of the file `path` in the PKI folder `dir`.
+pub(super) fn file_of(dir: &Path, path: &Path) -> PathBuf {
+    dir.join("issued").join(path.strip_prefix(dir).unwrap_or(path))
+}
+
+/// Adds the present content of a certificate file to its history.
+pub(super) fn record(dir: &Path, path: &Path) -> Result<(), PkiError> {
+    let (history, certificate) = (file_of(dir, path), read(path)?);
+    let earlier = if history.exists() { read(&history)? } else { String::new() };
+    if earlier.contains(&certificate) {
+        return Ok(());
+    }
+    write(&history, &format!("{earlier}\n{certificate}"))
+}
+
+/// Replaces a history file.
+pub(super) fn write(history: &Path, text: &str) -> Result<(), PkiError> {
+    if let Some(folder) = history.parent() {
+        fs::create_dir_all(folder)
+            .map_err(|cause| PkiError::File { path: folder.to_owned(), cause })?;
+    }
+    replace(history, text, 0o644)
+}
