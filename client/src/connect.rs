@@ -226,10 +226,14 @@ impl Connector {
     /// connections are made with it, and what is under way ends over the old ones. All
     /// clones of the connector follow.
     ///
+    /// The [revocation lists](Identity::checking_revocation) of the previous identity stay in
+    /// force until later editions replace them.
+    ///
     /// # Errors
     /// `Setup` for a certificate, key or authority that cannot be used; the old ones stay.
     pub fn renew(&self, identity: &Identity) -> Result<(), ClientError> {
-        let renewed = Arc::new(Credentials::new(identity, &self.shared.server_name)?);
+        let identity = identity.clone().with_revocation_lists(&self.credentials().revocation_lists);
+        let renewed = Arc::new(Credentials::new(&identity, &self.shared.server_name)?);
         let credentials = &self.shared.credentials;
         *credentials.write().unwrap_or_else(PoisonError::into_inner) = renewed;
         let mut nodes = self.shared.nodes.write().unwrap_or_else(PoisonError::into_inner);

@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use registry_core::revocation::{RevocationList, Revoked, UnlessRevoked};
 use registry_proof::SecretKey;
+use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
@@ -21,6 +23,8 @@ pub struct Identity {
     /// Which files they are of, for errors.
     pub(crate) files: String,
     pub(crate) signing_key: Option<SecretKey>,
+    /// Empty unless the caller checks the revocation of nodes.
+    revocation_lists: Vec<Arc<RevocationList>>,
 }
 
 impl Identity {
@@ -32,6 +36,7 @@ impl Identity {
     pub fn from_files(ca: &Path, cert: &Path, key: &Path) -> Result<Self, ClientError> {
         let identity = Self {
             signing_key: None,
+            revocation_lists: Vec::new(),
             ca_pem: read_pem(ca, "CERTIFICATE")?,
             cert_pem: read_pem(cert, "CERTIFICATE")?,
             key_pem: read_pem(key, "PRIVATE KEY")?,
@@ -61,6 +66,46 @@ impl Identity {
     pub fn has_same_tls_files(&self, other: &Self) -> bool {
         (&self.ca_pem, &self.cert_pem, &self.key_pem)
             == (&other.ca_pem, &other.cert_pem, &other.key_pem)
+            && (self.revocation_lists.iter().map(|list| list.id()))
+                .eq(other.revocation_lists.iter().map(|list| list.id()))
+    }
+
+    /// Makes this caller refuse a node whose certificate, or whose issuing CA, is revoked by a
+    /// list in the file `crl` (PEM or DER). Calls go to the remaining nodes.
+    ///
+    /// The file is read once. A long-running program reads it again, and passes the new identity
+    /// to [`Connector::renew`](crate::Connector::renew).
+    ///
+    /// # Errors
+    /// `Setup` if the file is missing or damaged, or if it has a list that no CA in this identity's
+    /// CA file signed.
+    pub fn checking_revocation(self, crl: &Path) -> Result<Self, ClientError> {
+        let unusable = |why: &dyn std::fmt::Display| {
+            ClientError::Setup(format!("{} cannot be used: {why}", crl.display()))
+        };
+        let bytes = std::fs::read(crl).map_err(|error| unusable(&error))?;
+        let lists = RevocationList::parse_file(&bytes).map_err(|error| unusable(&error))?;
+        let authorities: Vec<_> =
+            CertificateDer::pem_slice_iter(self.ca_pem.as_bytes()).flatten().collect();
+        if let Some(list) = lists.iter().find(|list| list.signer(&authorities).is_none()) {
+            let issuer = list.issuer_name();
+            return Err(unusable(&format!(
+                "no CA in the client CA file signed the revocation list of \"{issuer}\""
+            )));
+        }
+        Ok(self.with_revocation_lists(&lists))
+    }
+
+    /// Adds lists. A list is dropped only when a later edition replaces it.
+    pub(crate) fn with_revocation_lists(mut self, lists: &[Arc<RevocationList>]) -> Self {
+        let own = &mut self.revocation_lists;
+        for list in lists {
+            if !own.iter().any(|it| it.id() == list.id() || it.supersedes(list)) {
+                own.retain(|it| !list.supersedes(it));
+                own.push(Arc::clone(list));
+            }
+        }
+        self
     }
 
     /// How connections are made with it.
@@ -72,17 +117,21 @@ impl Identity {
             let read = CertificateDer::pem_slice_iter(pem.as_bytes());
             read.collect::<Result<Vec<_>, _>>().map_err(|error| unusable(&error))
         };
-        let mut roots = RootCertStore::empty();
-        if roots.add_parsable_certificates(chain(&self.ca_pem)?).0 == 0 {
+        let (mut roots, authorities) = (RootCertStore::empty(), chain(&self.ca_pem)?);
+        let revoked = Arc::new(Revoked::new(self.revocation_lists.clone(), &authorities));
+        if roots.add_parsable_certificates(authorities).0 == 0 {
             return Err(unusable(&"the authority's file has no certificate of one"));
         }
         let key = PrivateKeyDer::from_pem_slice(self.key_pem.as_bytes());
         let key = key.map_err(|error| unusable(&error))?;
         let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let usual = WebPkiServerVerifier::builder_with_provider(roots.into(), provider.clone());
+        let usual = usual.build().map_err(|error| unusable(&error))?;
         let mut config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(|error| unusable(&error))?
-            .with_root_certificates(roots)
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(UnlessRevoked { usual, revoked }))
             .with_client_auth_cert(chain(&self.cert_pem)?, key)
             .map_err(|error| unusable(&error))?;
         config.alpn_protocols.push(HTTP_2.to_vec());
@@ -93,7 +142,7 @@ impl Identity {
     #[cfg(test)]
     pub(crate) fn none() -> Self {
         let [ca_pem, cert_pem, key_pem, files] = std::array::from_fn(|_| String::new());
-        Self { ca_pem, cert_pem, key_pem, files, signing_key: None }
+        Self { ca_pem, cert_pem, key_pem, files, signing_key: None, revocation_lists: Vec::new() }
     }
 
     /// Reads a user of a folder made by `registryctl pki init`, e.g. `exchange-sh`.
@@ -131,6 +180,7 @@ pub(crate) struct Credentials {
     /// Whose the certificate is, where it says so.
     pub(crate) holder: Option<Holder>,
     pub(crate) signing_key: Option<SecretKey>,
+    pub(crate) revocation_lists: Vec<Arc<RevocationList>>,
 }
 
 impl Credentials {
@@ -139,12 +189,19 @@ impl Credentials {
             .map_err(|_| ClientError::Setup(format!("server name {server_name:?}: no DNS name")))?;
         let tls = Some((identity.client_config()?, name));
         let (files, signing_key) = (identity.files.clone(), identity.signing_key.clone());
-        Ok(Self { tls, files, holder: identity.holder().ok(), signing_key })
+        let revocation_lists = identity.revocation_lists.clone();
+        Ok(Self { tls, files, holder: identity.holder().ok(), signing_key, revocation_lists })
     }
 
     #[cfg(test)]
     pub(crate) fn none() -> Self {
-        Self { tls: None, files: String::new(), holder: None, signing_key: None }
+        Self {
+            tls: None,
+            files: String::new(),
+            holder: None,
+            signing_key: None,
+            revocation_lists: Vec::new(),
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::error::Error as StdError;
 
-use rustls::{AlertDescription, Error as TlsError};
+use rustls::{AlertDescription, CertificateError, Error as TlsError};
 use time::OffsetDateTime;
 use time::macros::format_description;
 use tonic::Status;
@@ -79,6 +79,11 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
         let told = "a node's certificate has ended: its operators renew it \
                     (`registryctl runbook certificates`)";
         return Some(told.to_owned());
+    }
+    if told.contains(&TlsError::from(CertificateError::Revoked).to_string()) {
+        let advice = "a node's certificate is revoked: do not use that node, and tell the \
+                      registry's operators";
+        return Some(advice.to_owned());
     }
     None
 }

@@ -151,3 +151,46 @@ async fn bad_settings_are_told_at_once() {
         assert!(matches!(outcome, Err(ClientError::Setup(_))), "{endpoints:?}");
     }
 }
+
+#[tokio::test]
+async fn a_revoked_node_is_refused_by_a_client_with_the_list_even_after_a_renewal() {
+    let dir = tempfile::tempdir().expect("a folder");
+    make_pki(dir.path());
+    let revoked = start_node(dir.path()).await;
+    let list = pki::revoke_node(dir.path(), "sh-1").expect("revoked").remove(0);
+    let plain = Identity::from_pki(dir.path(), "registry-officer-1").expect("made by init");
+    let checking = plain.clone().checking_revocation(&list).expect("the client CA's list");
+
+    let registry = client(&revoked, checking.clone());
+    assert!(refused(&registry).await.contains("a node's certificate is revoked"));
+    registry.connector().renew(&plain).expect("usable");
+    assert!(refused(&registry).await.contains("a node's certificate is revoked"));
+    assert!(revoked.asked().is_empty());
+
+    let new_key = Renewal { new_key: true, ..Renewal::default() };
+    pki::renew_node(dir.path(), "sh-1", new_key).expect("renewed");
+    let valid = start_node(dir.path()).await;
+    let cluster = Cluster::new([revoked.address.clone(), valid.address.clone()], checking);
+    let registry = RegistryClient::new(cluster.connector().expect("well-formed"));
+    registry.open_account(OpenAccountRequest::default()).await.expect("the valid node responds");
+    assert!(revoked.asked().is_empty());
+
+    let unchecked = client(&revoked, plain).open_account(OpenAccountRequest::default()).await;
+    unchecked.expect("the check is opt-in");
+}
+
+#[test]
+fn a_missing_damaged_or_foreign_revocation_list_is_an_error() {
+    let dir = tempfile::tempdir().expect("a folder");
+    make_pki(dir.path());
+    pki::revoke_node(dir.path(), "sh-1").expect("revoked");
+    for (file, why) in [
+        ("none.crl", "none.crl cannot be used"),
+        ("client-ca.pem", "not a complete revocation list"),
+        ("peer-ca.crl", "no CA in the client CA file signed"),
+    ] {
+        let identity = Identity::from_pki(dir.path(), "registry-officer-1").expect("made by init");
+        let error = identity.checking_revocation(&dir.path().join(file)).expect_err(file);
+        assert!(error.to_string().contains(why), "{error}");
+    }
+}
