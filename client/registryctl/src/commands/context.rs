@@ -97,7 +97,10 @@ impl ContextCommand {
 impl Add {
     fn run(&self, global: &Global) -> Result<Page> {
         let (settings, caller) = self.settings(global)?;
-        let identity = caller.identity()?;
+        let mut identity = caller.identity()?;
+        if let Some(crl) = &settings.crl {
+            identity = identity.checking_revocation(crl)?;
+        }
         let whose = whoami::whose(&identity)?;
         // Nothing is asked, but addresses and certificates are looked at as for a call.
         let mut cluster = Cluster::new(settings.endpoints.iter().cloned(), identity);
@@ -148,8 +151,10 @@ impl Add {
             ));
         }
         let cluster_id = connection.cluster_id()?.filter(|(source, _)| is_said(source));
+        let crl = connection.crl()?.filter(|(source, _)| is_said(source));
         let mut settings = Settings {
             endpoints,
+            crl: crl.map(|(_, crl)| whole(&crl)).transpose()?,
             cluster_id: cluster_id.map(|(_, id)| id),
             language: self.language,
             published_days: self.published_days.as_deref().map(whole).transpose()?,
@@ -186,6 +191,7 @@ fn write(document: &mut DocumentMut, name: &str, settings: &Settings) -> Result<
         ("ca", &settings.ca),
         ("cert", &settings.cert),
         ("key", &settings.key),
+        ("crl", &settings.crl),
         ("published_days", &settings.published_days),
     ];
     for (key, path) in files {
@@ -282,6 +288,7 @@ fn record(name: &str, of: &Settings, contexts: &Contexts) -> Record {
         .with_detail("ca", path(&of.ca))
         .with_detail("cert", path(&of.cert))
         .with_detail("key", path(&of.key))
+        .with_detail("crl", path(&of.crl))
 }
 
 fn file(contexts: &Contexts) -> Record {

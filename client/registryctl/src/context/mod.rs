@@ -128,7 +128,15 @@ impl Global {
     /// The caller's own identity.
     pub(crate) fn own_identity(&self) -> Result<Identity> {
         let (_, caller) = self.connection.caller()?;
-        caller.identity()
+        self.checking_revocation(caller.identity()?)
+    }
+
+    /// Applies `--crl` to an identity.
+    fn checking_revocation(&self, identity: Identity) -> Result<Identity> {
+        Ok(match self.connection.crl()? {
+            Some((_, crl)) => identity.checking_revocation(&crl)?,
+            None => identity,
+        })
     }
 
     /// Whose the caller's certificate is; one without a role is the node's to refuse.
@@ -138,7 +146,7 @@ impl Global {
 
     /// The identity DIR/USER, or USER alone in the folder of the context's identity.
     pub(crate) fn identity_of(&self, identity: &Path) -> Result<Identity> {
-        Caller::User(self.connection.in_folder(identity)?).identity()
+        self.checking_revocation(Caller::User(self.connection.in_folder(identity)?).identity()?)
     }
 
     /// A node that is of another cluster than the one that is meant does not know who meant

@@ -35,6 +35,9 @@ pub(crate) struct Settings {
     /// PEM file of the caller's key.
     #[arg(long, global = true, env = "REGISTRY_KEY")]
     pub(crate) key: Option<PathBuf>,
+    /// Revocation list of the client CA, in PEM or DER. Nodes that it revokes are refused.
+    #[arg(long, global = true, env = "REGISTRY_CRL", value_name = "FILE")]
+    pub(crate) crl: Option<PathBuf>,
     /// The cluster that is meant: nodes of another one, such as a restored registry,
     /// refuse the call.
     #[arg(long, global = true, env = "REGISTRY_CLUSTER_ID", value_name = "ID")]
@@ -56,6 +59,7 @@ impl Settings {
             ca: self.ca.filter(|_| kept("ca")),
             cert: self.cert.filter(|_| kept("cert")),
             key: self.key.filter(|_| kept("key")),
+            crl: self.crl.filter(|_| kept("crl")),
             cluster_id: self.cluster_id.filter(|_| kept("cluster_id")),
             ..self
         }
@@ -74,6 +78,7 @@ impl Settings {
             ca: self.ca.map(whole),
             cert: self.cert.map(whole),
             key: self.key.map(whole),
+            crl: self.crl.map(whole),
             published_days: self.published_days.map(whole),
             ..self
         }

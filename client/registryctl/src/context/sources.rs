@@ -140,6 +140,15 @@ impl Connection {
         }
     }
 
+    /// The revocation list against which nodes are checked, if any source names one.
+    pub(crate) fn crl(&self) -> Result<Option<(Source, PathBuf)>> {
+        match self.first(|settings| settings.crl.clone()) {
+            // As for the cluster id, a command that needs nothing else from a broken file runs.
+            Err(_) if self.context.is_none() => Ok(None),
+            found => found,
+        }
+    }
+
     /// Who calls.
     pub(crate) fn caller(&self) -> Result<(Source, Caller)> {
         let found = self.first(|settings| settings.names_caller().then(|| settings.clone()))?;
@@ -227,6 +236,7 @@ impl Connection {
             (of.identity.is_some(), "REGISTRY_IDENTITY"),
             (of.cert.is_some(), "REGISTRY_CERT"),
             (of.key.is_some(), "REGISTRY_KEY"),
+            (of.crl.is_some(), "REGISTRY_CRL"),
             (of.cluster_id.is_some(), "REGISTRY_CLUSTER_ID"),
         ];
         set.into_iter().filter_map(|(is_set, name)| is_set.then_some(name)).collect()
