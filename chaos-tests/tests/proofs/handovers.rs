@@ -22,15 +22,28 @@ async fn become_unable(scene: &Scene, nodes: usize) -> anyhow::Result<Vec<String
     scene.cluster.with_logs(found.await)
 }
 
+/// Waits until this number of nodes warn that their list of accepted policies is missing.
+async fn become_warned(scene: &Scene, nodes: usize) -> anyhow::Result<()> {
+    let found = eventually("ACCEPTED_POLICIES_MISSING to come or go", DEADLINE, || async {
+        let alarms = scene.cluster.statuses(0).await?.into_iter().flat_map(|node| node.alarm_list);
+        let warnings = alarms.filter(|it| it.code == "ACCEPTED_POLICIES_MISSING");
+        Ok((warnings.count() == nodes).then_some(()))
+    });
+    scene.cluster.with_logs(found.await)
+}
+
 /// Two officers stand in for a leader that writes in their names.
 #[tokio::test(flavor = "multi_thread")]
 async fn no_key_vouches_for_a_policy_that_its_operator_has_not_accepted() -> anyhow::Result<()> {
     let scene = Scene::start("proofs-accepted").await?;
     let accept =
         |text: &str| fs::write(scene.cluster.plan().pki_dir().join("accepted-policies.txt"), text);
+    become_warned(&scene, 0).await?;
     scene.set_policy("first.txt").await?;
+    become_warned(&scene, 6).await?;
     let first = hex(&Sha256::digest(scene.read("first.txt")?));
     accept(&first)?;
+    become_warned(&scene, 0).await?;
     let weak = scene.read("first.txt")?.replace("quorum registry", "quorum sh-1");
     fs::write(scene.path("weak.txt"), &weak)?;
     scene.by_two("journal policy set weak.txt").await?;

@@ -34,6 +34,12 @@ impl AcceptedPolicies {
         }
     }
 
+    /// The path of the file, if the file does not exist.
+    pub(crate) fn missing_file(tls: &TlsConfig) -> Option<PathBuf> {
+        let path = tls.peer_ca.with_file_name(FILE);
+        matches!(path.try_exists(), Ok(false)).then_some(path)
+    }
+
     /// # Errors
     /// Names the policy, if the file lacks it.
     pub(crate) fn check(&self, policy: &str) -> Result<(), String> {

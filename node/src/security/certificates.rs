@@ -3,14 +3,18 @@
 //! ones; open ones go on, unless their other end is revoked. Files that do not fit, such as a
 //! certificate beside the key of the one before, are not taken: the node goes on with what it has,
 //! and says so.
+//!
+//! Revocation lists are loaded separately from these files (see `revocation`), so a half-finished
+//! renewal never delays a revocation, and a damaged list never delays a renewal.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use registry_core::dial::HTTP_2;
+use registry_core::revocation::{Revoked, UnlessRevoked};
 use registry_proto::registry::{CertificateAuthority, ServedCertificate};
 use rustls::client::{ClientConfig, WebPkiServerVerifier};
 use rustls::crypto::ring::{default_provider, sign::any_supported_type};
@@ -24,7 +28,9 @@ use x509_parser::prelude::{FromDer as _, Validity, X509Certificate};
 
 use super::open::{Endable, OpenConnections};
 use super::policy::Port;
-use super::revoked::{self, Revoked, UnlessRevoked};
+use super::revocation::{
+    AcceptedLists, ListStore, OfferedLists, list_file, read_optional, read_stored,
+};
 use super::tls::{
     TlsError, certificate_pem, certificates, check_name, check_own_certificates,
     check_peer_certificate, key_pem, not_pem, peer_name,
@@ -34,6 +40,8 @@ use crate::env::{Hangups, blocking, now_ms};
 
 /// How often the files are looked at.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
+/// How often the revocation list files are read.
+const LIST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// A certificate in use that ends sooner is an alarm: 30 days.
 const CERTIFICATE_LEFT_S: i64 = 30 * DAY_S;
 /// The same for an authority, whose successor must reach everybody first: 90 days.
@@ -49,6 +57,18 @@ pub(crate) enum Concern {
     Ends,
     /// What is in the files is not used.
     NotTaken,
+    /// A revocation list is in force, but its file was lost or it could not be stored.
+    ListAtRisk,
+}
+
+/// A peer's revocation list that no CA of this node signed.
+#[derive(Clone, Debug)]
+pub(crate) struct UnverifiedList {
+    pub(crate) issuer: String,
+    /// This node's CA file for the port of the list.
+    pub(crate) authority_file: PathBuf,
+    /// This node's list file for that port.
+    pub(crate) list_file: PathBuf,
 }
 
 /// What a node proves itself with on both ports, and whom it takes there.
@@ -67,6 +87,10 @@ struct OfPort {
     node_id: u64,
     tls: TlsConfig,
     state: RwLock<State>,
+    /// Locked before `state`. Every change of `state.in_use` holds this lock.
+    lists: Mutex<AcceptedLists>,
+    /// Unset until the storage is open, and always in a served copy.
+    store: OnceLock<ListStore>,
     open: OpenConnections,
 }
 
@@ -94,7 +118,6 @@ pub(crate) struct InUse {
 
 /// What the files of a port hold.
 struct Pems {
-    revoked: Option<Vec<u8>>,
     authorities: Vec<u8>,
     chain: Vec<u8>,
     key: Vec<u8>,
@@ -104,23 +127,25 @@ impl Certificates {
     /// Of a member of the cluster.
     ///
     /// # Errors
-    /// When a file cannot be read, is another one, or names somebody else.
+    /// If a file is unreadable, has the wrong content, or names another node. An unusable
+    /// revocation list file is an error only if the data folder has no stored list, and vice versa.
     pub(crate) fn load(config: &Config) -> Result<Self, TlsError> {
         check_own_certificates(config)?;
-        Self::of_ports(config, &[Port::Client, Port::Peer])
+        Self::of_ports(config, &[Port::Client, Port::Peer], &config.node.data_dir)
     }
 
     /// Of a copy that is served to be read: it talks to no other node, and may stand for
-    /// one whose certificate it does not have.
+    /// one whose certificate it does not have. It enforces the revocation lists that are stored in
+    /// the served `folder`, and never writes there.
     ///
     /// # Errors
     /// As [`Certificates::load`].
-    pub(crate) fn load_for_copy(config: &Config) -> Result<Self, TlsError> {
-        Self::of_ports(config, &[Port::Client])
+    pub(crate) fn load_for_copy(config: &Config, folder: &Path) -> Result<Self, TlsError> {
+        Self::of_ports(config, &[Port::Client], folder)
     }
 
-    fn of_ports(config: &Config, ports: &[Port]) -> Result<Self, TlsError> {
-        let open = |port: &Port| OfPort::open(*port, config);
+    fn of_ports(config: &Config, ports: &[Port], data_dir: &Path) -> Result<Self, TlsError> {
+        let open = |port: &Port| OfPort::open(*port, config, data_dir);
         let ports = ports.iter().map(open).collect::<Result<_, _>>()?;
         Ok(Self { ports, condition: OnceLock::new() })
     }
@@ -142,7 +167,20 @@ impl Certificates {
 
     /// Looks at the files every few seconds, and at once when the process is told to
     /// (SIGHUP); never ends.
-    pub(crate) async fn follow_files(self: Arc<Self>, mut hangups: Hangups) {
+    pub(crate) async fn follow_files(self: Arc<Self>, hangups: Hangups) {
+        futures::future::join(self.clone().follow_certificates(hangups), self.follow_lists()).await;
+    }
+
+    async fn follow_lists(self: Arc<Self>) {
+        loop {
+            tokio::time::sleep(LIST_CHECK_INTERVAL).await;
+            let certificates = self.clone();
+            // The task fails only while the node stops.
+            let _ = blocking(move || certificates.check_list_files()).await;
+        }
+    }
+
+    async fn follow_certificates(self: Arc<Self>, mut hangups: Hangups) {
         let mut wait = LOOK_EVERY;
         loop {
             tokio::select! {
@@ -157,11 +195,62 @@ impl Certificates {
     }
 
     /// Takes what has changed and fits; whether files were just seen to change.
-    fn look(&self) -> bool {
+    pub(super) fn look(&self) -> bool {
         let condition = self.condition.get();
         let is_changing = self.ports.iter().fold(false, |is, of_port| of_port.look(condition) | is);
+        self.check_list_files();
         self.end_connections(now_ms() / 1_000);
         is_changing
+    }
+
+    /// Accepts newer revocation lists from the files.
+    fn check_list_files(&self) {
+        self.ports.iter().for_each(OfPort::check_list_file);
+        self.persist_lists();
+    }
+
+    /// Accepts the newer CA-signed lists of a peer. Returns a list that this node needs and cannot
+    /// verify, if there is one.
+    pub(crate) fn accept_lists(&self, offered: &OfferedLists) -> Option<UnverifiedList> {
+        let mut unverified = None;
+        for of_port in &self.ports {
+            let offered = offered.of(of_port.port);
+            if let Some(list) = of_port.change_lists(|lists| lists.accept_from_peer(offered)) {
+                let (authority, ..) = files(of_port.port, &of_port.tls);
+                unverified = Some(UnverifiedList {
+                    issuer: list.issuer_name().to_owned(),
+                    authority_file: authority.clone(),
+                    list_file: list_file(authority),
+                });
+            }
+        }
+        self.persist_lists();
+        unverified
+    }
+
+    /// The revocation lists that peers may fetch.
+    pub(crate) fn offered_lists(&self) -> OfferedLists {
+        let offered = |port| {
+            let of_port = self.ports.iter().find(|of| of.port == port);
+            of_port.map(|of| of.lists.lock().offered()).unwrap_or_default()
+        };
+        OfferedLists { client: offered(Port::Client), peer: offered(Port::Peer) }
+    }
+
+    /// Stores the accepted revocation lists in the data folder, now and after every change.
+    pub(crate) fn store_lists_in(&self, data_dir: &Path) {
+        for of_port in &self.ports {
+            of_port.store.get_or_init(|| ListStore::new(data_dir, of_port.port));
+        }
+        self.persist_lists();
+    }
+
+    fn persist_lists(&self) {
+        for of_port in &self.ports {
+            if let Some(store) = of_port.store.get() {
+                store.persist(&of_port.lists);
+            }
+        }
     }
 
     fn end_connections(&self, now_s: i64) {
@@ -192,11 +281,42 @@ impl Certificates {
 }
 
 impl OfPort {
-    fn open(port: Port, config: &Config) -> Result<Self, TlsError> {
+    fn open(port: Port, config: &Config, data_dir: &Path) -> Result<Self, TlsError> {
         let (tls, node_id) = (config.tls.clone(), config.node.id);
-        let in_use = Arc::new(InUse::of(port, &tls, &Pems::read(port, &tls)?, 0)?);
-        let state = RwLock::new(State { in_use, seen: None, not_taken: None });
-        Ok(Self { port, node_id, tls, state, open: OpenConnections::default() })
+        let in_use = InUse::of(port, &tls, &Pems::read(port, &tls)?)?;
+        let path = list_file(files(port, &tls).0);
+        let lists = AcceptedLists::load(path, &in_use.authorities, read_stored(data_dir, port))?;
+        let in_use = Arc::new(InUse { revoked: lists.revoked().clone(), ..in_use });
+        Ok(Self {
+            port,
+            node_id,
+            tls,
+            state: RwLock::new(State { in_use, seen: None, not_taken: None }),
+            lists: Mutex::new(lists),
+            store: OnceLock::new(),
+            open: OpenConnections::default(),
+        })
+    }
+
+    fn check_list_file(&self) {
+        let read = read_optional(&list_file(files(self.port, &self.tls).0));
+        // An unusable file is logged and raises an alarm.
+        let _ = self.change_lists(|lists| lists.accept_file(read));
+    }
+
+    /// Changes the accepted lists, enforces them, and ends the connections that they revoke.
+    fn change_lists<T>(&self, change: impl FnOnce(&mut AcceptedLists) -> T) -> T {
+        let mut lists = self.lists.lock();
+        let result = change(&mut lists);
+        let before = self.state.read().in_use.clone();
+        if before.revoked != *lists.revoked() {
+            let (number, revoked) = (before.number + 1, lists.revoked().clone());
+            self.state.write().in_use = Arc::new(InUse { number, revoked, ..(*before).clone() });
+            drop(lists);
+            tracing::info!(port = self.port.as_str(), "a new revocation list is in force");
+            self.end_connections(now_ms() / 1_000);
+        }
+        result
     }
 
     /// A node's streams outlive a certificate that has only expired: they carry the log.
@@ -222,20 +342,18 @@ impl OfPort {
             return true;
         }
         let renewed = found.and_then(|pems| self.check(&pems, &before, condition));
-        let with_list = renewed.is_err().then(|| self.with_new_list(&before)).flatten();
-        let mut state = self.state.write();
-        if let Some(with_list) = with_list {
-            tracing::info!(
-                port = self.port.as_str(),
-                "a new list of revoked certificates is in use"
-            );
-            state.in_use = Arc::new(with_list);
+        let mut lists = self.lists.lock();
+        if let Ok(renewed) = &renewed {
+            lists.trust(&renewed.authorities);
         }
+        let mut state = self.state.write();
         match renewed {
             Ok(renewed) => {
                 let (port, until) = (self.port.as_str(), renewed.validity.not_after);
                 tracing::info!(port, %until, "renewed certificates are in use");
-                (state.in_use, state.seen, state.not_taken) = (Arc::new(renewed), None, None);
+                let (number, revoked) = (state.in_use.number + 1, lists.revoked().clone());
+                state.in_use = Arc::new(InUse { number, revoked, ..renewed });
+                (state.seen, state.not_taken) = (None, None);
             }
             Err(why) => {
                 let why = Some(why.to_string());
@@ -249,19 +367,6 @@ impl OfPort {
         false
     }
 
-    /// A revocation does not wait for the other files to fit.
-    fn with_new_list(&self, before: &InUse) -> Option<InUse> {
-        let (authority, ..) = files(self.port, &self.tls);
-        let revoked = Revoked::of(authority, Some(&revoked::read(authority).ok()??)).ok()?;
-        (revoked != *before.revoked).then(|| InUse {
-            number: before.number + 1,
-            revoked: Arc::new(revoked),
-            // Of no files, so that those of before are taken again when they are put back.
-            files_sha256: [0; 32],
-            ..before.clone()
-        })
-    }
-
     /// What the files hold, if it is better than what is in use.
     fn check(
         &self,
@@ -269,7 +374,7 @@ impl OfPort {
         before: &InUse,
         condition: Option<&Condition>,
     ) -> Result<InUse, TlsError> {
-        let renewed = InUse::of(self.port, &self.tls, pems, before.number + 1)?;
+        let renewed = InUse::of(self.port, &self.tls, pems)?;
         let (_, path, _) = files(self.port, &self.tls);
         check_name(path, &renewed.key.cert, self.node_id)?;
         if self.port == Port::Peer {
@@ -289,8 +394,8 @@ impl OfPort {
 
     fn alarms(&self, now_s: i64) -> Vec<(Concern, String)> {
         const RUNBOOK: &str = "`registryctl runbook certificates`";
+        let mut alarms = self.list_alarms();
         let (state, port) = (self.state.read(), self.port.as_str());
-        let mut alarms = Vec::new();
         if let Some(why) = &state.not_taken {
             let text = format!(
                 "the certificates in the files of the {port} port are not taken, those before stay in use: {why} ({RUNBOOK})"
@@ -325,25 +430,42 @@ impl OfPort {
         alarms
     }
 
+    fn list_alarms(&self) -> Vec<(Concern, String)> {
+        let (lists, port) = (self.lists.lock(), self.port.as_str());
+        let mut alarms = Vec::new();
+        if let Some(why) = lists.file_fault() {
+            let text = format!(
+                "the revocation list file of the {port} port is ignored, and only the lists accepted earlier or fetched from peers are in force: {why}"
+            );
+            alarms.push((Concern::NotTaken, text));
+        }
+        if let Some(file) = lists.regressed_file().map(Path::display) {
+            let text = format!(
+                "the revocation list {file} is missing or has lost entries; this node still enforces them: put the CA's current list there"
+            );
+            alarms.push((Concern::ListAtRisk, text));
+        }
+        if let Some(why) = self.store.get().and_then(ListStore::fault) {
+            let text = format!(
+                "the revocation lists of the {port} port are in force but could not be stored, so a restart may lose them: {why}"
+            );
+            alarms.push((Concern::ListAtRisk, text));
+        }
+        alarms
+    }
+
     fn served(&self) -> ServedCertificate {
+        let list_fault = self.lists.lock().file_fault().map(str::to_owned);
         let state = self.state.read();
+        let not_taken = state.not_taken.clone().or(list_fault);
         let leaf = state.in_use.key.cert.first();
         ServedCertificate {
             port: self.port.as_str().to_owned(),
             expires_at_ms: state.in_use.end_s().saturating_mul(1_000),
             certificate_sha256: leaf.map(|leaf| sha256(leaf)).unwrap_or_default(),
-            files_differ: state.seen.is_some() || state.not_taken.is_some(),
-            not_taken_because: state.not_taken.clone().unwrap_or_default(),
+            files_differ: state.seen.is_some() || not_taken.is_some(),
+            not_taken_because: not_taken.unwrap_or_default(),
             authorities: state.in_use.authorities.iter().map(authority).collect(),
-        }
-    }
-}
-
-impl Port {
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::Client => "client",
-            Self::Peer => "peer",
         }
     }
 }
@@ -360,7 +482,6 @@ impl Pems {
     fn read(port: Port, tls: &TlsConfig) -> Result<Self, TlsError> {
         let (authorities, chain, key) = files(port, tls);
         Ok(Self {
-            revoked: revoked::read(authorities)?,
             key: key_pem(key)?,
             chain: certificate_pem(chain)?,
             authorities: certificate_pem(authorities)?,
@@ -369,7 +490,7 @@ impl Pems {
 
     fn sha256(&self) -> [u8; 32] {
         let mut hash = Sha256::new();
-        for file in [&self.authorities, &self.chain, &self.key].into_iter().chain(&self.revoked) {
+        for file in [&self.authorities, &self.chain, &self.key] {
             hash.update(file.len().to_be_bytes());
             hash.update(file);
         }
@@ -378,7 +499,8 @@ impl Pems {
 }
 
 impl InUse {
-    fn of(port: Port, tls: &TlsConfig, pems: &Pems, number: u64) -> Result<Self, TlsError> {
+    /// The caller sets `number` and `revoked`.
+    fn of(port: Port, tls: &TlsConfig, pems: &Pems) -> Result<Self, TlsError> {
         let (ca_path, path, key_path) = files(port, tls);
         let unusable = |path: &PathBuf, why: &dyn std::fmt::Display| TlsError::Unusable {
             path: path.clone(),
@@ -406,11 +528,11 @@ impl InUse {
         let (key, roots) = (Arc::new(key), Arc::new(roots));
         let server = server_config(key.clone(), roots.clone());
         Ok(Self {
-            number,
+            number: 0,
             server: Arc::new(server.map_err(|why| unusable(ca_path, &why))?),
             key,
             roots,
-            revoked: Arc::new(Revoked::of(ca_path, pems.revoked.as_deref())?),
+            revoked: Arc::default(),
             authorities,
             validity,
             files_sha256: pems.sha256(),

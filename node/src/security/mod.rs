@@ -8,15 +8,17 @@ mod handshakes;
 pub(crate) mod identity;
 mod open;
 pub(crate) mod policy;
-mod revoked;
+mod revocation;
 pub(crate) mod signed;
 pub(crate) mod signing_keys;
+#[cfg(test)]
+pub(crate) mod test_node;
 #[cfg(test)]
 pub(crate) mod test_pki;
 pub(crate) mod tls;
 
 pub(crate) use accept::secured;
-pub(crate) use certificates::{Certificates, Concern};
+pub(crate) use certificates::{Certificates, Concern, UnverifiedList};
 pub(crate) use identity::{AccessError, Caller, Party, Principal, Role, peer_node_id};
 pub(crate) use policy::{Port, Scope};
-pub(crate) use revoked::Revoked;
+pub(crate) use revocation::OfferedLists;

@@ -12,6 +12,16 @@ pub(crate) enum Port {
     Peer,
 }
 
+impl Port {
+    /// The port's name in messages and file names.
+    pub(super) fn as_str(self) -> &'static str {
+        match self {
+            Self::Client => "client",
+            Self::Peer => "peer",
+        }
+    }
+}
+
 /// How far a role's right to an RPC reaches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {

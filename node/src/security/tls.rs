@@ -29,6 +29,11 @@ pub(crate) enum TlsError {
     /// Certificate or key are of a kind that TLS does not take.
     #[error("{path} cannot be used: {why}")]
     Unusable { path: PathBuf, why: String },
+    /// The node's own copy of its revocation lists fails its checksum.
+    #[error(
+        "the stored revocation list {path} is corrupt: put the CA's current list next to the CA file, then start the node again"
+    )]
+    StoredListCorrupt { path: PathBuf },
     /// Only one of both was replaced, or the wrong one.
     #[error("{certificate} is not the certificate of the key {key}")]
     NotAPair {

@@ -21,6 +21,7 @@ use openraft::raft::{
 };
 use parking_lot::Mutex;
 use registry_core::dial::NodeConnector;
+use registry_core::revocation::Revoked;
 use registry_proto::peer;
 use registry_proto::peer::raft_service_client::RaftServiceClient;
 use tokio::time::Instant;
@@ -40,6 +41,7 @@ use crate::raft::peers::append_stream::{ending, until_let_go};
 use crate::raft::peers::commit_news::with_next_entries;
 use crate::raft::peers::incarnation;
 use crate::raft::peers::protocol;
+use crate::raft::peers::revocation::ListExchange;
 use crate::raft::progress::commits::stall_after;
 use crate::raft::progress::durability::Durability;
 use crate::raft::progress::slow_members::SlowMembers;
@@ -48,7 +50,7 @@ use crate::raft::reads::heartbeat_acks::UnderWay;
 use crate::raft::snapshots::pace::SnapshotPace;
 use crate::raft::snapshots::send;
 use crate::raft::snapshots::stuck::StuckSnapshots;
-use crate::security::{Certificates, Port, Revoked};
+use crate::security::{Certificates, Port};
 use crate::storage::SnapshotFolder;
 
 /// Entries of several MiB may be on their way to the other city at once.
@@ -132,6 +134,7 @@ pub(crate) struct Peers {
     #[cfg(feature = "planted")]
     pub(in crate::raft) config: Arc<Config>,
     certificates: Arc<Certificates>,
+    list_exchange: Arc<ListExchange>,
     headers: CallerHeaders,
     directory: Directory,
     freshness: Arc<Freshness>,
@@ -164,6 +167,7 @@ impl Peers {
             pace,
             #[cfg(feature = "planted")]
             config: config.clone(),
+            list_exchange: Arc::new(ListExchange::new(certificates.clone())),
             certificates,
             headers,
             directory,
@@ -175,6 +179,11 @@ impl Peers {
     /// Members that do not keep up, and what snapshots this node sent them.
     pub(in crate::raft) fn slow_members(&self) -> &SlowMembers {
         &self.slow
+    }
+
+    /// What this node knows about the revocation lists of the other members.
+    pub(in crate::raft) fn list_exchange(&self) -> &ListExchange {
+        &self.list_exchange
     }
 
     /// Says once that a node answers no more, and once that it does again.

@@ -410,6 +410,16 @@ impl RaftService for PeerService {
         Ok(self.answer(peer::IsMemberReply { is_member }))
     }
 
+    async fn get_revocation_lists(
+        &self,
+        request: Request<peer::RevocationListsRequest>,
+    ) -> Result<Response<peer::RevocationListsReply>, Status> {
+        // The lists are not secret. A new node needs them before it is admitted, and a node of an
+        // older epoch needs them for as long as it runs.
+        self.admit_of_cluster(&request)?;
+        Ok(self.answer(self.consensus.inner.peers.list_exchange().respond(request.get_ref())))
+    }
+
     async fn epoch_proof(
         &self,
         request: Request<peer::EpochProofRequest>,

@@ -1,6 +1,7 @@
 //! A node's signature of a checkpoint. It says: this is my own tree, and it goes on from all that
 //! I have signed of this origin. What it signs is on its disk before the signature leaves.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -170,6 +171,13 @@ impl Consensus {
     /// Why this node cannot sign, if it cannot.
     pub(crate) fn cannot_cosign(&self) -> Option<String> {
         self.inner.cosigner.unable.lock().as_ref().map(NotSigned::to_string)
+    }
+
+    /// The path of the list of accepted policies, if the ledger has a policy and the list does not
+    /// exist. A registry without a policy signs nothing, so it needs no list.
+    pub(crate) async fn missing_accepted_policies(&self) -> Option<PathBuf> {
+        let has_policy = self.ledger().read().await.ledger.signing_policies().next().is_some();
+        has_policy.then(|| AcceptedPolicies::missing_file(&self.inner.config.tls)).flatten()
     }
 
     /// Where this node has lately met two histories.

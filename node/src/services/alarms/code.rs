@@ -77,10 +77,18 @@ codes! {
     CertificateEnds "CERTIFICATE_ENDS" "certificates";
     /// The files hold certificates that cannot be used.
     CertificateNotTaken "CERTIFICATE_NOT_TAKEN" "certificates";
+    /// A member has a revocation list that this node needs and cannot verify.
+    RevocationListBehind "REVOCATION_LIST_BEHIND" "certificates";
+    /// A member has not confirmed that it has this node's revocation lists.
+    RevocationListUnconfirmed "REVOCATION_LIST_UNCONFIRMED" "certificates";
+    /// A revocation list is in force, but its file was lost or it could not be stored.
+    RevocationListAtRisk "REVOCATION_LIST_AT_RISK" "certificates";
     /// Checkpoints lack signatures, or the log has ended.
     CheckpointsStall "CHECKPOINTS_STALL" "checkpoints";
     /// This node has no key of the policy.
     CannotCosign "CANNOT_COSIGN" "checkpoints";
+    /// The ledger has a policy, and this node has no list of accepted policies.
+    AcceptedPoliciesMissing "ACCEPTED_POLICIES_MISSING" "checkpoints";
     /// This node has met two histories.
     HistoriesDiffer "HISTORIES_DIFFER" "checkpoints";
     /// A caller was refused at a limit of connections, calls, streams or bytes.

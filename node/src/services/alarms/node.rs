@@ -61,6 +61,7 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
         let code = match concern {
             Concern::Ends => Code::CertificateEnds,
             Concern::NotTaken => Code::CertificateNotTaken,
+            Concern::ListAtRisk => Code::RevocationListAtRisk,
         };
         Alarm::new(code, text)
     }));

@@ -19,5 +19,12 @@ pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
         let text = format!("this node refused a checkpoint, for {why}: keep all disks, and audit");
         Alarm::new(Code::HistoriesDiffer, text)
     });
-    [conflict, stall, unable].into_iter().flatten().collect()
+    let unguarded = consensus.missing_accepted_policies().await.map(|path| {
+        let text = format!(
+            "{} does not exist, so this node signs under any policy that a leader writes: check the policies and list their hashes in that file",
+            path.display()
+        );
+        Alarm::new(Code::AcceptedPoliciesMissing, text)
+    });
+    [conflict, stall, unable, unguarded].into_iter().flatten().collect()
 }

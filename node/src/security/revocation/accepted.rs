@@ -1,0 +1,219 @@
+//! The rules that decide which revocation lists of a port are in force.
+//!
+//! A list from a peer must be signed by a CA in the port's CA file. A list from the local file need
+//! not be: whoever can write that file can write the CA file too, and the list may come from an
+//! intermediate CA that the CA file does not contain. An unverified list never replaces a
+//! verified list.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use registry_core::revocation::{RevocationList, Revoked};
+use rustls::pki_types::CertificateDer;
+
+use super::read_optional;
+use super::stored::StoredList;
+use crate::security::tls::TlsError;
+
+/// The lists that are in force on one port.
+pub(in crate::security) struct AcceptedLists {
+    authorities: Vec<CertificateDer<'static>>,
+    entries: Vec<Entry>,
+    file: ListFile,
+    revoked: Arc<Revoked>,
+    /// Counts the changes of `entries`, so that the store knows when it is out of date.
+    generation: u64,
+}
+
+struct Entry {
+    list: Arc<RevocationList>,
+    /// The public key of the trusted CA that signed the list, if any did.
+    signer: Option<Vec<u8>>,
+    /// Whether this node's own file has ever contained the list.
+    was_in_file: bool,
+}
+
+/// The list file as it was last read.
+struct ListFile {
+    path: PathBuf,
+    bytes: Option<Vec<u8>>,
+    /// Empty if the file is missing or unusable.
+    lists: Vec<Arc<RevocationList>>,
+    /// Why the file is unusable.
+    fault: Option<String>,
+}
+
+impl Entry {
+    fn supersedes(&self, other: &Self) -> bool {
+        self.signer == other.signer && self.list.supersedes(&other.list)
+    }
+}
+
+impl AcceptedLists {
+    /// Accepts the lists that an earlier run stored, and the lists in the file at `path`.
+    ///
+    /// # Errors
+    /// If one source is unusable and the other has no list. The node would otherwise start with
+    /// no revocations, although it is known to have had some.
+    pub(in crate::security) fn load(
+        path: PathBuf,
+        authorities: &[CertificateDer<'static>],
+        stored: Result<Vec<StoredList>, TlsError>,
+    ) -> Result<Self, TlsError> {
+        let read = read_optional(&path);
+        let mut lists = Self {
+            authorities: authorities.to_vec(),
+            entries: Vec::new(),
+            file: ListFile { path, bytes: None, lists: Vec::new(), fault: None },
+            revoked: Arc::default(),
+            generation: 0,
+        };
+        let restored = stored.map(|stored| lists.restore(stored));
+        if let Err(error) = lists.accept_file(read).and(restored) {
+            if lists.entries.is_empty() {
+                return Err(error);
+            }
+            tracing::error!(%error, "starting with the revocation lists that could be read");
+        }
+        Ok(lists)
+    }
+
+    fn restore(&mut self, stored: Vec<StoredList>) {
+        for StoredList { list, was_in_file } in stored {
+            let signer = list.signer(&self.authorities);
+            self.add(Entry { list, signer, was_in_file });
+        }
+    }
+
+    /// Accepts the lists in the result of reading the list file.
+    ///
+    /// # Errors
+    /// If the file is unreadable, or has changed to something unusable. The lists accepted
+    /// earlier stay in force.
+    pub(in crate::security) fn accept_file(
+        &mut self,
+        read: Result<Option<Vec<u8>>, TlsError>,
+    ) -> Result<(), TlsError> {
+        if read.as_ref().is_ok_and(|bytes| *bytes == self.file.bytes && self.file.fault.is_none()) {
+            return Ok(());
+        }
+        (self.file.bytes, self.file.lists) = (None, Vec::new());
+        let parsed = read.and_then(|bytes| {
+            let Some(bytes) = bytes else { return Ok(()) };
+            self.file.lists =
+                RevocationList::parse_file(&bytes).map_err(|_| TlsError::Unusable {
+                    path: self.file.path.clone(),
+                    why: "it is no list of revoked certificates in PEM or DER".to_owned(),
+                })?;
+            self.file.bytes = Some(bytes);
+            Ok(())
+        });
+        let fault = parsed.as_ref().err().map(ToString::to_string);
+        if fault.is_some() && fault != self.file.fault {
+            tracing::error!(why = fault, "the revocation list file is ignored");
+        }
+        self.file.fault = fault;
+        self.add_file_lists();
+        parsed
+    }
+
+    /// Accepts the CA-signed lists of a peer. Returns the first list that cannot be verified and
+    /// revokes a certificate that this port still accepts.
+    pub(in crate::security) fn accept_from_peer(
+        &mut self,
+        lists: &[Arc<RevocationList>],
+    ) -> Option<Arc<RevocationList>> {
+        let mut unverified = Vec::new();
+        for list in lists {
+            if self.entries.iter().any(|entry| entry.list.id() == list.id()) {
+                continue;
+            }
+            match list.signer(&self.authorities) {
+                None => unverified.push(list),
+                signer => self.add(Entry { list: list.clone(), signer, was_in_file: false }),
+            }
+        }
+        let in_force = self.in_force();
+        unverified.into_iter().find(|list| !list.is_covered_by(&in_force)).cloned()
+    }
+
+    /// Verifies every list again after the CA file has changed.
+    pub(in crate::security) fn trust(&mut self, authorities: &[CertificateDer<'static>]) {
+        self.authorities = authorities.to_vec();
+        let before = self.to_stored();
+        self.entries.clear();
+        self.restore(before);
+        self.add_file_lists();
+    }
+
+    fn add_file_lists(&mut self) {
+        for list in self.file.lists.clone() {
+            let signer = list.signer(&self.authorities);
+            self.add(Entry { list, signer, was_in_file: true });
+        }
+    }
+
+    fn add(&mut self, new: Entry) {
+        if let Some(same) = self.entries.iter_mut().find(|entry| entry.list.id() == new.list.id()) {
+            if new.was_in_file && !same.was_in_file {
+                same.was_in_file = true;
+                self.generation += 1;
+            }
+            return;
+        }
+        if self.entries.iter().any(|entry| entry.supersedes(&new)) {
+            return;
+        }
+        self.entries.retain(|entry| !new.supersedes(entry));
+        self.entries.push(new);
+        self.generation += 1;
+        self.revoked = Arc::new(Revoked::new(self.in_force(), &self.authorities));
+    }
+
+    fn in_force(&self) -> Vec<Arc<RevocationList>> {
+        self.entries.iter().map(|entry| entry.list.clone()).collect()
+    }
+
+    /// The entries that other nodes need too.
+    ///
+    /// This leaves out an unverified list that the operator has replaced with the list of another
+    /// CA, as happens when a CA is retired. A new node could never verify that list, and would
+    /// raise an alarm that nobody can clear.
+    fn current(&self) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().filter(|entry| {
+            let in_file = &self.file.lists;
+            let is_replaced =
+                !in_file.is_empty() && !in_file.iter().any(|it| it.is_same_series(&entry.list));
+            entry.signer.is_some() || (entry.was_in_file && !is_replaced)
+        })
+    }
+
+    /// The lists that peers may fetch.
+    pub(in crate::security) fn offered(&self) -> Vec<Arc<RevocationList>> {
+        self.current().map(|entry| entry.list.clone()).collect()
+    }
+
+    pub(in crate::security) fn revoked(&self) -> &Arc<Revoked> {
+        &self.revoked
+    }
+
+    pub(in crate::security) fn generation(&self) -> u64 {
+        self.generation
+    }
+
+    pub(in crate::security) fn to_stored(&self) -> Vec<StoredList> {
+        let stored = |it: &Entry| StoredList { list: it.list.clone(), was_in_file: it.was_in_file };
+        self.entries.iter().map(stored).collect()
+    }
+
+    /// Why the list file is unusable.
+    pub(in crate::security) fn file_fault(&self) -> Option<&str> {
+        self.file.fault.as_deref()
+    }
+
+    /// The list file, if it has lost revocations that it once contained.
+    pub(in crate::security) fn regressed_file(&self) -> Option<&Path> {
+        let is_lost = |it: &Entry| it.was_in_file && !it.list.is_covered_by(&self.file.lists);
+        (self.file.fault.is_none() && self.current().any(is_lost)).then_some(&self.file.path)
+    }
+}
