@@ -202,7 +202,7 @@ async fn serve_until(
     let (stop, stopping) = oneshot::channel::<()>();
     let (requests, quotas) = (Requests::new(), Quotas::new(&config.limits));
     let mut peer_port = pin!(running.serve_peer_port(config.clone()));
-    let mut client_port = pin!(services::serve_client_port(
+    let client_port = services::serve_client_port(
         config.clone(),
         certificates.clone(),
         Replica::Member(running.consensus.clone()),
@@ -210,7 +210,11 @@ async fn serve_until(
         Arc::clone(&quotas),
         // An error means that the sender is gone, which is a stop as well.
         async move { drop(stopping.await) },
-    ));
+    );
+    let mut client_port = Box::pin(async {
+        running.consensus.wait_for_revocation_lists().await;
+        client_port.await
+    });
     let replica = Replica::Member(running.consensus.clone());
     let mut metrics =
         services::metrics::serve(&config, &certificates, replica, requests, quotas).await?;
@@ -277,7 +281,7 @@ pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow
     let copy = raft::StoredCopy::open(config.clone(), folder, despite_damage)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(Box::pin(async {
-        let certificates = Arc::new(Certificates::load_for_copy(&config)?);
+        let certificates = Arc::new(Certificates::load_for_copy(&config, folder)?);
         tokio::spawn(certificates.clone().follow_files(Hangups::listen()?));
         let (stop, stopping) = oneshot::channel::<()>();
         let stopped = async move { drop(stopping.await) };

@@ -20,6 +20,7 @@ mod partitions;
 mod refused;
 mod restart_catch_up;
 mod resuming;
+mod revocation;
 mod rolling;
 mod serving;
 mod slow_member;

@@ -166,6 +166,7 @@ const OTHER_CALLS: &[Rule] = &[
     peer("peer.v1.RaftService/EpochProof"),
     peer("peer.v1.RaftService/Cosign"),
     peer("peer.v1.RaftService/IsMember"),
+    peer("peer.v1.RaftService/GetRevocationLists"),
 ];
 
 /// Every RPC that is served.

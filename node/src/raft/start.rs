@@ -29,6 +29,7 @@ use super::membership::reconcile;
 use super::membership::strangers::Strangers;
 use super::peers::network::{PEER_MESSAGE_BYTES, Peers, WINDOW_BYTES};
 use super::peers::peer_service::PeerService;
+use super::peers::revocation;
 use super::progress::commits;
 use super::progress::commits::Commits;
 use super::progress::durability::{self, Durability};
@@ -156,6 +157,7 @@ async fn open_and_start(
     tokio::spawn(due::run(consensus.clone()));
     tokio::spawn(durability::run(consensus.clone()));
     tokio::spawn(clock::run(consensus.clone()));
+    tokio::spawn(revocation::run(consensus.clone()));
     tokio::spawn(commits::run(consensus.clone()));
     tokio::spawn(checkpoints::run(consensus.clone()));
     tokio::spawn(reconcile::run(consensus.clone()));

@@ -78,7 +78,10 @@ impl Served {
         let gateway = Gateway {
             quotas: crate::services::quota::Quotas::new(&config.limits),
             config: Arc::new(stored.config.clone()),
-            certificates: Arc::new(Certificates::load_for_copy(&stored.config).expect("a pki")),
+            certificates: Arc::new(
+                Certificates::load_for_copy(&stored.config, &stored.config.node.data_dir)
+                    .expect("a pki"),
+            ),
             replica: Replica::Copy(stored.open().expect("a whole copy")),
             stopping,
             long_reads: Arc::new(Semaphore::new(LONG_READS)),

@@ -6,3 +6,4 @@ pub(crate) mod incarnation;
 pub(crate) mod network;
 pub(crate) mod peer_service;
 pub(crate) mod protocol;
+pub(crate) mod revocation;

@@ -9,6 +9,7 @@ mod members;
 mod node;
 mod offsets;
 mod proofs;
+mod revocation;
 
 pub(crate) use code::Code;
 pub(super) use node::disk;
@@ -68,6 +69,7 @@ pub(super) async fn of(
         .extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.to_string())));
     // A copy stands still.
     if let Replica::Member(consensus) = replica {
+        alarms.extend(revocation::of(consensus));
         alarms.extend(proofs::of(consensus).await);
         alarms.extend(node::of_copies(consensus.copies()));
         alarms.extend(last_day.iter().flat_map(days::of));
