@@ -229,6 +229,33 @@ groups:
           summary: "The files hold certificates that cannot be used"
           runbook: docs/runbooks/certificates.md
 
+      - alert: RegistryRevocationListBehind
+        expr: max by (job) (registry_alarm{code="REVOCATION_LIST_BEHIND"}) == 1
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "A node accepts certificates that another node has revoked"
+          runbook: docs/runbooks/certificates.md
+
+      - alert: RegistryRevocationListUnconfirmed
+        expr: max by (job) (registry_alarm{code="REVOCATION_LIST_UNCONFIRMED"}) == 1
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A member has not confirmed the current revocation lists"
+          runbook: docs/runbooks/certificates.md
+
+      - alert: RegistryRevocationListAtRisk
+        expr: max by (job) (registry_alarm{code="REVOCATION_LIST_AT_RISK"}) == 1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A revocation list is in force, but its file was lost or it could not be stored"
+          runbook: docs/runbooks/certificates.md
+
       - alert: RegistryArchiveBehind
         expr: max by (job) (registry_alarm{code="ARCHIVE_BEHIND"}) == 1
         for: 15m
@@ -281,6 +308,15 @@ groups:
           severity: ticket
         annotations:
           summary: "A node signs no checkpoints"
+          runbook: docs/runbooks/checkpoints.md
+
+      - alert: RegistryAcceptedPoliciesMissing
+        expr: max by (job) (registry_alarm{code="ACCEPTED_POLICIES_MISSING"}) == 1
+        for: 1h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A node signs under any policy because it has no list of accepted policies"
           runbook: docs/runbooks/checkpoints.md
 
       - alert: RegistryHistoriesDiffer
