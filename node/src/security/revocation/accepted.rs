@@ -29,7 +29,7 @@ struct Entry {
     list: Arc<RevocationList>,
     /// The public key of the trusted CA that signed the list, if any did.
     signer: Option<Vec<u8>>,
-    /// Whether this node's own file has ever contained the list.
+    /// Whether this node's own file has contained the list. Retiring a list resets this.
     was_in_file: bool,
 }
 
@@ -151,6 +151,20 @@ impl AcceptedLists {
             let signer = list.signer(&self.authorities);
             self.add(Entry { list, signer, was_in_file: true });
         }
+        self.retire_replaced_lists();
+    }
+
+    /// Retires each unverified list that the operator has replaced with the list of another CA, as
+    /// happens after a CA change. A retired list stays in force, but is not offered to peers: a
+    /// new node could never verify it, and would raise an alarm that nobody can clear.
+    fn retire_replaced_lists(&mut self) {
+        let in_file = &self.file.lists;
+        for entry in self.entries.iter_mut().filter(|it| it.signer.is_none() && it.was_in_file) {
+            if !in_file.is_empty() && !in_file.iter().any(|it| it.is_same_series(&entry.list)) {
+                entry.was_in_file = false;
+                self.generation += 1;
+            }
+        }
     }
 
     fn add(&mut self, new: Entry) {
@@ -174,18 +188,9 @@ impl AcceptedLists {
         self.entries.iter().map(|entry| entry.list.clone()).collect()
     }
 
-    /// The entries that other nodes need too.
-    ///
-    /// This leaves out an unverified list that the operator has replaced with the list of another
-    /// CA, as happens when a CA is retired. A new node could never verify that list, and would
-    /// raise an alarm that nobody can clear.
+    /// The entries that other nodes need too. This leaves out retired lists.
     fn current(&self) -> impl Iterator<Item = &Entry> {
-        self.entries.iter().filter(|entry| {
-            let in_file = &self.file.lists;
-            let is_replaced =
-                !in_file.is_empty() && !in_file.iter().any(|it| it.is_same_series(&entry.list));
-            entry.signer.is_some() || (entry.was_in_file && !is_replaced)
-        })
+        self.entries.iter().filter(|entry| entry.signer.is_some() || entry.was_in_file)
     }
 
     /// The lists that peers may fetch.

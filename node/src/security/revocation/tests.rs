@@ -217,4 +217,6 @@ fn the_list_of_a_retired_ca_raises_no_alarm_on_a_new_node() {
     node.write(FILE, successor.list(1, 2, &[]));
     assert_eq!(node.concerns(), []);
     assert!(fetches(&TestNode::new(&successor), &node));
+    node.remove(FILE);
+    assert!(fetches(&TestNode::new(&successor), &node), "it stays retired without the file");
 }
