@@ -154,13 +154,15 @@ impl AcceptedLists {
         self.retire_replaced_lists();
     }
 
-    /// Retires each unverified list that the operator has replaced with the list of another CA, as
-    /// happens after a CA change. A retired list stays in force, but is not offered to peers: a
-    /// new node could never verify it, and would raise an alarm that nobody can clear.
+    /// Retires each unverified list that the operator has replaced with a verified list or with the
+    /// list of another CA. A retired list stays in force, but is not offered to peers: they could
+    /// never verify it, and would raise an alarm that nobody can clear.
     fn retire_replaced_lists(&mut self) {
         let in_file = &self.file.lists;
+        let unverified: Vec<_> =
+            in_file.iter().filter(|list| list.signer(&self.authorities).is_none()).collect();
         for entry in self.entries.iter_mut().filter(|it| it.signer.is_none() && it.was_in_file) {
-            if !in_file.is_empty() && !in_file.iter().any(|it| it.is_same_series(&entry.list)) {
+            if !in_file.is_empty() && !unverified.iter().any(|it| it.is_same_series(&entry.list)) {
                 entry.was_in_file = false;
                 self.generation += 1;
             }
@@ -218,7 +220,11 @@ impl AcceptedLists {
 
     /// The list file, if it has lost revocations that it once contained.
     pub(in crate::security) fn regressed_file(&self) -> Option<&Path> {
-        let is_lost = |it: &Entry| it.was_in_file && !it.list.is_covered_by(&self.file.lists);
+        let is_lost = |entry: &Entry| {
+            // A later edition with a valid signature would have replaced the entry.
+            let genuine = self.file.lists.iter().filter(|list| !list.supersedes(&entry.list));
+            entry.was_in_file && !entry.list.is_covered_by(&genuine.cloned().collect::<Vec<_>>())
+        };
         (self.file.fault.is_none() && self.current().any(is_lost)).then_some(&self.file.path)
     }
 }

@@ -210,6 +210,21 @@ fn a_list_from_a_peer_is_refused_until_its_ca_is_trusted() {
 }
 
 #[test]
+fn a_list_with_a_wrong_signature_stops_alarming_peers_once_the_file_is_corrected() {
+    let (authority, peer, revoked) = with_revoked_bank();
+    let (node, holder) = (TestNode::new(&authority), bank(&authority));
+    let correct = fs::read(peer.path(FILE)).unwrap();
+    let list = authority.list(2, 2, &[holder.certificate.der()]);
+    let mut damaged = RevocationList::parse_file(list.as_bytes()).unwrap()[0].der().to_vec();
+    *damaged.last_mut().unwrap() ^= 1;
+    peer.write(FILE, damaged);
+    assert!(!fetches(&node, &peer));
+    peer.write(FILE, correct);
+    assert!(fetches(&node, &peer) && peer.concerns().is_empty());
+    assert!(node.refuses(Port::Client, &revoked) && !node.refuses(Port::Client, &holder));
+}
+
+#[test]
 fn the_list_of_a_retired_ca_raises_no_alarm_on_a_new_node() {
     let (_, node, _) = with_revoked_bank();
     let successor = Authority::new();
