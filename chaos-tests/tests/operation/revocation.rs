@@ -45,7 +45,7 @@ async fn becomes_refused(cluster: &Cluster, id: u64, identity: &Identity) -> any
 
 async fn raises(cluster: &Cluster, id: u64, code: &str) -> anyhow::Result<()> {
     let raised = eventually(code, DEADLINE, || async {
-        let alarms = cluster.answering(id, DEADLINE).await?.alarm_list;
+        let alarms = cluster.operator()?.status(&cluster.endpoint(id)?, 0).await?.alarm_list;
         Ok(alarms.iter().any(|alarm| alarm.code == code).then_some(()))
     });
     cluster.with_logs(raised.await)
