@@ -16,8 +16,9 @@ use x509_parser::prelude::{CertificateRevocationList, FromDer as _, X509Certific
 
 use super::is_signed_by;
 
-const PEM_BEGIN: &str = "-----BEGIN X509 CRL-----";
-const PEM_END: &str = "-----END X509 CRL-----";
+// Raw strings, because these markers are not texts to translate.
+const PEM_BEGIN: &str = r"-----BEGIN X509 CRL-----";
+const PEM_END: &str = r"-----END X509 CRL-----";
 /// The number of bytes in a PEM line of 64 characters.
 const PEM_LINE_BYTES: usize = 48;
 

@@ -30,7 +30,7 @@ pub(crate) enum PkiCommand {
     ReplaceAuthority(OfAuthority),
     /// Stop trusting the former authority.
     ForgetAuthority(OfAuthority),
-    /// Revoke every certificate of a user or node, including those from before a renewal.
+    /// Revoke every certificate of a user or node, including earlier ones.
     ///
     /// Copy the files that are named to every node, next to the CA files. Within seconds a node
     /// refuses the certificates and ends their connections. Then renew with --new-key.
