@@ -9,7 +9,7 @@ use futures::future::join_all;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use super::{ProbeAccount, Sample, deposit, log_index};
+use super::{ProbeAccount, Sample, deposit};
 use crate::registry::RegistryClient;
 
 /// Both sides ask under a new request id each time so much has passed.
@@ -58,10 +58,9 @@ impl Contest {
                     let slot = began.elapsed().as_millis() / SLOT.as_millis();
                     let slot = u64::try_from(slot).unwrap_or(u64::MAX);
                     if let std::collections::btree_map::Entry::Vacant(free) = asked.entry(slot) {
-                        let request = deposit(format!("{name}-{slot}"), account, &amount_yuan);
+                        let request_id = format!("{name}-{slot}");
                         let asked_at = Instant::now();
-                        let answer = registry.deposit(request).await;
-                        let answer = answer.map(|reply| log_index(reply.stamp));
+                        let answer = deposit(&registry, request_id, account, &amount_yuan).await;
                         let outcome = answer.map_err(|error| error.to_string());
                         free.insert(Sample { began: asked_at, ended: Instant::now(), outcome });
                     }

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 
-use super::{ProbeAccount, Sample, Stalls, deposit, log_index};
+use super::{ProbeAccount, Sample, Stalls, deposit};
 use crate::error::ClientError;
 use crate::registry::RegistryClient;
 
-/// What each write pays in.
+/// The amount that each write names.
 pub(super) const AMOUNT_YUAN: &str = "0.01";
 /// Writes retried at a time.
 const CALLERS: usize = 32;
@@ -129,8 +129,8 @@ impl ProbeLog {
         let mut asked = futures::stream::iter(acknowledged)
             .map(async |(number, position)| {
                 let id = request_id(&self.name, number);
-                let again = registry.deposit(deposit(id.clone(), self.account, AMOUNT_YUAN)).await;
-                (id, position, again.map(|reply| log_index(reply.stamp)))
+                let again = deposit(registry, id.clone(), self.account, AMOUNT_YUAN).await;
+                (id, position, again)
             })
             .buffer_unordered(CALLERS);
         let mut presence = Presence::default();

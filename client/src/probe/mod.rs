@@ -24,14 +24,51 @@ pub use stalls::{StallMonitor, Stalls};
 /// A node that is silent for so long is taken for lost.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
 const CONNECT_TIMEOUT: Duration = ATTEMPT_TIMEOUT;
+/// A bank id that the ledger never admits: under every version of the rules, settlement banks
+/// have the ids 100 to 999.
+const NONEXISTENT_BANK: u32 = 1;
 
 /// Where a probe writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProbeAccount {
-    /// Whose account it pays into, a fen at a time.
+    /// The account that the probe reads and names in its writes.
     pub account_id: u64,
-    /// The account's settlement bank.
+    /// The settlement bank at which each write deposits one fen. For a registry that holds
+    /// real money, use [`ProbeAccount::without_money`].
     pub bank_id: u32,
+}
+
+impl ProbeAccount {
+    /// Makes a probe whose writes change no balance and add no event to the journal.
+    ///
+    /// Each write is a deposit at a bank that cannot exist. It is replicated, persisted and
+    /// applied like any other write. The ledger rejects it, and remembers the rejection and its
+    /// log index under the request id. The probe counts that rejection as the acknowledgement.
+    #[must_use]
+    pub fn without_money(account_id: u64) -> Self {
+        Self { account_id, bank_id: NONEXISTENT_BANK }
+    }
+
+    /// Returns the log index at which a write was committed, given the write's response.
+    fn committed_at(
+        self,
+        response: Result<Option<Stamp>, ClientError>,
+    ) -> Result<u64, ClientError> {
+        let error = match response {
+            Ok(stamp) => return Ok(log_index(stamp)),
+            Err(error) => error,
+        };
+        // Only a rejection that went through the log has a log index.
+        let committed_at = match &error {
+            ClientError::Rejected(rejected)
+                if self.bank_id == NONEXISTENT_BANK && rejected.reason == "UNKNOWN_BANK" =>
+            {
+                rejected.metadata.get("log_index").and_then(|index| index.parse().ok())
+            }
+            _ => None,
+        };
+        committed_at.ok_or(error)
+    }
 }
 
 /// A probe at work.
@@ -132,14 +169,21 @@ impl Probe {
     }
 }
 
-fn deposit(request_id: String, account: ProbeAccount, amount_yuan: &str) -> DepositRequest {
-    DepositRequest {
+/// Sends one write, and returns the log index at which it was committed.
+async fn deposit(
+    registry: &RegistryClient,
+    request_id: String,
+    account: ProbeAccount,
+    amount_yuan: &str,
+) -> Result<u64, ClientError> {
+    let request = DepositRequest {
         request_id,
         account_id: account.account_id,
         bank_id: account.bank_id,
         amount_yuan: amount_yuan.to_owned(),
         ..Default::default()
-    }
+    };
+    account.committed_at(registry.deposit(request).await.map(|reply| reply.stamp))
 }
 
 fn log_index(stamp: Option<Stamp>) -> u64 {
@@ -156,9 +200,9 @@ async fn write(
     let mut samples = Vec::new();
     while !*stopped.borrow() {
         let began = Instant::now();
-        let request = deposit(log::request_id(name, samples.len()), account, log::AMOUNT_YUAN);
-        let answer = registry.deposit(request).await;
-        let outcome = answer.map(|reply| log_index(reply.stamp)).map_err(|e| e.to_string());
+        let request_id = log::request_id(name, samples.len());
+        let answer = deposit(registry, request_id, account, log::AMOUNT_YUAN).await;
+        let outcome = answer.map_err(|error| error.to_string());
         count.send_modify(|count| *count += usize::from(outcome.is_ok()));
         samples.push(Sample { began, ended: Instant::now(), outcome });
     }
@@ -180,4 +224,31 @@ async fn read(
         samples.push(Sample { began, ended: Instant::now(), outcome });
     }
     samples
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::error::RejectedError;
+
+    fn rejection(reason: &str, log_index: Option<&str>) -> Result<Option<Stamp>, ClientError> {
+        let metadata = log_index.map(|index| ("log_index".to_owned(), index.to_owned()));
+        Err(ClientError::Rejected(Box::new(RejectedError {
+            reason: reason.to_owned(),
+            field: String::new(),
+            message: String::new(),
+            code: tonic::Code::NotFound,
+            metadata: metadata.into_iter().collect(),
+        })))
+    }
+
+    #[test]
+    fn only_the_expected_rejection_from_the_log_counts_as_an_acknowledgement() {
+        let account = ProbeAccount::without_money(7);
+        assert_eq!(account.committed_at(rejection("UNKNOWN_BANK", Some("42"))).ok(), Some(42));
+        assert!(account.committed_at(rejection("UNKNOWN_BANK", None)).is_err());
+        assert!(account.committed_at(rejection("REQUEST_ID_REUSED", Some("42"))).is_err());
+        let paying = ProbeAccount { account_id: 7, bank_id: 102 };
+        assert!(paying.committed_at(rejection("UNKNOWN_BANK", Some("42"))).is_err());
+    }
 }
