@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, repository_root};
+use registry_chaos_tests::link::{Command, Isolation};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -80,6 +81,30 @@ async fn metrics_tell_who_leads_and_alarm_while_a_city_is_out() -> anyhow::Resul
     let answer = http(&cluster, leader.node_id, other).await?;
     assert!(answer.starts_with("HTTP/1.1 404"), "{answer}");
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_isolated_leader_reports_neither_leadership_nor_a_stalled_cluster() -> anyhow::Result<()>
+{
+    let plan = scratch::plan("operation-isolated", Layout::DualCity, |_| {})?;
+    let cluster =
+        Cluster::start_bootstrapped(plan.linked_within_cities()?.with_metrics()?, RTT).await?;
+    becomes(&cluster, "serving", 6.0).await?;
+    let isolated = cluster.leader().await?.node_id;
+    cluster.links()?.apply_all(&Command::isolate(isolated, Isolation::Both));
+    let settled =
+        eventually("the isolated node to report only its lost quorum", DEADLINE, || async {
+            let of = metrics(&cluster, isolated).await?;
+            // By this age, a node that reaches its peers would have raised COMMITS_STALL.
+            let is_settled = of["commit_age_seconds"] > 12.0
+                && of["alarm{code=\"CITY_WITHOUT_QUORUM\"}"] == 1.0
+                && of["alarm{code=\"COMMITS_STALL\"}"] == 0.0
+                && of["is_leader"] == 0.0;
+            Ok(is_settled.then_some(()))
+        });
+    cluster.with_logs(settled.await)?;
+    becomes(&cluster, "serving", 5.0).await?;
+    becomes(&cluster, "is_leader", 1.0).await
 }
 
 /// A metric with some of its labels, as a rule or a node has it.

@@ -52,18 +52,28 @@ pub(super) fn of_epochs(directory: &Directory) -> Vec<Alarm> {
     alarms
 }
 
+/// Whether the node with the id `own` has lost contact with every other voter.
+fn is_isolated(own: u64, voter_sets: &[Vec<u64>], unreachable: &[u64]) -> bool {
+    let mut others = voter_sets.iter().flatten().filter(|id| **id != own).peekable();
+    others.peek().is_some() && others.all(|id| unreachable.contains(id))
+}
+
 /// Whether anything can be written.
 pub(super) fn of_commits(
+    own: u64,
     topology: &Topology,
     directory: &Directory,
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
     let mut alarms = Vec::new();
-    if raft.commits_stall.is_some() {
+    let stands = raft.quorum_age.is_some_and(|age| age < QUORUM_STANDS);
+    // An isolated node cannot know whether the other nodes commit. It reports only what it
+    // observes, which is the missing quorum below.
+    let is_isolated = !stands && is_isolated(own, &raft.voter_sets, &raft.long_unreachable);
+    if raft.commits_stall.is_some() && !is_isolated {
         let text = "nothing has been committed in the last seconds: nothing is written, and the cluster does not serve";
         alarms.push(Alarm::new(Code::CommitsStall, text));
     }
-    let stands = raft.quorum_age.is_some_and(|age| age < QUORUM_STANDS);
     for set in raft.voter_sets.iter().filter(|_| !stands) {
         let unreachable: Vec<&u64> =
             set.iter().filter(|id| raft.long_unreachable.contains(id)).collect();
@@ -267,6 +277,14 @@ fn of_rules(in_force: u32, known_by_all: Option<u32>) -> Option<Alarm> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_node_is_isolated_only_when_no_other_voter_responds() {
+        let voters = [vec![11, 12, 13], vec![21, 22, 23]];
+        assert!(is_isolated(11, &voters, &[12, 13, 21, 22, 23]));
+        assert!(!is_isolated(11, &voters, &[13, 21, 22, 23]), "its own city is cut off with it");
+        assert!(!is_isolated(11, &[vec![11]], &[]), "the only voter depends on no other node");
+    }
 
     #[test]
     fn rules_that_everybody_knows_and_nobody_activated_are_told() {

@@ -59,7 +59,7 @@ pub(super) async fn of(
     let mut alarms = members::of_epochs(directory);
     // What a retired node knows of the cluster is of the day when it was retired.
     if let Some(topology) = directory.topology().filter(|_| !directory.is_retired()) {
-        alarms.extend(members::of_commits(&topology, directory, raft));
+        alarms.extend(members::of_commits(config.node.id, &topology, directory, raft));
         alarms.extend(members::of_cluster(&topology, directory, raft));
     }
     alarms.extend(members::of_lacking(config.node.id, replica, raft));

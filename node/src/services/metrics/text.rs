@@ -116,7 +116,11 @@ fn of_cluster(text: &mut Text, replica: &Replica, raft: &RaftStatus, applied: u6
             "1 while a commit is durable in one city only.",
             flag(directory.is_one_city()),
         ),
-        ("is_leader", "1 on the leader.", flag(raft.state == "leader")),
+        (
+            "is_leader",
+            "1 on the leader. 0 on a leader that lost its quorum, because it may have been replaced.",
+            flag(raft.state == "leader" && !replica.is_cut_off()),
+        ),
         ("term", "Raft term.", raft.term as f64),
         ("recovery_epoch", "Of this node.", directory.recovery_epoch() as f64),
         (
