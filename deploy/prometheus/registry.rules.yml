@@ -1,20 +1,39 @@
-# Alerts of the registry for Prometheus. `registryctl runbook` prints the page that a rule's
-# `runbook` names. The nodes are scraped as the job "registry". severity: page wakes somebody, ticket waits
-# for office hours. `promtool test rules registry.test.yml` tries them.
+# Prometheus alert rules for the registry. Scrape every node of one cluster under one job name.
+# Route by the label `severity` in Alertmanager. `registryctl runbook` prints the page that a
+# rule's `runbook` names.
 #
-# Planned work wakes nobody. A node that is told to stop tells the others (MEMBER_STOPPED
-# instead of MEMBER_UNREACHABLE), a city is taken out before its nodes are (ONE_CITY), and
-# what a restart causes is over before `for` is. SIGTERM tells a node to stop, and so does a
-# shutdown of its machine: that is a ticket after four hours. One that dies pages after two minutes.
+# severity: page wakes the person on call. It is used only when
+#   - the registry does not serve, or fails its callers;
+#   - the ledger's integrity is in doubt (two leaders, two histories);
+#   - service or settlement will stop unless somebody acts (a nearly full disk, a certificate that
+#     expires within three days, a disputed settlement day).
+# severity: ticket is everything else, including the loss of nodes that the registry survives.
+# To be woken for lost redundancy as well, route RegistryMemberUnreachable to the pager.
 #
-# Route by the label `severity` in Alertmanager. For dashboards: registry_log_fsync_seconds_total
-# by registry_log_fsyncs_total is how slow the disk is; in registry_request_errors_total "ask the
-# leader" counts as refused, not as failed.
+# A node that is cut off reports an outdated view of the cluster. While any other node serves, the
+# rules ignore what that node says about the cluster, and open the ticket RegistryNodeNotServing.
+#
+# Planned work does not page. A node that receives SIGTERM informs its peers (MEMBER_STOPPED
+# instead of MEMBER_UNREACHABLE), and a city leaves the quorum before its nodes stop (ONE_CITY).
+#
+# `promtool test rules registry.test.yml` tests the rules, and `registryctl drill` evaluates them
+# against the metrics of real nodes.
+#
+# For dashboards: registry_log_fsync_seconds_total divided by registry_log_fsyncs_total is the
+# disk's latency. In registry_request_errors_total, a redirect to the leader counts as "refused".
 groups:
   - name: registry-alarms
     rules:
+      # Nodes that do not serve while another node of their cluster does.
+      - record: registry:outdated_node
+        expr: registry_serving == 0 and on (job) registry_serving == 1
+
+      # The second line covers an outage in which only isolated, spare or retired nodes still run.
       - alert: RegistryCommitsStall
-        expr: max by (job) (registry_alarm{code="COMMITS_STALL"}) == 1
+        expr: >-
+          (max by (job) (registry_alarm{code="COMMITS_STALL"}) == 1
+            or max by (job) (max_over_time(registry_serving[1d])) == 1 and on (job) registry_serving == 0)
+          unless on (job) registry_serving == 1
         for: 30s
         labels:
           severity: page
@@ -23,7 +42,9 @@ groups:
           runbook: docs/runbooks/commits-stall.md
 
       - alert: RegistryCityWithoutQuorum
-        expr: max by (job) (registry_alarm{code="CITY_WITHOUT_QUORUM"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="CITY_WITHOUT_QUORUM"}) == 1
+          unless on (job) registry_serving == 1
         for: 1m
         labels:
           severity: page
@@ -35,13 +56,15 @@ groups:
         expr: max by (job) (registry_alarm{code="DISK_STALLS"}) == 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A node's disk does not take what is written"
           runbook: docs/runbooks/disk.md
 
       - alert: RegistryDiskLow
-        expr: max by (job) (registry_alarm{code="DISK_LOW"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="DISK_LOW"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 10m
         labels:
           severity: page
@@ -68,16 +91,20 @@ groups:
           runbook: docs/runbooks/requests-fail.md
 
       - alert: RegistryMemberUnreachable
-        expr: max by (job) (registry_alarm{code="MEMBER_UNREACHABLE"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="MEMBER_UNREACHABLE"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 2m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A voter is lost, and nobody told it to stop"
           runbook: docs/runbooks/member-unreachable.md
 
       - alert: RegistryMemberStopped
-        expr: max by (job) (registry_alarm{code="MEMBER_STOPPED"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="MEMBER_STOPPED"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 4h
         labels:
           severity: ticket
@@ -86,7 +113,9 @@ groups:
           runbook: docs/runbooks/member-unreachable.md
 
       - alert: RegistryMemberLags
-        expr: max by (job) (registry_alarm{code="MEMBER_LAGS"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="MEMBER_LAGS"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 30m
         labels:
           severity: ticket
@@ -104,7 +133,9 @@ groups:
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryCityFenced
-        expr: max by (job) (registry_alarm{code="CITY_FENCED"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="CITY_FENCED"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 1m
         labels:
           severity: page
@@ -131,7 +162,9 @@ groups:
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryVotersMissing
-        expr: max by (job) (registry_alarm{code="VOTERS_MISSING"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="VOTERS_MISSING"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 1h
         labels:
           severity: ticket
@@ -140,7 +173,9 @@ groups:
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryVotersChangeWaits
-        expr: max by (job) (registry_alarm{code="VOTERS_CHANGE_WAITS"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="VOTERS_CHANGE_WAITS"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 15m
         labels:
           severity: ticket
@@ -149,7 +184,9 @@ groups:
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryMembershipWrong
-        expr: max by (job) (registry_alarm{code="MEMBERSHIP_WRONG"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="MEMBERSHIP_WRONG"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 1m
         labels:
           severity: page
@@ -158,7 +195,9 @@ groups:
           runbook: docs/runbooks/membership-wrong.md
 
       - alert: RegistryOneCity
-        expr: max by (job) (registry_alarm{code="ONE_CITY"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="ONE_CITY"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 5m
         labels:
           severity: ticket
@@ -167,7 +206,9 @@ groups:
           runbook: docs/runbooks/city-returns.md
 
       - alert: RegistryReturnWaits
-        expr: max by (job) (registry_alarm{code="RETURN_WAITS"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="RETURN_WAITS"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 30m
         labels:
           severity: ticket
@@ -176,7 +217,9 @@ groups:
           runbook: docs/runbooks/city-returns.md
 
       - alert: RegistryRecoveryUnfinished
-        expr: max by (job) (registry_alarm{code="RECOVERY_UNFINISHED"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="RECOVERY_UNFINISHED"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 15m
         labels:
           severity: page
@@ -257,7 +300,9 @@ groups:
           runbook: docs/runbooks/certificates.md
 
       - alert: RegistryArchiveBehind
-        expr: max by (job) (registry_alarm{code="ARCHIVE_BEHIND"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="ARCHIVE_BEHIND"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 15m
         labels:
           severity: ticket
@@ -266,7 +311,9 @@ groups:
           runbook: docs/runbooks/backup-behind.md
 
       - alert: RegistryDayLate
-        expr: max by (job) (registry_alarm{code="DAY_LATE"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="DAY_LATE"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 30m
         labels:
           severity: ticket
@@ -275,7 +322,9 @@ groups:
           runbook: docs/runbooks/day-late.md
 
       - alert: RegistryDayDisputed
-        expr: max by (job) (registry_alarm{code="DAY_DISPUTED"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="DAY_DISPUTED"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 10m
         labels:
           severity: page
@@ -284,7 +333,9 @@ groups:
           runbook: docs/runbooks/day-late.md
 
       - alert: RegistryBridgeWaits
-        expr: max by (job) (registry_alarm{code="BRIDGE_WAITS"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="BRIDGE_WAITS"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 10m
         labels:
           severity: ticket
@@ -293,7 +344,9 @@ groups:
           runbook: docs/runbooks/bridge-waits.md
 
       - alert: RegistryCheckpointsStall
-        expr: max by (job) (registry_alarm{code="CHECKPOINTS_STALL"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="CHECKPOINTS_STALL"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 10m
         labels:
           severity: ticket
@@ -328,7 +381,9 @@ groups:
           runbook: docs/runbooks/checkpoints.md
 
       - alert: RegistryRulesBehind
-        expr: max by (job) (registry_alarm{code="RULES_BEHIND"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="RULES_BEHIND"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 7d
         labels:
           severity: ticket
@@ -347,8 +402,11 @@ groups:
           summary: "No node tells anything: all are down, or monitoring does not reach them"
           runbook: docs/runbooks/commits-stall.md
 
+      # Older releases still report is_leader on a leader that was cut off and replaced.
       - alert: RegistryTwoLeaders
-        expr: sum by (job) (registry_is_leader) > 1
+        expr: >-
+          count by (job) (registry_is_leader == 1
+            unless (registry_quorum_age_seconds >= 6 or registry_quorum_age_seconds < 0)) > 1
         for: 1m
         labels:
           severity: page
@@ -356,19 +414,31 @@ groups:
           summary: "Two nodes lead: the cluster may be split"
           runbook: docs/runbooks/membership-wrong.md
 
+      # A spare node has no log, and is not expected to serve.
+      - alert: RegistryNodeNotServing
+        expr: registry:outdated_node and on (job, instance) registry_last_log_index > 0
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A node does not serve, but the registry does"
+          runbook: docs/runbooks/commits-stall.md
+
       - alert: RegistryNodeRestarts
         expr: changes(registry_process_start_time_seconds[1h]) > 3
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A node ends and is started again and again"
           runbook: docs/runbooks/member-unreachable.md
 
       - alert: RegistryRequestsFail
         expr: >-
-          sum by (job) (rate(registry_request_errors_total{kind="failed"}[5m]))
-          > 0.05 * sum by (job) (rate(registry_request_duration_seconds_count[5m]))
+          sum by (job) (rate(registry_request_errors_total{kind="failed"}[5m])
+            unless on (job, instance) registry:outdated_node)
+          > 0.05 * sum by (job) (rate(registry_request_duration_seconds_count[5m])
+            unless on (job, instance) registry:outdated_node)
         for: 10m
         labels:
           severity: page
@@ -378,8 +448,10 @@ groups:
 
       - alert: RegistryRequestsSlow
         expr: >-
-          sum by (job) (rate(registry_request_duration_seconds_bucket{le="0.5"}[5m]))
-          < 0.95 * sum by (job) (rate(registry_request_duration_seconds_count[5m]))
+          sum by (job) (rate(registry_request_duration_seconds_bucket{le="0.5"}[5m])
+            unless on (job, instance) registry:outdated_node)
+          < 0.95 * sum by (job) (rate(registry_request_duration_seconds_count[5m])
+            unless on (job, instance) registry:outdated_node)
         for: 15m
         labels:
           severity: ticket
@@ -388,7 +460,9 @@ groups:
           runbook: docs/runbooks/requests-fail.md
 
       - alert: RegistryCertificateEndsSoon
-        expr: registry_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        expr: >-
+          registry_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+          unless on (job, instance) registry:outdated_node
         for: 10m
         labels:
           severity: page

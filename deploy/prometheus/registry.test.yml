@@ -2,6 +2,7 @@
 rule_files:
   - registry.rules.yml
 evaluation_interval: 15s
+group_eval_order: [registry-alarms, registry-service]
 
 tests:
   # A rolling restart: each node in turn says that it stops, ends, and is back within a
@@ -78,7 +79,7 @@ tests:
       - { eval_time: 2h, alertname: RegistryMemberUnreachable }
 
   # Whoever leads tells of it; that another one leads after a minute does not matter.
-  - name: a crash wakes somebody after two minutes
+  - name: a crash opens a ticket after two minutes
     interval: 15s
     input_series:
       - series: registry_alarm{job="registry", instance="sh-1", code="MEMBER_UNREACHABLE"}
@@ -90,7 +91,7 @@ tests:
       - eval_time: 3m45s
         alertname: RegistryMemberUnreachable
         exp_alerts:
-          - exp_labels: { job: registry, severity: page }
+          - exp_labels: { job: registry, severity: ticket }
             exp_annotations:
               summary: A voter is lost, and nobody told it to stop
               runbook: docs/runbooks/member-unreachable.md
@@ -136,7 +137,7 @@ tests:
       - eval_time: 25m
         alertname: RegistryNodeRestarts
         exp_alerts:
-          - exp_labels: { job: registry, instance: sh-1, severity: page }
+          - exp_labels: { job: registry, instance: sh-1, severity: ticket }
             exp_annotations:
               summary: "A node ends and is started again and again"
               runbook: docs/runbooks/member-unreachable.md
@@ -241,3 +242,163 @@ tests:
             exp_annotations: *backup
           - exp_labels: { job: old, severity: ticket }
             exp_annotations: *backup
+
+  # sh-1 runs an older release, which keeps is_leader and COMMITS_STALL. wh-4 is a spare node.
+  - name: a leader that was cut off and replaced pages nobody, whatever it reports
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1 0x40
+      - series: registry_last_log_index{job="registry", instance="sh-1"}
+        values: 900x41
+      - series: registry_is_leader{job="registry", instance="sh-1"}
+        values: 1x41
+      - series: registry_quorum_age_seconds{job="registry", instance="sh-1"}
+        values: 0+60x41
+      - series: registry_alarm{job="registry", instance="sh-1", code="COMMITS_STALL"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="CITY_WITHOUT_QUORUM"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="CITY_FENCED"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="MEMBERSHIP_WRONG"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="RECOVERY_UNFINISHED"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="DAY_DISPUTED"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="DAY_LATE"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="ONE_CITY"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="MEMBER_LAGS"}
+        values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="ARCHIVE_BEHIND"}
+        values: 0 1x40
+      - series: registry_request_errors_total{job="registry", instance="sh-1", method="CashService/Deposit", kind="failed"}
+        values: 0+600x41
+      - series: registry_request_duration_seconds_count{job="registry", instance="sh-1", method="CashService/Deposit"}
+        values: 0+600x41
+      - series: registry_serving{job="registry", instance="wh-1"}
+        values: 1x41
+      - series: registry_is_leader{job="registry", instance="wh-1"}
+        values: 0 1x40
+      - series: registry_quorum_age_seconds{job="registry", instance="wh-1"}
+        values: 0.1x41
+      - series: registry_alarm{job="registry", instance="wh-1", code="MEMBER_UNREACHABLE"}
+        values: 0 1x40
+      - series: registry_request_errors_total{job="registry", instance="wh-1", method="CashService/Deposit", kind="failed"}
+        values: 0x41
+      - series: registry_request_duration_seconds_count{job="registry", instance="wh-1", method="CashService/Deposit"}
+        values: 0+600x41
+      - series: registry_serving{job="registry", instance="wh-4"}
+        values: 0x41
+      - series: registry_last_log_index{job="registry", instance="wh-4"}
+        values: 0x41
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="RegistryMemberUnreachable"}', value: 1 }
+          - { labels: '{alertname="RegistryNodeNotServing"}', value: 1 }
+      - expr: max_over_time(ALERTS{alertstate="firing", severity="page"}[40m])
+        eval_time: 40m
+        exp_samples: []
+
+  - name: cities that are cut off from each other page
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1 0x10
+      - series: registry_alarm{job="registry", instance="sh-1", code="COMMITS_STALL"}
+        values: 0 1x10
+      - series: registry_alarm{job="registry", instance="sh-1", code="CITY_WITHOUT_QUORUM"}
+        values: 0 1x10
+      - series: registry_serving{job="registry", instance="wh-1"}
+        values: 1 0x10
+      - series: registry_alarm{job="registry", instance="wh-1", code="COMMITS_STALL"}
+        values: 0 1x10
+      - series: registry_alarm{job="registry", instance="wh-1", code="CITY_WITHOUT_QUORUM"}
+        values: 0 1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="RegistryCommitsStall"}', value: 1 }
+          - { labels: '{alertname="RegistryCityWithoutQuorum"}', value: 1 }
+
+  - name: an outage pages although only a spare node is left to scrape
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x5 stale
+      - series: registry_serving{job="registry", instance="wh-4"}
+        values: 0x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="RegistryCommitsStall"}', value: 1 }
+
+  - name: a cluster that is not bootstrapped yet pages nobody
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 0x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []
+
+  - name: two leaders that each have a quorum page
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x10
+      - series: registry_is_leader{job="registry", instance="sh-1"}
+        values: 1x10
+      - series: registry_quorum_age_seconds{job="registry", instance="sh-1"}
+        values: 0.1x10
+      - series: registry_serving{job="registry", instance="wh-1"}
+        values: 1x10
+      - series: registry_is_leader{job="registry", instance="wh-1"}
+        values: 1x10
+      - series: registry_quorum_age_seconds{job="registry", instance="wh-1"}
+        values: 0.1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="RegistryTwoLeaders"}', value: 1 }
+
+  - name: one stalled disk is a ticket while the registry serves
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x10
+      - series: registry_alarm{job="registry", instance="sh-1", code="DISK_STALLS"}
+        values: 1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="ticket"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="RegistryDiskStalls"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 5m
+        exp_samples: []
+
+  - name: wrong voters page when no node serves
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 0x10
+      - series: registry_alarm{job="registry", instance="sh-1", code="MEMBERSHIP_WRONG"}
+        values: 1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="RegistryMembershipWrong"}', value: 1 }
