@@ -3,12 +3,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Output;
+use std::process::{Output, Stdio};
 
 use anyhow::{Context as _, ensure};
-use registry_chaos_tests::cluster::find_binary;
+use registry_chaos_tests::cluster::{find_binary, repository_root};
 use registry_chaos_tests::scratch::{self, LeftRunning};
-use serde_json::Value;
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 use tokio::sync::Mutex;
 
@@ -27,15 +28,19 @@ fn demo() -> anyhow::Result<PathBuf> {
     find_binary("demo", "REGISTRY_DEMO_BIN")
 }
 
+fn drill_command(arguments: &[&str], reports: &Path) -> anyhow::Result<Command> {
+    let mut command = Command::new(find_binary("registryctl", "REGISTRYCTL_BIN")?);
+    command.args(["--output", "json", "drill"]).args(arguments).arg("--reports").arg(reports);
+    command.env("REGISTRY_DEMO_BIN", demo()?);
+    Ok(command)
+}
+
+/// Runs a drill that fails unless its alerts are evaluated and are as expected.
 async fn registryctl(arguments: &[&str], reports: &Path) -> anyhow::Result<Output> {
-    let done = Command::new(find_binary("registryctl", "REGISTRYCTL_BIN")?)
-        .args(["--output", "json", "drill"])
-        .args(arguments)
-        .arg("--reports")
-        .arg(reports)
-        .env("REGISTRY_DEMO_BIN", demo()?)
-        .output();
-    Ok(done.await?)
+    let setup = Command::new(repository_root().join(".ci/setup-promtool")).output().await?;
+    ensure!(setup.status.success(), "{}", told(&setup));
+    let promtool = String::from_utf8(setup.stdout)?;
+    Ok(drill_command(arguments, reports)?.args(["--promtool", promtool.trim()]).output().await?)
 }
 
 fn told(done: &Output) -> String {
@@ -68,6 +73,13 @@ fn report(reports: &Path) -> anyhow::Result<Value> {
     Ok(serde_json::from_slice(&fs::read(path)?)?)
 }
 
+/// The alert checks that passed in the first session of a report.
+fn passed_checks(report: &Value) -> Vec<&str> {
+    let checks = report["sessions"][0]["alerts"]["checks"].as_array().into_iter().flatten();
+    let passed = checks.filter(|check| check["passed"] == true);
+    passed.filter_map(|check| check["situation"].as_str()).collect()
+}
+
 #[tokio::test]
 async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyhow::Result<()> {
     let _alone = ONE_AT_A_TIME.lock().await;
@@ -93,6 +105,7 @@ async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyh
     let events: Vec<&Value> =
         whole["measures"].as_array().context("measures")?.iter().map(|of| &of["event"]).collect();
     assert_eq!(events, ["city-loss", "failback"]);
+    assert_eq!(passed_checks(&whole), ["outage", "old-nodes-back", "afterwards", "whole-drill"]);
     assert!(whole["acknowledged"].as_u64() > Some(0) && whole["contested"].as_u64() > Some(0));
     let digests = whole["sessions"][0]["digests"].as_array().context("digests")?;
     assert_eq!(digests.len(), 6, "three survivors and three new nodes: {digests:?}");
@@ -118,6 +131,14 @@ async fn named_cluster(
     name: &str,
     settings: &[(&str, &str)],
 ) -> anyhow::Result<(LeftRunning, PathBuf)> {
+    cluster_of_layout(name, "witnessed", settings).await
+}
+
+async fn cluster_of_layout(
+    name: &str,
+    layout: &str,
+    settings: &[(&str, &str)],
+) -> anyhow::Result<(LeftRunning, PathBuf)> {
     let folder = scratch::folder(name)?;
     let reports = scratch::folder(&format!("{name}-reports"))?;
     if reports.exists() {
@@ -125,7 +146,7 @@ async fn named_cluster(
     }
     let kept = LeftRunning(folder.clone());
     let started = Command::new(demo()?)
-        .args(["cluster", "--layout", "witnessed", "--rtt-ms", "4", "--work-dir"])
+        .args(["cluster", "--layout", layout, "--rtt-ms", "4", "--work-dir"])
         .arg(&folder)
         .envs(settings.iter().copied())
         .output()
@@ -273,5 +294,100 @@ async fn a_named_cluster_is_drilled_only_after_its_name_was_given() -> anyhow::R
     assert!(whole["failures"].to_string().contains("the target's command"), "{whole}");
     passed(&["verify"], &reports).await?;
     drop(kept);
+    Ok(())
+}
+
+/// Runs a command of `registryctl` on the cluster in a folder.
+async fn run_as(folder: &Path, identity: &str, arguments: &[&str]) -> anyhow::Result<Value> {
+    let target = fs::read_to_string(folder.join("drill-target.toml"))?;
+    let endpoints = target.lines().filter_map(|line| line.strip_prefix("endpoint = "));
+    let endpoints: Vec<&str> = endpoints.map(|endpoint| endpoint.trim_matches('"')).collect();
+    let done = Command::new(find_binary("registryctl", "REGISTRYCTL_BIN")?)
+        .args(["--output", "json", "--endpoints", &endpoints.join(","), "--identity"])
+        .arg(folder.join("pki").join(identity))
+        .args(arguments)
+        .env("REGISTRYCTL_CONFIG", "/dev/null")
+        .output()
+        .await?;
+    ensure!(done.status.success(), "{arguments:?}: {}", told(&done));
+    Ok(serde_json::from_slice(&done.stdout)?)
+}
+
+/// The banks' balances and the preferred city.
+async fn balances_and_settings(folder: &Path) -> anyhow::Result<Value> {
+    let banks = run_as(folder, "registry-officer-1", &["bank", "list"]).await?;
+    let record = run_as(folder, "operator-1", &["cluster", "record"]).await?;
+    ensure!(banks["banks"][0]["balance_yuan"].is_string(), "{banks}");
+    ensure!(record["preferred_city"].is_string(), "{record}");
+    Ok(json!([banks["banks"], record["preferred_city"]]))
+}
+
+/// Starts a drill, and sends it SIGTERM when it prints a line that contains `step`.
+async fn interrupt_at(step: &str, arguments: &[&str], reports: &Path) -> anyhow::Result<()> {
+    let mut command = drill_command(arguments, reports)?;
+    let mut drill = command.stderr(Stdio::piped()).kill_on_drop(true).spawn()?;
+    let pid = drill.id().context("a process id")?;
+    let mut lines = BufReader::new(drill.stderr.take().context("its messages")?).lines();
+    let mut output = String::new();
+    while let Some(line) = lines.next_line().await? {
+        if line.contains(step) && !output.contains(step) {
+            Command::new("sh").args(["-c", &format!("kill -TERM {pid}")]).status().await?;
+        }
+        output.extend([&line, "\n"]);
+    }
+    ensure!(!drill.wait().await?.success() && output.contains("STOPPED"), "{output}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn drills_change_no_balance_and_no_setting_even_when_interrupted() -> anyhow::Result<()> {
+    let _alone = ONE_AT_A_TIME.lock().await;
+    let (kept, reports) = cluster_of_layout("drill-settings", "dual-city", &[]).await?;
+    // Without metrics, as in the target files of older releases.
+    let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
+    let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("metrics_")).collect();
+    let target = kept.0.join("no-metrics.toml").display().to_string();
+    fs::write(&target, lines.join("\n"))?;
+    let drill = |name| [name, "--runs", "1", "--target", &target, "--confirm", "local"];
+    run_as(&kept.0, "operator-1", &["failover", "switchover", "--to", "shanghai"]).await?;
+    let before = balances_and_settings(&kept.0).await?;
+    assert_eq!(before[1], "shanghai");
+
+    let done = drill_command(&drill("switchover"), &reports)?.output().await?;
+    let why = "the alerts were not evaluated: the target file has no metrics_address for sh-1";
+    assert!(told(&done).contains(why), "{}", told(&done));
+    let whole = report(&reports)?;
+    assert_eq!(whole["alerts_evaluated"], false);
+    assert!(!whole["failures"].to_string().contains("alerts"), "{}", whole["failures"]);
+    assert!(whole["acknowledged"].as_u64() > Some(0) && whole["acknowledged_lost"] == 0);
+    assert!(whole["sessions"][0]["contest"]["granted_once"].as_u64() > Some(0));
+    assert_eq!(balances_and_settings(&kept.0).await?, before);
+
+    // The recovery clears the preference for the lost city.
+    interrupt_at("durable in both cities again", &drill("city-loss"), &reports).await?;
+    assert_eq!(balances_and_settings(&kept.0).await?, before);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_rule_that_pages_for_a_cut_off_leader_fails_the_drill() -> anyhow::Result<()> {
+    let _alone = ONE_AT_A_TIME.lock().await;
+    let (kept, reports) = named_cluster("drill-alerts", &SOONER).await?;
+    let target = kept.0.join("drill-target.toml").display().to_string();
+    let drill = ["city-isolation", "--runs", "1", "--target", &target, "--confirm", "local"];
+    // The verdict also depends on the machine's speed, so only the alerts are asserted.
+    registryctl(&drill, &reports).await?;
+    let whole = report(&reports)?;
+    let all = ["leader-cut-off", "afterwards", "whole-drill"];
+    assert_eq!(passed_checks(&whole), all, "{}", whole["failures"]);
+
+    // Without this condition, the rules trust the nodes that are cut off.
+    let rules = fs::read_to_string(repository_root().join("deploy/prometheus/registry.rules.yml"))?;
+    let wrong = kept.0.join("wrong.rules.yml").display().to_string();
+    fs::write(&wrong, rules.replace("unless on (job) registry_serving == 1", ""))?;
+    let drill = [&drill[..], &["--alert-rules", &wrong]].concat();
+    refused(&drill, &reports, "not as expected in the check leader-cut-off").await?;
+    let whole = report(&reports)?;
+    assert!(whole["failures"].to_string().contains("RegistryCommitsStall"), "{whole}");
     Ok(())
 }

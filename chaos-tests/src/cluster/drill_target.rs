@@ -71,6 +71,9 @@ impl DrillTarget<'_> {
             line(&mut out, "city", &quoted(&own.city));
             line(&mut out, "endpoint", &quoted(&own.client_listen.to_string()));
             line(&mut out, "peer_address", &quoted(&own.peer_listen.to_string()));
+            if let Some(address) = own.metrics_listen {
+                line(&mut out, "metrics_address", &quoted(&address.to_string()));
+            }
             if node.spare {
                 line(&mut out, "spare", "true");
             }

@@ -91,7 +91,7 @@ pub(crate) async fn start(
         LayoutName::Witnessed => &SPARES_OF_WITNESSED[..],
     };
     let plan = ClusterPlan::variant(&repository_root(), work_dir, of.layout.layout(), |_| {})?;
-    let plan = plan.with_spares(spares)?;
+    let plan = plan.with_spares(spares)?.with_metrics()?;
     let links = start_links(&plan, of.rtt_ms).await?;
     let cluster = Cluster::start_without_links(plan).await?;
     let operator = cluster.operator()?;

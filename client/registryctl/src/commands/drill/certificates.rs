@@ -5,6 +5,7 @@ use std::time::Instant;
 use anyhow::Result;
 use registry_client::proto::{GetStatusReply, ServedCertificate};
 
+use super::alerts::Situation;
 use super::rehearsal::{Rehearsal, has_alarm};
 
 const ALARM: &str = "CERTIFICATE_ENDS";
@@ -15,6 +16,7 @@ pub(super) async fn renewed(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.note("every node gets certificates that end within days");
     certified(rehearsal, true).await?;
     rehearsal.note(format!("every node serves them on both ports, and says {ALARM}"));
+    rehearsal.observe(&Situation::CERTIFICATES_EXPIRING).await;
     rehearsal.note("every node gets certificates for a year");
     certified(rehearsal, false).await?;
     rehearsal.note(format!("every node serves them, and does not say {ALARM} any more"));

@@ -5,6 +5,8 @@ use std::time::Instant;
 
 use anyhow::{Result, ensure};
 
+use super::alerts::Situation;
+use super::course::Fault;
 use super::rehearsal::{PATIENCE, Rehearsal, names};
 use super::target::Node;
 
@@ -14,10 +16,11 @@ pub(super) async fn survived(rehearsal: &mut Rehearsal) -> Result<()> {
     let leader = rehearsal.leader().await?;
     let lost = rehearsal.target.members_in(&leader.city);
     let from = Instant::now();
-    rehearsal.kill(&lost).await?;
+    rehearsal.kill_temporarily(&lost).await?;
     let next = rehearsal.next_leader(|next| next.city != leader.city).await?;
     rehearsal.note(format!("{} leads in {}", next.node_name, next.city));
     rehearsal.measured("city-loss", from).await?;
+    rehearsal.observe(&Situation::NODES_LOST).await;
     rehearsal.start(&lost).await?;
     rehearsal.whole().await
 }
@@ -26,12 +29,10 @@ pub(super) async fn survived(rehearsal: &mut Rehearsal) -> Result<()> {
 /// nodes bring the lost one back.
 pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
-    let survivor = rehearsal.record().await?.recovery_city;
-    let lost_city = rehearsal.other_city(&survivor).await?;
+    let before = rehearsal.record().await?;
+    let lost_city = rehearsal.other_city(&before.recovery_city).await?;
     if rehearsal.leader().await?.city != lost_city {
-        let away = ["failover", "switchover", "--to", &lost_city, "--for-now"];
-        rehearsal.typed(&away).await?;
-        rehearsal.next_leader(|leader| leader.city == lost_city).await?;
+        rehearsal.switch_over(&lost_city).await?;
     }
     let lost = rehearsal.target.members_in(&lost_city);
     let mut spares = rehearsal.target.spares_in(&lost_city);
@@ -42,8 +43,24 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
         lost.len()
     );
     spares.truncate(lost.len());
-    rehearsal.kill(&lost).await?;
+    rehearsal.kill_temporarily(&lost).await?;
+    rehearsal.observe(&Situation::OUTAGE).await;
 
+    // Once the recovery has begun, starting the lost nodes no longer brings their city back.
+    rehearsal.target.forget_down(&lost);
+    let loses_preference = before.preferred_city == lost_city;
+    if loses_preference {
+        rehearsal.target.course.begins(Fault::PreferredCity(lost_city.clone()));
+        rehearsal.note(format!(
+            "the recovery clears the preferred city {lost_city}, and the drill restores it later"
+        ));
+    }
+    if !before.overrides.is_empty() {
+        rehearsal.note(
+            "the recovery invalidates every sealed override, so create a new one after the drill: \
+             `registryctl runbook sealed-override`",
+        );
+    }
     let second = rehearsal.target.operator_path(1).display().to_string();
     let from = Instant::now();
     let recover = ["failover", "recover", "--lost", &lost_city, "--checker-identity", &second];
@@ -55,7 +72,12 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
     ensure!(told["rpo_entries"] == 0, "the recovery says that entries are missing: {told}");
     ensure!(told["states_agree"] == true, "the survivors' states differ: {told}");
     rehearsal.measured("city-loss", from).await?;
-    returned(rehearsal, &lost_city, &lost, &spares).await
+    returned(rehearsal, &lost_city, &lost, &spares).await?;
+    if loses_preference {
+        rehearsal.target.restore_preferred_city(&lost_city).await?;
+        rehearsal.note(format!("{lost_city} is the preferred city again"));
+    }
+    Ok(())
 }
 
 async fn returned(
@@ -75,6 +97,7 @@ async fn returned(
     };
     rehearsal.watch.until("the lost nodes to notice", PATIENCE, superseded).await?;
     rehearsal.note(format!("{} know that the others went on without them", names(lost)));
+    rehearsal.observe(&Situation::OLD_NODES_BACK).await;
     for node in lost {
         let wipe = ["failover", "wipe", "--node", &node.name];
         rehearsal.typed_at(0, std::slice::from_ref(&node.endpoint), &wipe).await?;
@@ -93,9 +116,6 @@ async fn returned(
     rehearsal.until_recorded("both cities in the quorum", whole).await?;
     rehearsal.note("a commit is durable in both cities again");
     rehearsal.target.course.replaced(lost, spares);
-    let home = ["failover", "switchover", "--to", city];
-    rehearsal.typed(&home).await?;
-    let leader = rehearsal.next_leader(|leader| leader.city == city).await?;
-    rehearsal.note(format!("{} leads in {city}", leader.node_name));
+    rehearsal.switch_over(city).await?;
     rehearsal.measured("failback", from).await
 }

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 use registry_client::ClientError;
 
+use super::alerts::Situation;
 use super::rehearsal::{PATIENCE, Rehearsal, has_alarm};
 use super::target::Node;
 
@@ -25,6 +26,7 @@ pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.until_said(&node, ALARM, |status| has_alarm(status, ALARM)).await?;
     rehearsal.note(format!("{} says {ALARM}", node.name));
     rehearsal.whole().await?;
+    rehearsal.observe(&Situation::CLOCK_BEHIND).await;
 
     let from = Instant::now();
     let term = made_to_lead(rehearsal, &node).await?;

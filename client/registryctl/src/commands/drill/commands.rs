@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use tokio::process::Command;
 
 use super::course::Fault;
@@ -27,7 +27,34 @@ impl Target {
         self.at("stop", node, []).await
     }
 
+    /// Kills nodes that must run again afterwards, even if the drill fails or is interrupted.
+    pub(super) async fn kill_temporarily(&self, nodes: &[Node]) -> Result<()> {
+        let each = nodes.iter().map(async |node| {
+            self.at("kill", node, []).await?;
+            self.course.begins(Fault::Down(node.clone()));
+            anyhow::Ok(())
+        });
+        // Every command runs to its end, so that no killed node goes unrecorded.
+        join_all(each).await.into_iter().collect()
+    }
+
+    /// Stops a node that must run again afterwards, even if the drill fails or is interrupted.
+    pub(super) async fn stop_temporarily(&self, node: &Node) -> Result<()> {
+        self.stop(node).await?;
+        self.course.begins(Fault::Down(node.clone()));
+        Ok(())
+    }
+
+    /// Keeps [`Self::undo`] from starting these nodes.
+    pub(super) fn forget_down(&self, nodes: &[Node]) {
+        for node in nodes {
+            self.course.is_over(&Fault::Down(node.clone()));
+        }
+    }
+
     pub(super) async fn start(&self, nodes: &[Node]) -> Result<()> {
+        // Forgotten first, so that an interruption never starts a node twice.
+        self.forget_down(nodes);
         self.at_each("start", nodes).await
     }
 
@@ -128,6 +155,8 @@ impl Target {
                 Fault::EndingCertificates(node) => self.renew_certificates(node, false).await,
                 Fault::FullDisk(node) => self.free_disk(node).await,
                 Fault::SmallDisk(node) => self.leave_small_disk(node).await,
+                Fault::Down(node) => self.start(std::slice::from_ref(node)).await,
+                Fault::PreferredCity(city) => self.restore_preferred_city(city).await,
             };
             outcome = outcome.and(undone);
         }
@@ -173,6 +202,19 @@ impl Target {
 #[cfg(test)]
 mod tests {
     use crate::commands::drill::target::tests::{FILE, written};
+
+    #[tokio::test]
+    async fn undo_starts_exactly_the_nodes_that_are_still_down() {
+        let file = FILE.replacen("echo no such node >&2; exit 3", "echo $NODE_NAME >> started", 1);
+        let (folder, target) = written(&file.replacen("rm isolated", "true", 1));
+        let target = target.expect("a target");
+        target.kill_temporarily(&target.nodes).await.expect("killed");
+        target.start(&target.members_in("wuhan")).await.expect("started");
+        target.undo().await.expect("undone");
+        target.undo().await.expect("nothing is left");
+        let started = std::fs::read_to_string(folder.path().join("started")).expect("a file");
+        assert_eq!(started, "wh-1\nsh-1\n");
+    }
 
     #[tokio::test]
     async fn what_a_drill_has_begun_is_undone_also_when_it_was_interrupted() {

@@ -29,6 +29,10 @@ pub(super) enum Fault {
     FullDisk(Node),
     /// The node runs on a small disk that is not its own.
     SmallDisk(Node),
+    /// The node was killed or stopped, and the drill has yet to start it again.
+    Down(Node),
+    /// This city was the preferred city until a recovery cleared that setting.
+    PreferredCity(String),
 }
 
 impl Course {

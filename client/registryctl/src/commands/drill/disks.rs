@@ -8,6 +8,7 @@ use registry_client::NodeStatus;
 use registry_client::preflight::CAUGHT_UP_ENTRIES;
 use registry_client::proto::Topology;
 
+use super::alerts::Situation;
 use super::rehearsal::{PATIENCE, Rehearsal};
 use super::target::Node;
 use super::watch::leader;
@@ -43,6 +44,7 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     }
     let ended_at = rehearsal.leader().await?.last_log_index;
     rehearsal.until_alarm("MEMBER_UNREACHABLE", true).await?;
+    rehearsal.observe(&Situation::NODES_LOST).await;
     tokio::time::sleep(FULL_FOR).await;
     // It may answer for a moment after each start, until it has to write.
     let has = rehearsal.watch.said(&node).map_or(0, |status| status.last_log_index);
@@ -82,7 +84,7 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let (node, spare) = replaceable(rehearsal).await?;
     rehearsal.note(format!("{} is stopped and its disk copied", node.name));
-    rehearsal.target.stop(&node).await?;
+    rehearsal.target.stop_temporarily(&node).await?;
     rehearsal.target.copy_disk(&node).await?;
     let copied = rehearsal.leader().await?.last_log_index;
     rehearsal.start(std::slice::from_ref(&node)).await?;
@@ -98,6 +100,7 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.note(format!("{} is fenced: it lacks what it had acknowledged", node.name));
     rehearsal.until_alarm("MEMBER_FENCED", true).await?;
     rehearsal.measured("disk-put-back", from).await?;
+    rehearsal.observe(&Situation::NODE_FENCED).await;
 
     let from = Instant::now();
     rehearsal.note(format!("{} is stopped for good, {} takes its place", node.name, spare.name));

@@ -6,6 +6,7 @@ use anyhow::Result;
 use registry_client::proto::Consistency;
 use registry_client::proto::GetAccountRequest;
 
+use super::alerts::Situation;
 use super::rehearsal::Rehearsal;
 use super::{certificates, city_loss, clock, disks, restore};
 
@@ -153,9 +154,7 @@ async fn switchover(rehearsal: &mut Rehearsal) -> Result<()> {
     let from_city = rehearsal.leader().await?.city;
     let to = rehearsal.other_city(&from_city).await?;
     let from = Instant::now();
-    rehearsal.typed(&["failover", "switchover", "--to", &to]).await?;
-    let leader = rehearsal.next_leader(|leader| leader.city == to).await?;
-    rehearsal.note(format!("{} leads in {to}", leader.node_name));
+    rehearsal.switch_over(&to).await?;
     rehearsal.measured("switchover", from).await
 }
 
@@ -164,10 +163,11 @@ async fn leader_kill(rehearsal: &mut Rehearsal) -> Result<()> {
     let leader = rehearsal.leader().await?;
     let node = rehearsal.target.node(leader.node_id)?;
     let from = Instant::now();
-    rehearsal.kill(std::slice::from_ref(&node)).await?;
+    rehearsal.kill_temporarily(std::slice::from_ref(&node)).await?;
     let next = rehearsal.next_leader(|next| next.term > leader.term).await?;
     rehearsal.note(format!("{} leads in {}", next.node_name, next.city));
     rehearsal.measured("leader-kill", from).await?;
+    rehearsal.observe(&Situation::NODES_LOST).await;
     rehearsal.start(&[node]).await?;
     rehearsal.whole().await
 }
@@ -176,8 +176,9 @@ async fn node_loss(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let node = rehearsal.follower().await?;
     let from = Instant::now();
-    rehearsal.kill(std::slice::from_ref(&node)).await?;
+    rehearsal.kill_temporarily(std::slice::from_ref(&node)).await?;
     rehearsal.measured("node-loss", from).await?;
+    rehearsal.observe(&Situation::NODES_LOST).await;
     rehearsal.start(&[node]).await?;
     rehearsal.whole().await
 }
@@ -191,7 +192,8 @@ async fn rolling_restart(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     for node in nodes {
         rehearsal.note(format!("stopped {}", node.name));
-        rehearsal.target.stop(&node).await?;
+        rehearsal.target.stop_temporarily(&node).await?;
+        rehearsal.observe(&Situation::NODE_STOPPED).await;
         rehearsal.start(&[node]).await?;
         rehearsal.whole().await?;
     }
@@ -216,6 +218,8 @@ async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     if !witnessed {
         refused(rehearsal, &other).await?;
     }
+    let situation = if witnessed { &Situation::LEADER_CUT_OFF } else { &Situation::OUTAGE };
+    rehearsal.observe(situation).await;
     let healed_at = Instant::now();
     rehearsal.note(format!("{city} is joined to the other places"));
     rehearsal.target.heal().await?;

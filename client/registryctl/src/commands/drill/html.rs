@@ -1,7 +1,9 @@
 //! A report for people: one page that needs nothing beside it.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use super::alerts::AlertReport;
 use super::report::{DrillReport, Measure};
 use super::session::Session;
 use super::svg::timeline;
@@ -129,6 +131,7 @@ fn facts(out: &mut String, report: &DrillReport) {
                 report.contested, report.split_brain_writes
             ),
         ),
+        ("Alerts", if report.alerts_evaluated { "evaluated" } else { "not evaluated" }.to_owned()),
         ("Cluster", conditions.target.clone()),
         ("Round trip between the cities", rtt),
         ("Time", format!("{} to {}", report.began_at, report.ended_at)),
@@ -154,6 +157,43 @@ fn signature(report: &DrillReport) -> String {
     }
 }
 
+fn alerts(out: &mut String, alerts: &AlertReport) {
+    put(out, "<h2>Alerts</h2>");
+    if let Some(why) = &alerts.not_evaluated_because {
+        put(out, &format!("<p class=\"not\">The alerts were not evaluated: {}</p>", escaped(why)));
+    }
+    if alerts.checks.is_empty() {
+        return;
+    }
+    put(
+        out,
+        "<table><tr><th>check</th><th>must fire</th><th>must not fire</th>\
+         <th>no other page than</th><th>result</th><th>recorded metrics</th></tr>",
+    );
+    let list = |names: &BTreeSet<&str>| Vec::from_iter(names.iter().copied()).join(", ");
+    for check in &alerts.checks {
+        let expected = &check.expected;
+        let result = match check.passed {
+            Some(true) => "passed",
+            Some(false) => "failed",
+            None => "not evaluated",
+        };
+        put(
+            out,
+            &format!(
+                "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{result}</td>\
+                 <td><code>{}</code></td></tr>",
+                expected.situation,
+                list(&expected.must_fire),
+                list(&expected.must_not_fire),
+                list(&expected.may_page),
+                escaped(&check.file)
+            ),
+        );
+    }
+    put(out, "</table>");
+}
+
 fn session_of(out: &mut String, number: usize, session: &Session) {
     put(out, &format!("<h2>Cluster {number}</h2><p class=\"key\">"));
     for (state, colour) in KEY {
@@ -173,7 +213,9 @@ fn session_of(out: &mut String, number: usize, session: &Session) {
             ),
         );
     }
-    put(out, "</table><h2>States at the end</h2><table>");
+    put(out, "</table>");
+    alerts(out, &session.alerts);
+    put(out, "<h2>States at the end</h2><table>");
     for of in &session.digests {
         // Writing to a String cannot fail.
         let _ = write!(

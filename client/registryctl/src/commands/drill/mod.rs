@@ -1,6 +1,7 @@
 //! `drill`: rehearses what operators fear, on a cluster of its own or on one that a
 //! file describes, and keeps a report of it. See `docs/drills.md`.
 
+mod alerts;
 mod certificates;
 mod chain;
 mod city_loss;
@@ -18,6 +19,7 @@ mod report;
 mod restore;
 mod running;
 mod session;
+mod settings;
 pub(crate) mod shown;
 mod signature;
 mod svg;
@@ -33,6 +35,7 @@ use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use registry_client::signed::PeerAuthority;
 
+use self::alerts::AlertOptions;
 use self::chain::{LeftOut, ReportStore};
 use self::conditions::Conditions;
 use self::drills::Drill;
@@ -74,6 +77,15 @@ pub(crate) struct DrillCommand {
     /// Folder that keeps the reports; the local cluster works below it.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
+    /// Prometheus's `promtool`, which evaluates the alert rules. Default: the one on the PATH.
+    ///
+    /// With this option, a drill fails if its alerts cannot be evaluated. Without it, the report
+    /// only says so.
+    #[arg(long, value_name = "FILE")]
+    promtool: Option<PathBuf>,
+    /// Prometheus rule file to evaluate. Default: the rules that are shipped with this release.
+    #[arg(long, value_name = "FILE")]
+    alert_rules: Option<PathBuf>,
     /// With `verify`: hash of the newest report, as its drill told it.
     #[arg(long, value_name = "SHA256")]
     newest: Option<String>,
@@ -137,6 +149,7 @@ impl DrillCommand {
             What::One(drill) => vec![drill],
             What::All => Drill::ALL.to_vec(),
         };
+        let alerts = AlertOptions::new(self.alert_rules.as_deref(), self.promtool.clone())?;
         let places = self.places()?;
         for place in &places {
             if let Place::Given(target) = place {
@@ -148,7 +161,7 @@ impl DrillCommand {
             let mut kept = Vec::new();
             for place in &places {
                 for drill in &drills {
-                    let outcome = self.rehearse(*drill, place, store.newest()).await;
+                    let outcome = self.rehearse(*drill, place, store.newest(), &alerts).await;
                     match outcome {
                         Outcome::Rehearsed(report) => kept.push(store.keep(*report)?),
                         Outcome::LeftOut(why) if self.drill == What::All => {
@@ -228,7 +241,13 @@ impl DrillCommand {
     }
 
     /// A report comes of whatever is begun.
-    async fn rehearse(&self, drill: Drill, place: &Place, previous: &str) -> Outcome {
+    async fn rehearse(
+        &self,
+        drill: Drill,
+        place: &Place,
+        previous: &str,
+        alerts: &AlertOptions,
+    ) -> Outcome {
         let mut conditions = Conditions::here(self.runs, previous);
         match place {
             Place::Given(target) => {
@@ -247,8 +266,15 @@ impl DrillCommand {
                     // Something else may have changed since the drill before.
                     record::compare(target).await?;
                     let target = (**target).clone();
-                    Session::rehearsed(drill, target, &run_id(), conditions.runs, &self.reports)
-                        .await
+                    Session::rehearsed(
+                        drill,
+                        target,
+                        &run_id(),
+                        conditions.runs,
+                        &self.reports,
+                        alerts,
+                    )
+                    .await
                 };
                 let (mut sessions, mut failures) = (Vec::new(), Vec::new());
                 note(session.await, &mut sessions, &mut failures);
@@ -260,13 +286,18 @@ impl DrillCommand {
                 conditions.layout = layout.clone();
                 conditions.rtt_ms = Some(self.rtt_ms);
                 announce(drill, &conditions);
-                self.on_local_clusters(drill, conditions).await
+                self.on_local_clusters(drill, conditions, alerts).await
             }
         }
     }
 
     /// The last cluster stays until its node has signed the report.
-    async fn on_local_clusters(&self, drill: Drill, conditions: Conditions) -> Outcome {
+    async fn on_local_clusters(
+        &self,
+        drill: Drill,
+        conditions: Conditions,
+        alerts: &AlertOptions,
+    ) -> Outcome {
         let (clusters, runs) = match drill.uses_up_nodes(&conditions.layout) {
             true => (self.runs, 1),
             false => (1, self.runs),
@@ -289,7 +320,8 @@ impl DrillCommand {
                 return Outcome::LeftOut(why);
             }
             let session =
-                Session::rehearsed(drill, target.clone(), &run_id(), runs, &self.reports).await;
+                Session::rehearsed(drill, target.clone(), &run_id(), runs, &self.reports, alerts)
+                    .await;
             note(session, &mut sessions, &mut failures);
             last = Some((local, target));
         }
@@ -379,6 +411,7 @@ fn page(kept: &[chain::Kept], left_out: &[LeftOut], reports: &Path) -> Page {
             .with("rpo_entries", line.rpo_entries)
             .with("acknowledged_lost", line.acknowledged_lost)
             .with("split_brain_writes", line.split_brain_writes)
+            .with("alerts_evaluated", line.alerts_evaluated)
             .with("passed", line.passed)
             .with_wide("report", kept.html.as_str())
     });

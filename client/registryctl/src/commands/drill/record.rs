@@ -167,6 +167,7 @@ mod tests {
             city: "wuhan".to_owned(),
             endpoint: "127.0.0.1:3".to_owned(),
             peer_address: "127.0.0.1:4".to_owned(),
+            metrics_address: None,
             spare: true,
         };
         let told = of_node(&spare, &record()).expect("it votes");

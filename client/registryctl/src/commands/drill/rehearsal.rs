@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::process::Command;
 use tokio::sync::watch;
 
+use super::alerts::{AlertOptions, Recorder, Situation};
 use super::session::{Step, since};
 use super::target::{Node, Target};
 use super::watch::{Change, Watch, leader};
@@ -35,6 +36,8 @@ pub(super) struct Rehearsal {
     pub(super) watch: Watch,
     pub(super) probes: Vec<Probe>,
     pub(super) contest: Contest,
+    /// The recorder of the nodes' metrics, or the reason why they are not available.
+    pub(super) recorder: Result<Recorder>,
     /// The machine that the drill is run from.
     pub(super) machine: StallMonitor,
     pub(super) began: Instant,
@@ -58,7 +61,8 @@ pub(super) struct Measured {
 
 impl Rehearsal {
     /// Lets the probes begin.
-    pub(super) async fn begin(target: Target, run_id: &str) -> Result<Self> {
+    pub(super) async fn begin(target: Target, run_id: &str, alerts: &AlertOptions) -> Result<Self> {
+        let recorder = Recorder::start(&target, alerts).await;
         // A local cluster has its disk there; of a distant one nobody need write beside its file.
         let machine = StallMonitor::start(&target.folder)
             .or_else(|_| StallMonitor::start(&std::env::temp_dir()))
@@ -81,6 +85,7 @@ impl Rehearsal {
             watch,
             probes,
             contest,
+            recorder,
             machine,
             began,
             steps: watch::Sender::default(),
@@ -131,6 +136,24 @@ impl Rehearsal {
     pub(super) async fn measured(&mut self, name: &'static str, from: Instant) -> Result<()> {
         self.some_writes().await?;
         self.measured.push(Measured { name, from, until: Instant::now(), whole: false });
+        Ok(())
+    }
+
+    /// Keeps the present fault until the nodes' metrics show it, so that the alert rules can be
+    /// evaluated against them. Returns immediately if the metrics are not available.
+    pub(super) async fn observe(&mut self, situation: &'static Situation) {
+        if let Ok(recorder) = &mut self.recorder {
+            recorder.observe(situation).await;
+        }
+    }
+
+    /// Moves the leader to a city without changing the preferred city.
+    pub(super) async fn switch_over(&mut self, city: &str) -> Result<()> {
+        let moved = self.typed(&["failover", "switchover", "--to", city, "--for-now"]).await?;
+        let term = moved["term"].as_u64().unwrap_or(u64::MAX);
+        // If the other city is preferred, the leadership may have returned there already.
+        let leader = self.next_leader(|leader| leader.city == city || leader.term > term).await?;
+        self.note(format!("{} leads in {}", leader.node_name, leader.city));
         Ok(())
     }
 
@@ -221,6 +244,13 @@ impl Rehearsal {
     pub(super) async fn kill(&mut self, nodes: &[Node]) -> Result<()> {
         self.note(format!("killed {}", names(nodes)));
         self.target.kill(nodes).await?;
+        self.down(nodes).await
+    }
+
+    /// Kills nodes that are started again even if the drill fails or is interrupted.
+    pub(super) async fn kill_temporarily(&mut self, nodes: &[Node]) -> Result<()> {
+        self.note(format!("killed {}", names(nodes)));
+        self.target.kill_temporarily(nodes).await?;
         self.down(nodes).await
     }
 

@@ -39,6 +39,8 @@ pub(super) struct DrillReport {
     pub(super) contested: usize,
     /// Those that both were granted.
     pub(super) split_brain_writes: usize,
+    /// Whether the alert rules were evaluated in every session. A session says why not.
+    pub(super) alerts_evaluated: bool,
     pub(super) sessions: Vec<Session>,
     /// Of a node of the cluster, over everything else.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -73,6 +75,7 @@ pub(super) struct Line {
     pub(super) rpo_entries: usize,
     pub(super) acknowledged_lost: usize,
     pub(super) split_brain_writes: usize,
+    pub(super) alerts_evaluated: bool,
     pub(super) passed: bool,
 }
 
@@ -107,6 +110,7 @@ impl DrillReport {
             failed_requests: probes.iter().map(|probe| probe.failed).sum(),
             contested: contests().map(|contest| contest.by_several).sum(),
             split_brain_writes: contests().map(|contest| contest.granted_twice).sum(),
+            alerts_evaluated: !sessions.is_empty() && sessions.iter().all(|of| of.alerts.evaluated),
             failures,
             conditions,
             sessions,
@@ -168,6 +172,7 @@ impl DrillReport {
             rpo_entries: self.rpo_entries,
             acknowledged_lost: self.acknowledged_lost,
             split_brain_writes: self.split_brain_writes,
+            alerts_evaluated: self.alerts_evaluated,
             passed: self.passed,
         }
     }
@@ -232,6 +237,7 @@ fn differing(digests: &[NodeDigest]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::commands::drill::alerts::AlertReport;
     use crate::commands::drill::session::ContestLine;
 
     fn session(rtos_ms: &[u64]) -> Session {
@@ -277,6 +283,7 @@ mod tests {
             rpo_entries: 0,
             log_entries: 12,
             load_averages: ["0.10 0.20 0.30".to_owned(), "0.50 0.20 0.30".to_owned()],
+            alerts: AlertReport::default(),
             failures: vec![],
         }
     }

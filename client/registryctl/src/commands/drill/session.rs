@@ -10,12 +10,15 @@ use registry_client::probe::{ContestLog, ProbeLog, Sample, Stalls, impatient};
 use registry_client::{common_log_index, comparable, hex};
 use serde::Serialize;
 
+use super::alerts::{AlertOptions, AlertReport};
 use super::conditions::load_average;
 use super::drills::Drill;
 use super::rehearsal::{Measured, PATIENCE, Rehearsal};
 use super::running::Running;
+use super::settings;
 use super::target::{Node, Target};
 use super::watch::Change;
+use crate::output;
 
 /// Samples are counted by so much time.
 pub(super) const BUCKET_MS: u64 = 100;
@@ -42,6 +45,7 @@ pub(super) struct Session {
     pub(super) log_entries: u64,
     /// Of the machine that the drill is run from, at the beginning and at the end.
     pub(super) load_averages: [String; 2],
+    pub(super) alerts: AlertReport,
     pub(super) failures: Vec<String>,
 }
 
@@ -132,13 +136,15 @@ impl Session {
         run_id: &str,
         runs: u32,
         reports: &Path,
+        alerts: &AlertOptions,
     ) -> Result<Self> {
         let before = Before {
             began_at_ms: now_ms(),
             load_average: load_average(),
             last_log_index: last_log_index(&target).await?,
         };
-        let mut rehearsal = Rehearsal::begin(target, run_id).await?;
+        let mut rehearsal = Rehearsal::begin(target, run_id, alerts).await?;
+        let settings_before = rehearsal.record().await?;
         let _running = Running::start(drill, &rehearsal, reports);
         let mut failures = Vec::new();
         for run in 1..=runs {
@@ -151,8 +157,16 @@ impl Session {
                 break;
             }
         }
+        if let (Ok(recorder), true) = (&mut rehearsal.recorder, failures.is_empty()) {
+            recorder.observe_end(&rehearsal.target).await;
+        }
+        rehearsal.watch.looked_anew().await?;
+        match rehearsal.record().await {
+            Ok(after) => failures.extend(settings::changes(&settings_before, &after)),
+            Err(error) => failures.push(format!("{error:#}")),
+        }
         let lasted = rehearsal.began.elapsed();
-        Self::ended(rehearsal, before, lasted, failures).await
+        Self::ended(rehearsal, before, lasted, failures, reports, alerts).await
     }
 
     pub(super) fn ended_at_ms(&self) -> i64 {
@@ -164,6 +178,8 @@ impl Session {
         before: Before,
         lasted: Duration,
         mut failures: Vec<String>,
+        reports: &Path,
+        alerts: &AlertOptions,
     ) -> Result<Self> {
         let Rehearsal {
             target,
@@ -175,7 +191,8 @@ impl Session {
             steps,
             measured,
             beside,
-            ..
+            recorder,
+            run_id,
         } = rehearsal;
         let contest = contest.stop().await;
         let (load_averages, stalls) = ([before.load_average, load_average()], machine.stalls());
@@ -219,6 +236,12 @@ impl Session {
             };
             nodes.extend(lines.map(named));
         }
+        // Last, because `promtool` must not compete with the nodes during a measurement.
+        let alerts = alerts.evaluate(recorder, reports, &run_id, &mut failures).await;
+        if let Some(what) = alerts.warning() {
+            output::note(&format!("  {what}"));
+            steps.send_modify(|steps| steps.push(Step { at_ms: ms(lasted), what }));
+        }
         let logs: Vec<&ProbeLog> = logs.iter().map(|(_, log)| log).collect();
         Ok(Self {
             began_at_ms: before.began_at_ms,
@@ -232,6 +255,7 @@ impl Session {
             rpo_entries: lost_positions.len(),
             log_entries: last_log_index.saturating_sub(before.last_log_index),
             load_averages,
+            alerts,
             failures,
         })
     }

@@ -70,7 +70,9 @@ pub(crate) struct Target {
 #[serde(deny_unknown_fields)]
 struct Account {
     account_id: u64,
-    bank_id: u32,
+    /// Accepted for the files of older releases, whose probes deposited money at this bank.
+    #[serde(default, rename = "bank_id")]
+    _bank_id: Option<u32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -83,6 +85,9 @@ pub(super) struct Node {
     pub(super) endpoint: String,
     /// Where other nodes reach it.
     pub(super) peer_address: String,
+    /// Where it serves its metrics. Without it, the alerts are not evaluated.
+    #[serde(default)]
+    pub(super) metrics_address: Option<String>,
     /// Stands by, empty, to take the place of a lost one.
     #[serde(default)]
     pub(super) spare: bool,
@@ -193,8 +198,7 @@ impl Target {
     }
 
     pub(super) fn account(&self, number: usize) -> ProbeAccount {
-        let Account { account_id, bank_id } = self.accounts[number];
-        ProbeAccount { account_id, bank_id }
+        ProbeAccount::without_money(self.accounts[number].account_id)
     }
 
     pub(super) fn operator_path(&self, number: usize) -> PathBuf {
