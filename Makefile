@@ -26,7 +26,7 @@ demo-stop: ## Stops what "make demo ARGS=--keep" left running
 	@$(BIN)/demo stop
 
 drill: build ## Rehearses every event on a six-node and a witnessed cluster: target/drill/report.json
-	@$(BIN)/registryctl drill all --reports target/drill $(ARGS)
+	@promtool=$$(.ci/setup-promtool) && $(BIN)/registryctl drill all --reports target/drill --promtool "$$promtool" $(ARGS)
 
 test: setup ## Runs every test in Rust, or those chosen as "cargo test" does (ARGS="-p registry-ledger")
 	@. $(REGISTRY_CACHE)/build.env && .ci/test $(ARGS)
