@@ -1,0 +1,123 @@
+"""Follows docs/install.md: packages, configuration, certificates and the first start."""
+
+import re
+from collections.abc import Iterable
+from urllib.request import ProxyHandler, build_opener
+
+from checks import Failure, eventually, require, require_equal
+from cluster import Cluster, Node, download, in_parallel
+from pages import Command, Section, runbook, substitute
+
+TLS_FOLDER = "/etc/registry/tls"
+
+
+def _node_commands() -> list[Command]:
+    return Section("install", "A node").commands(
+        "apt install", "/examples/", TLS_FOLDER, "systemctl"
+    )
+
+
+def install_office(cluster: Cluster) -> None:
+    office = cluster.office
+    office.host.power_on()
+    download(cluster.release, office.host)
+    install = Section("install", "registryctl").command("apt install")
+    office.run(install.filled({"VERSION": cluster.release.version}))
+    create_pki = "registryctl pki init --out pki"
+    Section("install", "A node").require_mention(f"`{create_pki}`")
+    office.run(create_pki)
+    office.run("cp pki/peer-ca.pem .")
+
+
+def install_node(cluster: Cluster, node: Node) -> None:
+    """Does everything up to the start of the service."""
+    install, copy_example, install_certificates, _ = _node_commands()
+    node.host.power_on()
+    download(cluster.release, node.host)
+    node.terminal.run(install.filled({"VERSION": cluster.release.version}))
+    node.terminal.run(copy_example.filled({"sh-1": f"{node.site}-1", "sh-2": node.name}))
+    configure(node, "cluster_id", f'"{cluster.cluster_id}"')
+    configure(node, "node.id", str(node.id))
+    configure(node, "node.name", f'"{node.name}"')
+    configure(node, "node.metrics_listen", f'"{node.host.address}:7300"')
+    pki = cluster.office.host.path("pki")
+    for file in [*pki.glob("*-ca.pem"), *(pki / "nodes" / node.name).iterdir()]:
+        node.host.receive(file, file.name)
+    node.terminal.run(install_certificates)
+
+
+def install_tls_files(cluster: Cluster, node: Node, *files: str) -> None:
+    """Brings later files from the operators' machine, with the page's command for certificates."""
+    command = _node_commands()[2]
+    names = [file.rpartition("/")[2] for file in files]
+    for file, name in zip(files, names):
+        node.host.receive(cluster.office.host.path(file), name)
+    first_files = command.text.partition(f"{TLS_FOLDER} ")[2]
+    node.terminal.run(command.filled({first_files: " ".join(names)}))
+
+
+def configure(node: Node, key: str, value: str) -> None:
+    """Changes one key of the example. The page must tell the reader to change that key."""
+    Section("install", "A node").require_mention(f"`{key}`")
+    path = node.host.path(node.configuration)
+    name = key.rpartition(".")[2]
+    # The first occurrence is the one before [[members]].
+    text, count = re.subn(rf"(?m)^{name} = .*$", f"{name} = {value}", path.read_text(), count=1)
+    require(count, f"the example configuration has no key {key}")
+    path.write_text(text)
+
+
+def configure_members(node: Node, members: Iterable[Node]) -> None:
+    entry = runbook("node-replaced", "A new node").file("toml")
+    entries = [
+        substitute(entry, {"14": member.id, "sh-4": member.name, "shanghai": member.city})
+        for member in members
+    ]
+    path = node.host.path(node.configuration)
+    path.write_text(re.split(r"(?m)^\[\[members\]\]", path.read_text())[0] + "\n".join(entries))
+
+
+def metrics_page(node: Node, path: str) -> str:
+    """Fetches a page from another machine, as Prometheus or a load balancer would."""
+    url = f"http://{node.host.address}:7300{path}"
+    try:
+        with build_opener(ProxyHandler({})).open(url, timeout=10) as response:
+            return str(response.read().decode())
+    except OSError as error:
+        raise Failure(f"{url}: {error}") from error
+
+
+def await_listening(node: Node) -> None:
+    eventually(lambda: metrics_page(node, "/metrics"))
+
+
+def install_all(cluster: Cluster) -> None:
+    install_office(cluster)
+    in_parallel(lambda node: install_node(cluster, node), cluster.nodes())
+
+
+def start_all(cluster: Cluster) -> None:
+    start = _node_commands()[3]
+    for node in cluster.nodes():
+        node.terminal.run(start.filled({"sh-2": node.name}))
+    in_parallel(await_listening, cluster.nodes())
+
+
+def _first_start_commands() -> list[Command]:
+    return Section("install", "The first start").commands(
+        "REGISTRY_ENDPOINTS", "REGISTRY_CLUSTER_ID", "REGISTRY_IDENTITY", "bootstrap", "status"
+    )
+
+
+def set_up_operator(cluster: Cluster) -> None:
+    for export in _first_start_commands()[:3]:
+        cluster.office.run(export.filled({"carbon-registry": cluster.cluster_id}))
+
+
+def bootstrap(cluster: Cluster, rules: int | None = None) -> None:
+    form, status = _first_start_commands()[3:]
+    if rules is not None:
+        form = form.filled({"bootstrap": f"bootstrap --rules {rules}"})
+    require_equal(cluster.office.query(form)["cluster_id"], cluster.cluster_id, "cluster_id")
+    cluster.await_healthy(status, alarms=[] if rules is None else ["RULES_BEHIND"])
+    in_parallel(lambda node: eventually(lambda: metrics_page(node, "/serving")), cluster.nodes())

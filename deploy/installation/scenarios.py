@@ -1,0 +1,177 @@
+"""What happens to the installation. Each scenario begins with new, empty machines."""
+
+from collections.abc import Callable
+
+import certificates
+import city
+import install
+import policy
+import replacement
+import restore
+import service
+import upgrade
+from books import Books
+from checks import Failure, step
+from cluster import Cluster, Lab, in_parallel
+from packages import Release
+
+CLUSTER_ID = "carbon-registry"
+
+
+def _install(lab: Lab, release: Release) -> Cluster:
+    cluster = Cluster(lab, release, CLUSTER_ID)
+    with step("the packages install on six hosts, and the nodes start"):
+        install.install_all(cluster)
+        install.start_all(cluster)
+        install.set_up_operator(cluster)
+    return cluster
+
+
+def _settle(cluster: Cluster) -> Books:
+    with step("a published trading day settles to the fen"):
+        books = Books(cluster)
+        books.check()
+    return books
+
+
+def _first_start(lab: Lab) -> tuple[Cluster, Books]:
+    cluster = _install(lab, lab.release)
+    with step("the cluster is formed, with a sealed override and a policy"):
+        install.bootstrap(cluster)
+        city.issue_override(cluster, "shanghai")
+        policy.set_policy(cluster)
+    with step("systemd confines every node"):
+        in_parallel(service.check_confinement, cluster.nodes())
+    return cluster, _settle(cluster)
+
+
+def _lose(cluster: Cluster, books: Books, lost: str) -> None:
+    with step(f"{lost} is lost, and the other city continues alone"):
+        old_nodes = city.lose_city(cluster, lost)
+        city.recover(cluster, books, lost)
+        service.check_never_restarted(cluster)
+    with step(f"the old nodes of {lost} start again and are wiped"):
+        city.wipe_old_nodes(cluster, old_nodes)
+
+
+def _bring_back(cluster: Cluster, books: Books, lost: str, *new_nodes: str) -> None:
+    with step(f"{lost} returns with new nodes"):
+        city.admit_new_nodes(cluster, *new_nodes)
+        city.request_return(cluster, lost)
+        city.finish_return(cluster, lost)
+        books.check()
+        service.check_never_restarted(cluster)
+
+
+def city_loss(lab: Lab) -> None:
+    cluster, books = _first_start(lab)
+    _lose(cluster, books, "shanghai")
+    _bring_back(cluster, books, "shanghai", "sh-4", "sh-5", "sh-6")
+
+
+def recovery_city_loss(lab: Lab) -> None:
+    cluster, books = _first_start(lab)
+    _lose(cluster, books, "wuhan")
+    with step("the return of wuhan waits for a dead node, which is replaced"):
+        city.admit_new_nodes(cluster, "wh-4", "wh-5", "wh-6")
+        late, dead = cluster.members["wh-5"], cluster.members["wh-6"]
+        city.replace_during_return(cluster, late, dead, "wh-7")
+    _bring_back(cluster, books, "wuhan")
+    # The returned city now depends on nodes that joined later, and on its new override.
+    _lose(cluster, books, "shanghai")
+    _bring_back(cluster, books, "shanghai", "sh-4", "sh-5", "sh-6")
+    with step("all nodes start after a power failure in both cities"):
+        service.reboot(cluster, cluster.nodes())
+        books.check()
+        books.audit()
+
+
+def node_replacement(lab: Lab) -> None:
+    cluster, books = _first_start(lab)
+    with step("sh-4 replaces sh-2"):
+        replacement.replace_node(cluster, "sh-2", "sh-4")
+        books.check()
+        service.check_never_restarted(cluster)
+    with step("systemd restarts a node that crashed"):
+        service.crash(cluster, cluster.members["wh-1"])
+    with step("systemd does not restart a node with a wrong configuration"):
+        service.start_with_wrong_configuration(cluster, cluster.members["wh-2"])
+    with step("all nodes start after a power failure in both cities"):
+        service.reboot(cluster, cluster.nodes())
+        books.check()
+        books.audit()
+
+
+def backup_and_restore(lab: Lab) -> None:
+    cluster, books = _first_start(lab)
+    with step("a backup is taken, and the archive follows the log"):
+        restore.start_archive(cluster)
+        books.deposit()
+        point = restore.note_restore_point(cluster, books)
+        # The restore must leave out this deposit, although the archive has it.
+        books.deposit()
+        restore.await_archived(cluster)
+    with step("both cities are lost, and the registry is restored on new machines"):
+        cluster = restore.restore(cluster, restore.lose_everything(cluster), point, books)
+        in_parallel(service.check_confinement, cluster.nodes())
+        service.check_never_restarted(cluster)
+
+
+def certificate_changes(lab: Lab) -> None:
+    cluster, books = _first_start(lab)
+    with step("the certificates of all nodes and of an officer are renewed"):
+        for node in cluster.nodes():
+            certificates.renew_node(cluster, node, reload=node.city == "shanghai")
+        certificates.renew_person(cluster)
+        books.check()
+    with step("every node refuses a revoked bank, also after a reboot"):
+        certificates.revoke_bank(cluster)
+        service.check_never_restarted(cluster)
+        service.reboot(cluster, [cluster.members["wh-1"]])
+        certificates.await_bank_refused(cluster, cluster.members["wh-1"])
+    with step("the bank gets in with a new key"):
+        certificates.readmit_bank(cluster)
+    with step("both CAs are replaced"):
+        certificates.replace_authorities(cluster)
+        city.issue_override(cluster, "shanghai")
+        cluster.await_healthy()
+        books.check()
+        service.check_never_restarted(cluster)
+
+
+def rolling_upgrade(lab: Lab) -> None:
+    if lab.previous is None:
+        raise Failure("this scenario needs --previous and --previous-commit")
+    cluster = _install(lab, lab.previous)
+    with step("the previous release forms a cluster"):
+        # With older rules in force, the runbook's last step has a version to activate.
+        install.bootstrap(cluster, rules=upgrade.rules_known(cluster) - 1)
+        city.issue_override(cluster, "shanghai")
+    books = _settle(cluster)
+    leader = cluster.await_level()["leader_name"]
+    nodes = sorted(cluster.nodes(), key=lambda node: node.name == leader)
+    with step("one node is upgraded and downgraded"), upgrade.deposits_meanwhile(books):
+        upgrade.upgrade_node(cluster, nodes[0], lab.release)
+        upgrade.downgrade_node(cluster, nodes[0], lab.previous)
+    with step("all nodes are upgraded, and no request fails"), upgrade.deposits_meanwhile(books):
+        for node in nodes:
+            upgrade.upgrade_node(cluster, node, lab.release)
+    with step("the newest rules are activated"):
+        upgrade.upgrade_office(cluster, lab.release)
+        upgrade.activate_rules(cluster)
+        books.check()
+        in_parallel(service.check_confinement, cluster.nodes())
+    with step("the override from before the upgrade recovers from the loss of wuhan"):
+        city.lose_city(cluster, "wuhan")
+        city.recover(cluster, books, "wuhan")
+        service.check_never_restarted(cluster)
+
+
+SCENARIOS: dict[str, Callable[[Lab], None]] = {
+    "city-loss": city_loss,
+    "recovery-city-loss": recovery_city_loss,
+    "node-replacement": node_replacement,
+    "restore": backup_and_restore,
+    "certificates": certificate_changes,
+    "upgrade": rolling_upgrade,
+}
