@@ -7,7 +7,7 @@ CARGO := . $(REGISTRY_CACHE)/build.env && cargo
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install lint fmt fmt-check deny clean
+.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
@@ -84,6 +84,7 @@ nightly: ## What takes hours and finds what the tests do not: fuzzing, planted b
 	@$(MAKE) --no-print-directory planted planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
+	@$(MAKE) --no-print-directory test-installation
 	@$(MAKE) --no-print-directory bench-guard bench dist test-install
 	@$(MAKE) --no-print-directory test-kubernetes
 	@BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
@@ -126,6 +127,13 @@ test-kubernetes: build ## Follows docs/containers.md on a real Kubernetes contro
 
 test-install: setup ## Installs the programs by "cargo install --git" alone (ARGS=registryctl)
 	@. $(REGISTRY_CACHE)/build.env && .ci/test-install $(or $(ARGS),registryctl registry-node)
+
+test-installation: SCENARIOS ?= all
+test-installation: BASE ?= c16668c9
+test-installation: setup ## Installs the packages on six hosts and follows the runbooks (as root; SCENARIOS=city-loss BASE=<commit>)
+	@$(if $(filter all upgrade,$(SCENARIOS)),.ci/released "$(BASE)" registryctl registryctl >/dev/null && \
+		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
+		$(MAKE) --no-print-directory build && deploy/installation/run $(BIN) $(SCENARIOS) "$$@"
 
 lint: setup ## Lints and documentation, warnings are errors
 	@.ci/same-features
