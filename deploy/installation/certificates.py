@@ -11,7 +11,7 @@ from pages import Command, runbook
 from terminal import Json
 
 PORTS = ("client", "peer")
-EXIT_DENIED_OR_REFUSED = (1, 4, 6)
+EXIT_DENIED = 6
 
 
 def _served(cluster: Cluster, status: Command, node: Node) -> dict[str, Json]:
@@ -65,7 +65,7 @@ def revoke_bank(cluster: Cluster) -> None:
 
 
 def await_bank_refused(cluster: Cluster, node: Node) -> None:
-    eventually(lambda: cluster.office.run(_bank_call(node, 102), *EXIT_DENIED_OR_REFUSED))
+    eventually(lambda: cluster.office.run(_bank_call(node, 102), EXIT_DENIED))
     # Another bank gets in, so the refusal was not an outage.
     cluster.office.run(_bank_call(node, 103))
 

@@ -1,5 +1,7 @@
 """Follows the runbooks sealed-override, city-lost and city-returns."""
 
+import json
+
 from books import Books
 from checks import eventually, require, require_equal
 from cluster import CITIES, Cluster, Node, in_parallel
@@ -59,11 +61,11 @@ def recover(cluster: Cluster, books: Books, lost: str) -> None:
     recovery = office.start(command(f"recover --lost {example}{override} --report"))
     plan = recovery.await_note(r"--plan ([0-9a-f]{64})")[1]
     office.run(command(f"approve --lost {example}").filled({"SHA256": plan}))
-    recovery.finish()
+    require_equal(json.loads(recovery.finish())["rpo_entries"], 0, "rpo_entries")
 
     page = runbook("city-lost", "Done when")
     report = office.query(page.command("verify-report"))
-    require_equal(report["rpo_entries"], 0, "rpo_entries")
+    require_equal(report["with_override"], needs_override, "with_override in the report")
     after = cluster.await_voters(page.command("cluster record"), cluster.nodes())
     require_equal(after["recovery_epoch"], before["recovery_epoch"] + 1, "recovery_epoch")
     require(f"{lost} is out" in after["one_city"], f"{lost} is not out: {after['one_city']}")

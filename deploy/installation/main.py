@@ -2,6 +2,7 @@
 
 import argparse
 import shutil
+import signal
 import sys
 import traceback
 from pathlib import Path
@@ -59,6 +60,8 @@ def passes(name: str, lab: Lab) -> bool:
 
 
 def main() -> int:
+    # As the first process of its namespace, the test would otherwise ignore SIGTERM.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     arguments = parse_arguments()
     work: Path = arguments.work
     release = packages.release(arguments.programs, work / "release")
