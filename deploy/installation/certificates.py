@@ -85,7 +85,8 @@ def replace_authorities(cluster: Cluster) -> None:
         for port in PORTS:
             office.run(page.command(f"{change} --dir pki --of {port}"))
         for node in cluster.nodes():
-            install_tls_files(cluster, node, *(f"pki/{port}-ca.pem" for port in PORTS))
+            files = ("pki/client-ca.pem", "pki/peer-ca.pem", "pki/client-ca.crl")
+            install_tls_files(cluster, node, *files)
 
         def check() -> None:
             for node in cluster.nodes():

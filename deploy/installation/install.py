@@ -47,13 +47,12 @@ def install_node(cluster: Cluster, node: Node) -> None:
 
 
 def install_tls_files(cluster: Cluster, node: Node, *files: str) -> None:
-    """Brings later files from the operators' machine, with the page's command for certificates."""
-    command = _node_commands()[2]
+    """Brings files from the operators' machine, and installs them while the node may be running."""
+    (command,) = Section("install", "Replacing keys and certificates").commands(TLS_FOLDER)
     names = [file.rpartition("/")[2] for file in files]
     for file, name in zip(files, names):
         node.host.receive(cluster.office.host.path(file), name)
-    first_files = command.text.partition(f"{TLS_FOLDER} ")[2]
-    node.terminal.run(command.filled({first_files: " ".join(names)}))
+    node.terminal.run(command.filled({"client.key client.pem": " ".join(names)}))
 
 
 def configure(node: Node, key: str, value: str) -> None:
