@@ -24,6 +24,7 @@ use super::routes;
 use crate::raft::Replica;
 use crate::raft::copies::served_copy_tests::Stored;
 use crate::security::{Caller, Certificates, Principal, Role, Scope};
+use crate::services::quota::Quotas;
 
 /// What the small registry has nothing of under that number.
 const UNKNOWN: u64 = 60_000;
@@ -76,7 +77,7 @@ impl Served {
     pub(super) async fn new() -> Self {
         let (stored, (stop, stopping)) = (Stored::new().await, watch::channel(false));
         let gateway = Gateway {
-            quotas: crate::services::quota::Quotas::new(&config.limits),
+            quotas: Quotas::new(&stored.config.limits),
             config: Arc::new(stored.config.clone()),
             certificates: Arc::new(
                 Certificates::load_for_copy(&stored.config, &stored.config.node.data_dir)
