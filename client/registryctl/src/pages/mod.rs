@@ -69,6 +69,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
 pub(crate) const BACKGROUND: &[Page] = pages! {
     "operation" "docs/operation.md"
     "configuration" "docs/configuration.md"
+    "install" "docs/install.md"
     "limits" "docs/limits.md"
     "backup" "docs/backup.md"
     "drills" "docs/drills.md"
