@@ -167,8 +167,8 @@ fn alerts(out: &mut String, alerts: &AlertReport) {
     }
     put(
         out,
-        "<table><tr><th>check</th><th>must fire</th><th>must not fire</th>\
-         <th>no other page than</th><th>result</th><th>recorded metrics</th></tr>",
+        "<table><tr><th>check</th><th>must page</th><th>must open a ticket</th><th>must not fire</th>\
+         <th>may page</th><th>result</th><th>recorded metrics</th></tr>",
     );
     let list = |names: &BTreeSet<&str>| Vec::from_iter(names.iter().copied()).join(", ");
     for check in &alerts.checks {
@@ -181,9 +181,10 @@ fn alerts(out: &mut String, alerts: &AlertReport) {
         put(
             out,
             &format!(
-                "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{result}</td>\
+                "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{result}</td>\
                  <td><code>{}</code></td></tr>",
                 expected.situation,
+                list(&expected.must_page),
                 list(&expected.must_fire),
                 list(&expected.must_not_fire),
                 list(&expected.may_page),

@@ -187,6 +187,7 @@ impl Recorder {
         self.situations.push(situation);
         let expected = Expectation {
             situation: situation.name,
+            must_page: situation.must_page.iter().copied().collect(),
             must_fire: situation.must_fire.iter().copied().collect(),
             must_not_fire: situation.must_not_fire.iter().copied().collect(),
             may_page: situation.may_page.iter().copied().chain(UNRELATED_PAGES).collect(),
@@ -200,6 +201,7 @@ impl Recorder {
         let situations = self.situations.clone();
         let expected = Expectation {
             situation: "afterwards",
+            must_page: BTreeSet::new(),
             must_fire: BTreeSet::new(),
             must_not_fire: situations.iter().flat_map(|of| of.must_fire).copied().collect(),
             may_page: UNRELATED_PAGES.into(),
@@ -251,9 +253,8 @@ impl Recorder {
         drop(self.stop);
         let scrapes = self.recording.await?;
         // Only an outage may page, and it does so only if it lasts long enough.
-        let allowed = self.situations.iter().filter(|situation| situation.is_outage());
-        let allowed = allowed.flat_map(|of| of.must_fire.iter().chain(of.may_page)).copied();
-        let may_page = allowed.chain(UNRELATED_PAGES).collect();
+        let allowed = self.situations.iter().flat_map(|of| of.must_page.iter().chain(of.may_page));
+        let may_page = allowed.copied().chain(UNRELATED_PAGES).collect();
         let expected = Expectation { situation: "whole-drill", may_page, ..Expectation::default() };
         let test = promtool::recording_test(&scrapes, &expected);
         self.tests.push((expected, test));

@@ -25,9 +25,10 @@ const PROMTOOL_TIMEOUT: Duration = Duration::from_secs(600);
 #[derive(Clone, Debug, Default, Serialize)]
 pub(in crate::commands::drill) struct Expectation {
     pub(in crate::commands::drill) situation: &'static str,
+    pub(in crate::commands::drill) must_page: BTreeSet<&'static str>,
     pub(in crate::commands::drill) must_fire: BTreeSet<&'static str>,
     pub(in crate::commands::drill) must_not_fire: BTreeSet<&'static str>,
-    /// No alert with the severity `page` may fire unless it is listed here or in `must_fire`.
+    /// No alert with the severity `page` may fire unless it is listed here or in `must_page`.
     pub(in crate::commands::drill) may_page: BTreeSet<&'static str>,
 }
 
@@ -99,11 +100,11 @@ fn checks(expected: &Expectation, end: &str, range: impl Fn(&str) -> String) -> 
             "exp_samples": firing.iter().map(sample).collect::<Value>(),
         })
     };
-    let Expectation { must_fire, must_not_fire, may_page, .. } = expected;
-    let (named, allowed) = (any_of(&(must_fire | must_not_fire)), any_of(&(must_fire | may_page)));
+    let Expectation { must_page, must_fire, must_not_fire, may_page, .. } = expected;
+    let (named, allowed) = (any_of(&(must_fire | must_not_fire)), any_of(may_page));
     vec![
         check(format!(r#"alertname=~"{named}""#), must_fire),
-        check(format!(r#"severity="page",alertname!~"{allowed}""#), &BTreeSet::new()),
+        check(format!(r#"severity="page",alertname!~"{allowed}""#), must_page),
     ]
 }
 
@@ -168,12 +169,14 @@ mod tests {
         let outage = scrape(0, &[("sh-1", STALLED)]);
         let cut_off = scrape(0, &[("sh-1", STALLED), ("wh-1", SERVING)]);
         let stall = BTreeSet::from(["RegistryCommitsStall"]);
-        let pages = Expectation { must_fire: stall.clone(), ..Expectation::default() };
+        let pages = Expectation { must_page: stall.clone(), ..Expectation::default() };
+        let ticket = Expectation { must_fire: stall.clone(), ..Expectation::default() };
         let forbids =
             Expectation { must_not_fire: stall.clone(), may_page: stall, ..Expectation::default() };
         let silent = Expectation::default();
         for (scrape, expected, passes) in [
             (&outage, &pages, true),
+            (&outage, &ticket, false),
             (&outage, &forbids, false),
             (&outage, &silent, false),
             (&cut_off, &pages, false),
@@ -208,8 +211,8 @@ mod tests {
             );
             scrape((1_800_000_000 + seconds) * 1_000, &[("sh-1", &text)])
         };
-        let must_fire = ["RegistryRequestsFail", "RegistryCertificateEndsSoon"].into();
-        let expected = Expectation { must_fire, ..Expectation::default() };
+        let must_page = ["RegistryRequestsFail", "RegistryCertificateEndsSoon"].into();
+        let expected = Expectation { must_page, ..Expectation::default() };
         assert_eq!(complaint(&extended_test(&at(0, 5), &at(2, 9), &expected)).await, None);
     }
 }

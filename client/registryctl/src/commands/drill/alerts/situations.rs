@@ -3,7 +3,7 @@
 use super::scrape::{NodeMetrics, Scrape};
 
 /// A state of the cluster, and the alerts that are expected if it lasts. Any alert with the
-/// severity `page` is an error unless it is listed in `must_fire` or `may_page`.
+/// severity `page` is an error unless it is listed in `must_page` or `may_page`.
 #[derive(Debug)]
 pub(in crate::commands::drill) struct Situation {
     pub(super) name: &'static str,
@@ -13,6 +13,8 @@ pub(in crate::commands::drill) struct Situation {
     alarms_of_serving_nodes: &'static [&'static str],
     /// Alarms that nodes which do not serve raise once the situation is reached.
     alarms_of_other_nodes: &'static [&'static str],
+    pub(super) must_page: &'static [&'static str],
+    /// Alerts that must fire without paging.
     pub(super) must_fire: &'static [&'static str],
     /// Tickets that would mislead the operator.
     pub(super) must_not_fire: &'static [&'static str],
@@ -29,6 +31,7 @@ impl Situation {
         serves: true,
         alarms_of_serving_nodes: &[],
         alarms_of_other_nodes: &[],
+        must_page: &[],
         must_fire: &[],
         must_not_fire: &[],
         may_page: &[],
@@ -87,7 +90,8 @@ impl Situation {
         serves: false,
         alarms_of_serving_nodes: &[],
         alarms_of_other_nodes: &["COMMITS_STALL", "CITY_WITHOUT_QUORUM"],
-        must_fire: &["RegistryCommitsStall", "RegistryCityWithoutQuorum"],
+        must_page: &["RegistryCommitsStall", "RegistryCityWithoutQuorum"],
+        must_fire: &[],
         must_not_fire: &["RegistryNodeNotServing"],
         may_page: &["RegistryRequestsFail"],
     };
@@ -100,10 +104,6 @@ impl Situation {
         must_fire: &["RegistryOneCity", "RegistrySuperseded"],
         ..Self::SERVING
     };
-
-    pub(super) fn is_outage(&self) -> bool {
-        !self.serves
-    }
 
     /// Whether the nodes' own alarms show this situation. The alert rules play no part here.
     pub(super) fn is_shown_by(&self, scrape: &Scrape) -> bool {
@@ -141,7 +141,9 @@ mod tests {
             Situation::OUTAGE,
             Situation::OLD_NODES_BACK,
         ];
-        let named = situations.iter().flat_map(|of| [of.must_fire, of.must_not_fire, of.may_page]);
+        let named = situations
+            .iter()
+            .flat_map(|of| [of.must_page, of.must_fire, of.must_not_fire, of.may_page]);
         for alert in named.flatten().chain(&UNRELATED_PAGES) {
             assert!(SHIPPED_RULES.contains(&format!("- alert: {alert}\n")), "{alert}");
         }
