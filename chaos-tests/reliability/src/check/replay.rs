@@ -37,6 +37,8 @@ pub(super) struct Replay {
     delivered: BTreeMap<String, u64>,
     /// All of them, numbered from 1.
     events: Vec<SealedEvent>,
+    /// The log index of each event.
+    event_log_indexes: Vec<u64>,
     log_index: u64,
     /// Entries, and how many there were when the invariants were last looked at.
     entries: u64,
@@ -64,6 +66,7 @@ impl Replay {
         }
         self.ledger.seal();
         self.events.extend(self.ledger.take_events());
+        self.event_log_indexes.resize(self.events.len(), self.log_index);
         if (self.entries - self.sound_at) * LOOKS >= self.entries {
             self.check_invariants()?;
             self.sound_at = self.entries;
@@ -164,12 +167,21 @@ impl Replay {
         }
     }
 
-    /// The last place of the log at which such an answer is true, if it is true at any and
-    /// not for ever: before a pledge came into being there was no such pledge.
+    /// Returns the last log index at which a refusal is true, if a later entry makes it false.
+    /// A pledge is unknown until it is created, and a position is beyond the journal's end until
+    /// the event with that number exists.
     pub(super) fn denied_until(&self, operation: &Operation) -> Option<u64> {
-        let Question::Pledge { id, stale_ok: false } = operation.question else { return None };
-        let is_denied = matches!(&operation.answer, Answered::Refused(why) if why == UNKNOWN);
-        self.pledged_at.get(&id).filter(|_| is_denied).map(|at| at - 1)
+        let Answered::Refused(reason) = &operation.answer else { return None };
+        let false_from = match operation.question {
+            Question::Pledge { id, stale_ok: false } if reason == UNKNOWN => {
+                self.pledged_at.get(&id)
+            }
+            Question::List { of: Listed::Events(_), after, .. } if reason == "POSITION_AHEAD" => {
+                self.event_log_indexes.get(usize::try_from(after.saturating_sub(1)).ok()?)
+            }
+            _ => None,
+        };
+        false_from.map(|log_index| log_index.saturating_sub(1))
     }
 
     /// What was done to the money of an account, and seen of it, by what was answered.
