@@ -4,7 +4,8 @@
 #
 # severity: page wakes the person on call. It is used only when
 #   - the registry does not serve, or fails its callers;
-#   - the ledger's integrity is in doubt (two leaders, two histories);
+#   - the ledger's integrity is in doubt (two leaders, two histories, a serving node that
+#     accepts revoked certificates);
 #   - service or settlement will stop unless somebody acts (a nearly full disk, a certificate that
 #     expires within three days, a disputed settlement day).
 # severity: ticket is everything else, including the loss of nodes that the registry survives.
@@ -273,7 +274,9 @@ groups:
           runbook: docs/runbooks/certificates.md
 
       - alert: RegistryRevocationListBehind
-        expr: max by (job) (registry_alarm{code="REVOCATION_LIST_BEHIND"}) == 1
+        expr: >-
+          max by (job) (registry_alarm{code="REVOCATION_LIST_BEHIND"}
+            unless on (job, instance) registry:outdated_node) == 1
         for: 1m
         labels:
           severity: page

@@ -402,3 +402,45 @@ tests:
         eval_time: 2m
         exp_samples:
           - { labels: '{alertname="RegistryMembershipWrong"}', value: 1 }
+
+  - name: a serving node that accepts revoked certificates pages
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x120
+      - series: registry_alarm{job="registry", instance="sh-1", code="REVOCATION_LIST_BEHIND"}
+        values: 1x120
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 2h
+        exp_samples:
+          - { labels: '{alertname="RegistryRevocationListBehind"}', value: 1 }
+
+  - name: revocation warnings, a refused caller and a node that is cut off do not page
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x120
+      - series: registry_alarm{job="registry", instance="sh-1", code="REVOCATION_LIST_UNCONFIRMED"}
+        values: 1x120
+      - series: registry_alarm{job="registry", instance="sh-1", code="REVOCATION_LIST_AT_RISK"}
+        values: 1x120
+      - series: registry_alarm{job="registry", instance="sh-1", code="ACCEPTED_POLICIES_MISSING"}
+        values: 1x120
+      - series: registry_alarm{job="registry", instance="sh-1", code="LIMIT_REACHED"}
+        values: 1x120
+      - series: registry_serving{job="registry", instance="sh-2"}
+        values: 0x120
+      - series: registry_alarm{job="registry", instance="sh-2", code="REVOCATION_LIST_BEHIND"}
+        values: 1x120
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 2h
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="ticket"})
+        eval_time: 2h
+        exp_samples:
+          - { labels: '{alertname="RegistryRevocationListUnconfirmed"}', value: 1 }
+          - { labels: '{alertname="RegistryRevocationListAtRisk"}', value: 1 }
+          - { labels: '{alertname="RegistryAcceptedPoliciesMissing"}', value: 1 }
+          - { labels: '{alertname="RegistryLimitReached"}', value: 1 }
