@@ -27,6 +27,8 @@ struct Switch {
 pub(crate) struct Endable {
     connection: Connection,
     switch: Arc<Switch>,
+    /// Dropped together with the connection.
+    guard: Option<Box<dyn Send + Sync>>,
 }
 
 /// Those of one port, each with the certificates of its other end.
@@ -55,7 +57,12 @@ impl OpenConnections {
 
 impl Endable {
     pub(super) fn new(connection: Connection) -> Self {
-        Self { connection, switch: Arc::default() }
+        Self { connection, switch: Arc::default(), guard: None }
+    }
+
+    /// Keeps a value, such as a quota's permit, for as long as the connection is open.
+    pub(crate) fn hold_until_closed(&mut self, guard: impl Send + Sync + 'static) {
+        self.guard = Some(Box::new(guard));
     }
 
     fn connection(self: Pin<&mut Self>) -> Pin<&mut Connection> {

@@ -3,9 +3,7 @@
 use std::convert::Infallible;
 use std::future::ready;
 use std::io;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures::StreamExt as _;
@@ -15,12 +13,10 @@ use futures::stream::BoxStream;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::task::JoinSet;
 use tonic::body::Body;
-use tonic::transport::server::Connected;
 
-use super::{Identity, LimitReached, Permit, Quotas, Resource};
+use super::{Identity, LimitReached, Quotas, Resource};
 use crate::security::accept::Secured;
 use crate::security::{Certificates, Port, Principal};
 use crate::services::status;
@@ -30,7 +26,7 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 /// Further refused connections are closed without an explanation.
 const MAX_EXPLAINED_REFUSALS: usize = 32;
 
-type Admissions = UnboundedReceiver<io::Result<Admitted>>;
+type Admissions = UnboundedReceiver<io::Result<Secured>>;
 
 /// The admitted connections, in two groups that get different HTTP/2 windows.
 pub(in crate::services) struct Connections {
@@ -52,14 +48,15 @@ pub(in crate::services) fn admit_connections(
     let admitting = Box::pin(async move {
         let mut refusals = JoinSet::new();
         while let Some(connection) = secured.next().await {
-            let Ok(connection) = connection else { continue };
+            let Ok(mut connection) = connection else { continue };
             let caller = identify(&connection, &certificates);
             match quotas.acquire(&caller, Resource::Connections, 1) {
                 Ok(permit) => {
+                    connection.get_mut().0.hold_until_closed(permit);
                     let to =
                         if caller.is_participant() { &to_participants } else { &to_institutions };
                     // The server is gone only while the node stops.
-                    let _ = to.unbounded_send(Ok(Admitted { connection, _permit: permit }));
+                    let _ = to.unbounded_send(Ok(connection));
                 }
                 Err(reached) => {
                     while refusals.try_join_next().is_some() {}
@@ -93,65 +90,5 @@ async fn explain_refusal(connection: Secured, reached: LimitReached) {
         // GOAWAY tells the client that later calls were not processed.
         served.as_mut().graceful_shutdown();
         let _ = tokio::time::timeout(REFUSAL_TIMEOUT, served).await;
-    }
-}
-
-/// A connection that counts against its caller's quota until it is closed.
-pub(in crate::services) struct Admitted {
-    connection: Secured,
-    _permit: Permit,
-}
-
-impl Admitted {
-    fn connection(self: Pin<&mut Self>) -> Pin<&mut Secured> {
-        Pin::new(&mut self.get_mut().connection)
-    }
-}
-
-impl Connected for Admitted {
-    type ConnectInfo = <Secured as Connected>::ConnectInfo;
-
-    fn connect_info(&self) -> Self::ConnectInfo {
-        self.connection.connect_info()
-    }
-}
-
-impl AsyncRead for Admitted {
-    fn poll_read(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        self.connection().poll_read(cx, buf)
-    }
-}
-
-impl AsyncWrite for Admitted {
-    fn poll_write(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        self.connection().poll_write(cx, buf)
-    }
-
-    fn poll_write_vectored(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bufs: &[io::IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        self.connection().poll_write_vectored(cx, bufs)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.connection.is_write_vectored()
-    }
-
-    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.connection().poll_flush(cx)
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.connection().poll_shutdown(cx)
     }
 }
