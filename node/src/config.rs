@@ -248,6 +248,15 @@ impl Config {
     /// # Errors
     /// The error names the key, its value and what to do.
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
+        Self::load_in(path, Path::new("."))
+    }
+
+    /// Loads the configuration of a node that works in `directory`. This is for programs that run
+    /// several nodes in one process.
+    ///
+    /// # Errors
+    /// As [`Config::load`].
+    pub fn load_in(path: &Path, directory: &Path) -> Result<Self, ConfigError> {
         let text = std::fs::read_to_string(path)
             .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
         let mut config: Self = Figment::from(Toml::string(&text))
@@ -258,7 +267,7 @@ impl Config {
                 source: Box::new(source),
             })?;
         config.check()?;
-        config.resolve_paths()?;
+        config.resolve_paths(directory)?;
         Ok(config)
     }
 

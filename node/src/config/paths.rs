@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf, absolute};
 use super::{Config, ConfigError, TlsConfig};
 
 impl Config {
-    /// Makes every path absolute, starting at the working directory.
+    /// Makes every path absolute, starting at `directory`.
     ///
     /// Symbolic links are followed for the data directory only. Certificate files are often
     /// renewed by changing a link, as Kubernetes does, so their links are followed at each read.
-    pub(super) fn resolve_paths(&mut self) -> Result<(), ConfigError> {
-        resolve("node.data_dir", &mut self.node.data_dir, real_directory)?;
+    pub(super) fn resolve_paths(&mut self, directory: &Path) -> Result<(), ConfigError> {
+        resolve("node.data_dir", &mut self.node.data_dir, |path| {
+            real_directory(&directory.join(path))
+        })?;
         let TlsConfig {
             client_ca,
             client_cert,
@@ -35,7 +37,7 @@ impl Config {
         // An empty path stays empty: a node that serves a copy never reads its peer files.
         for (key, path) in files {
             if let Some(path) = path.filter(|path| !path.as_os_str().is_empty()) {
-                resolve(key, path, |path| absolute(path))?;
+                resolve(key, path, |path| absolute(directory.join(path)))?;
             }
         }
         Ok(())

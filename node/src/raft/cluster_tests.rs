@@ -86,21 +86,11 @@ pub(crate) fn configs(folder: &Path) -> Vec<Config> {
     files
         .iter()
         .map(|file| {
-            let mut config = Config::load(&deploy.join(format!("{file}.toml"))).expect(file);
-            config.node.data_dir = folder.join(&config.node.data_dir);
+            let mut config =
+                Config::load_in(&deploy.join(format!("{file}.toml")), folder).expect(file);
             config.node.peer_listen.set_port(peer_ports[&config.node.id]);
             for member in &mut config.members {
                 member.peer_address = format!("127.0.0.1:{}", peer_ports[&member.id]);
-            }
-            for path in [
-                &mut config.tls.client_ca,
-                &mut config.tls.client_cert,
-                &mut config.tls.client_key,
-                &mut config.tls.peer_ca,
-                &mut config.tls.peer_cert,
-                &mut config.tls.peer_key,
-            ] {
-                *path = folder.join(&path);
             }
             config
         })

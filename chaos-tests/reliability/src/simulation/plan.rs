@@ -146,20 +146,8 @@ impl Ground {
             config.limits.request_timeout_ms = Some(tuning.request_timeout_ms);
             let path = self.folder.join(format!("{}.toml", config.node.name));
             fs::write(&path, config.to_toml())?;
-            let mut config = Config::load(&path)?;
-            config.node.data_dir = self.folder.join(&config.node.data_dir);
+            let config = Config::load_in(&path, &self.folder)?;
             fs::create_dir_all(&config.node.data_dir)?;
-            let tls = &mut config.tls;
-            for file in [
-                &mut tls.client_ca,
-                &mut tls.client_cert,
-                &mut tls.client_key,
-                &mut tls.peer_ca,
-                &mut tls.peer_cert,
-                &mut tls.peer_key,
-            ] {
-                *file = self.folder.join(&file);
-            }
             nodes.push(Node { address: address_of(config.node.id), config });
         }
         Ok(nodes)
