@@ -96,7 +96,7 @@ fn check_ports_are_free(config: &Config) -> anyhow::Result<()> {
     for (key, address) in ports {
         let Some(address) = address else { continue };
         TcpListener::bind(address).with_context(|| {
-            format!("cannot listen on {key} {address}; check whether this node is already running")
+            format!("cannot listen on {key} {address}; check that this machine has the address, and that the node is not already running")
         })?;
     }
     Ok(())
