@@ -17,6 +17,7 @@ use tokio::time::Instant;
 use super::batcher::Batcher;
 use super::clocks::clock::ComparedClock;
 use super::copies::last_copied::Copies;
+use super::erased::ErasedArc;
 use super::founding::bootstrap::Promise;
 use super::membership::directory::Directory;
 use super::membership::leadership_transfer::heard;
@@ -143,7 +144,7 @@ pub(super) struct Inner {
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Consensus {
-    pub(super) inner: Arc<Inner>,
+    pub(super) inner: ErasedArc<Inner>,
 }
 
 impl Consensus {

@@ -36,6 +36,7 @@ pub(crate) mod commands;
 mod consensus;
 pub(crate) mod copies;
 mod due;
+mod erased;
 pub(crate) mod founding;
 pub(crate) mod membership;
 pub(crate) mod peers;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tokio::sync::{RwLock, RwLockReadGuard};
 
 use super::consensus::{Consensus, RaftStatus, Unavailable};
@@ -35,11 +36,14 @@ impl Replica {
     }
 
     /// As [`Consensus::read_barrier`]; a copy does not know what came later.
-    pub(crate) async fn read_barrier(&self) -> Result<(), Unavailable> {
-        match self {
-            Self::Member(consensus) => consensus.read_barrier().await,
-            Self::Copy(_) => Err(Unavailable::ReadOnlyCopy),
-        }
+    /// The future is boxed for the reason that [`erased`](super::erased) gives.
+    pub(crate) fn read_barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
+        Box::pin(async move {
+            match self {
+                Self::Member(consensus) => consensus.read_barrier().await,
+                Self::Copy(_) => Err(Unavailable::ReadOnlyCopy),
+            }
+        })
     }
 
     /// The ledger as applied here.

@@ -20,6 +20,7 @@ use super::clocks::clock::ComparedClock;
 use super::consensus::{Consensus, Inner};
 use super::copies::last_copied::Copies;
 use super::due;
+use super::erased::ErasedArc;
 use super::founding::bootstrap::Promise;
 use super::membership::directory::Directory;
 use super::membership::own_record::{self, check_own_epoch, check_own_record, of_folder};
@@ -131,7 +132,7 @@ async fn open_and_start(
     clock::rehearse_offset(config.clock_offset_ms);
     let clock = Arc::new(ComparedClock::new(config.raft.clock_ahead_limit_ms));
     let consensus = Consensus {
-        inner: Arc::new(Inner {
+        inner: ErasedArc::new(Inner {
             batcher: Batcher::start(raft.clone(), config.raft.max_in_flight_batches, clock.clone()),
             clock,
             commits: Commits::default(),

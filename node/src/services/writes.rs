@@ -1,6 +1,7 @@
 //! What answers an operation: its command goes through the log, and the receipt becomes the
 //! reply.
 
+use futures::future::BoxFuture;
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{ComplianceReceipt, InclusiveReceipt, MarketReceipt, Quantity, Receipt};
 use registry_proto::registry as proto;
@@ -187,16 +188,20 @@ pub(super) fn compliance(receipt: Receipt) -> Result<ComplianceReceipt, Status> 
 
 impl Gateway {
     /// Carries out what was asked, if it is the caller's to ask.
-    pub(super) async fn carry_out<M, R: Reply>(
+    ///
+    /// The future is boxed here, so the compiler proves once for all operations that it is `Send`.
+    pub(super) fn carry_out<M: Send + 'static, R: Reply + 'static>(
         &self,
         request: Request<M>,
         command: fn(M) -> Command,
-    ) -> Result<Response<R>, Status> {
-        let (_, call, message) = request.into_parts();
-        let command = command(message);
-        let caller = operations::caller(&command, &call)?;
-        let (stamp, receipt) = self.write(&caller, command).await?;
-        R::of(stamp, receipt).map(Response::new)
+    ) -> BoxFuture<'_, Result<Response<R>, Status>> {
+        Box::pin(async move {
+            let (_, call, message) = request.into_parts();
+            let command = command(message);
+            let caller = operations::caller(&command, &call)?;
+            let (stamp, receipt) = self.write(&caller, command).await?;
+            R::of(stamp, receipt).map(Response::new)
+        })
     }
 }
 
@@ -224,7 +229,7 @@ macro_rules! writes {
             Self: 'async_trait,
         {
             use ::registry_proto::storage::log_command::Command;
-            Box::pin(self.0.carry_out(request, Command::$operation))
+            self.0.carry_out(request, Command::$operation)
         }
     )+};
 }

@@ -11,6 +11,7 @@ use tokio::sync::{RwLock, watch};
 
 use crate::config::Config;
 use crate::raft::consensus::RaftStatus;
+use crate::raft::erased::ErasedArc;
 use crate::raft::membership::directory::Directory;
 use crate::raft::membership::voters;
 use crate::raft::recovery::epochs::Epochs;
@@ -22,7 +23,7 @@ use crate::storage::{FolderCopy, Journal, LogExtent};
 /// The ledger of a copy as far as its node had applied it. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct StoredCopy {
-    inner: Arc<Inner>,
+    inner: ErasedArc<Inner>,
 }
 
 struct Inner {
@@ -95,7 +96,7 @@ impl StoredCopy {
         let epochs = Epochs::of_copy(&config, ledger.topology().map_or(0, |of| of.recovery_epoch));
         let directory = Directory::new(config.clone(), topology, own, epochs);
         Ok(Self {
-            inner: Arc::new(Inner {
+            inner: ErasedArc::new(Inner {
                 directory,
                 config,
                 view: RwLock::new(LedgerView::new(ledger, term, log_index)),
