@@ -1,6 +1,6 @@
 //! Today in Beijing, by this machine's clock, as the cluster's leader sees it.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use registry_ledger::{Date, LedgerTime, calendar};
 
@@ -19,6 +19,20 @@ pub fn today() -> (Date, i64) {
     let now = now();
     let date = date_after(now, 0);
     (date, now.0 - calendar::beijing_midnight(date).0)
+}
+
+/// Returns [`today`] once at least a minute of that day is left. A request that the ledger accepts
+/// only on the date that it names must not be prepared just before midnight.
+pub async fn today_with_time_left() -> (Date, i64) {
+    const NEEDED_MS: i64 = 60_000;
+    loop {
+        let (date, since_midnight_ms) = today();
+        let left_ms = DAY_MS - since_midnight_ms;
+        if left_ms > NEEDED_MS {
+            return (date, since_midnight_ms);
+        }
+        tokio::time::sleep(Duration::from_millis(left_ms.unsigned_abs())).await;
+    }
 }
 
 pub(crate) fn date_after(now: LedgerTime, days: i64) -> Date {

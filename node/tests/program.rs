@@ -22,10 +22,10 @@ fn the_allocator_has_the_settings_that_the_figures_were_measured_with() {
 #[test]
 fn a_node_that_is_not_there_is_not_healthy() {
     let deploy = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/shanghai/sh-1.toml");
-    // Bound and let go: nobody listens there.
-    let free = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let address = free.local_addr().expect("bound").to_string();
-    drop(free);
+    // The socket stays bound without listening, so no other test can listen on its port.
+    let silent = tokio::net::TcpSocket::new_v4().expect("a socket");
+    silent.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let address = silent.local_addr().expect("bound").to_string();
     let asked =
         run(&["health", "--config", deploy], &[("REGISTRY__NODE__METRICS_LISTEN", &address)]);
     let told = String::from_utf8_lossy(&asked.stderr).into_owned();

@@ -101,7 +101,8 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Starts a cluster, bootstraps it and waits for its leader.
+    /// Starts a cluster, bootstraps it, and waits until it has a leader and every node has applied
+    /// the bootstrap.
     ///
     /// # Errors
     /// As [`Cluster::start`]; or when the bootstrap is refused or no leader is found.
@@ -109,6 +110,7 @@ impl Cluster {
         let cluster = Self::start(plan, rtt).await?;
         cluster.bootstrap().await?;
         cluster.leader().await?;
+        cluster.agreed_state(BOOTSTRAP_TIMEOUT).await?;
         Ok(cluster)
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use registry_chaos_tests::beijing::{date_in, today};
+use registry_chaos_tests::beijing::{date_in, today_with_time_left};
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::market::{INSTRUMENT, Market, bank_of};
 use registry_chaos_tests::scratch;
@@ -27,8 +27,8 @@ const DAY_MS: i64 = 86_400_000;
 /// For a repo that is to fail: long enough to open it on a busy machine, as none opens after.
 const SHORT_GRACE_MS: i64 = 10_000;
 
-fn terms(days: i64, return_price: &str, grace_ms: i64) -> RepoTerms {
-    let (today, since_midnight_ms) = today();
+async fn terms(days: i64, return_price: &str, grace_ms: i64) -> RepoTerms {
+    let (today, since_midnight_ms) = today_with_time_left().await;
     RepoTerms {
         seller_account: 1,
         buyer_account: 2,
@@ -113,7 +113,7 @@ async fn repos_open_and_return_both_legs_or_neither() -> anyhow::Result<()> {
     assert_eq!(before, ((1_000, "10000.00".to_owned()), (1_000, "10000.00".to_owned())));
 
     // The return is not due: the title is the buyer's.
-    let later = of.open(terms(3, "41.00", DAY_MS)).await?;
+    let later = of.open(terms(3, "41.00", DAY_MS).await).await?;
     assert_eq!(trading(reads, 1).await?, (900, "14000.00".to_owned()));
     assert_eq!(trading(reads, 2).await?, (1_100, "6000.00".to_owned()));
     let early = ReturnRepoRequest { repo_id: later, ..Default::default() };
@@ -121,20 +121,20 @@ async fn repos_open_and_return_both_legs_or_neither() -> anyhow::Result<()> {
     assert_eq!(reason(exchange.return_repo(early).await), "RETURN_NOT_DUE");
 
     // Due today: the leader delivers it.
-    let today = of.open(terms(0, "41.00", DAY_MS)).await?;
+    let today = of.open(terms(0, "41.00", DAY_MS).await).await?;
     of.becomes(today, RepoState::Returned).await?;
     assert_eq!(trading(reads, 1).await?, (900, "13900.00".to_owned()));
     assert_eq!(trading(reads, 2).await?, (1_100, "6100.00".to_owned()));
 
     // The seller cannot pay so much: within its grace it is open, then failed.
-    let dear = of.open(terms(0, "4000.00", SHORT_GRACE_MS)).await?;
+    let dear = of.open(terms(0, "4000.00", SHORT_GRACE_MS).await).await?;
     let failed = of.becomes(dear, RepoState::Failed).await?;
     assert_eq!(failed.shortage, "CASH_SHORT");
     assert_eq!(trading(reads, 2).await?, (1_200, "2100.00".to_owned()));
 
     // The buyer disposed of them, missed the return, and has them again.
     of.to(Position::Trading, 1_200).await?;
-    let mut little = terms(0, "0.02", DAY_MS);
+    let mut little = terms(0, "0.02", DAY_MS).await;
     (little.opening_price_yuan, little.quantity_tco2e) = ("0.01".to_owned(), 1);
     let missed = of.open(little).await?;
     let returned = of.becomes(missed, RepoState::Returned).await;
@@ -143,7 +143,7 @@ async fn repos_open_and_return_both_legs_or_neither() -> anyhow::Result<()> {
 
     // Nobody answers in time.
     let mut short =
-        ProposeRepoRequest { terms: Some(terms(3, "41.00", DAY_MS)), ..Default::default() };
+        ProposeRepoRequest { terms: Some(terms(3, "41.00", DAY_MS).await), ..Default::default() };
     short.time_to_live_ms = 1;
     let unanswered = of.seller.propose_repo(short).await?.repo.expect("a repo").repo_id;
     let accept = AcceptRepoRequest { repo_id: unanswered, account_id: 2, ..Default::default() };

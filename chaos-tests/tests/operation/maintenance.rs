@@ -24,6 +24,7 @@ async fn a_city_is_taken_out_stopped_and_brought_back_under_load() -> anyhow::Re
     let one_city = alone.one_city.expect("said everywhere");
     assert_eq!((one_city.city_out.as_str(), one_city.durable_city.as_str()), ("shanghai", "wuhan"));
 
+    cluster.agreed_state(DEADLINE).await?;
     // Everybody is told: with every answer, in the status, and who serves is well.
     let account = GetAccountRequest { account_id: 1, consistency: Consistency::StaleOk.into() };
     let stamp = cluster.registry()?.reads().get_account(account).await?.stamp.expect("a stamp");

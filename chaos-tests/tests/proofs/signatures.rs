@@ -20,7 +20,7 @@ use super::keys::connect;
 use super::{ANYBODY, BANK, DEADLINE, OFFICER, Scene};
 
 async fn demand(scene: &Scene, role: &str) -> anyhow::Result<()> {
-    let today = beijing::date_in(0);
+    let (today, _) = beijing::today_with_time_left().await;
     let line = format!("signing demand --role {role} --from-date {today} --document notice");
     scene.by_two(&line).await.map(drop)
 }

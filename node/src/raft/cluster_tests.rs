@@ -45,8 +45,8 @@ pub(super) struct Cities {
 /// connections, and not given to another test, of this process or another.
 pub(crate) fn free_port() -> u16 {
     const FIRST: u16 = 10_000;
-    const BLOCKS: u16 = 9;
-    const BLOCK_PORTS: u16 = 1_000;
+    const BLOCKS: u16 = 49;
+    const BLOCK_PORTS: u16 = 200;
     static NEXT: AtomicU16 = AtomicU16::new(0);
     /// The first port of this process's block, which it holds to its end.
     static OWN: OnceLock<(TcpListener, u16)> = OnceLock::new();
@@ -139,8 +139,14 @@ impl Cities {
         start_cities().await.form().await
     }
 
+    /// Returns when every node has applied the bootstrap, which itself waits for a quorum only.
     pub(super) async fn form(self) -> Self {
         self.bootstrap(11).await.expect("bootstrap");
+        let last = self.leader().await.status().last_log_index;
+        for node in self.nodes.values() {
+            let mut applied = node.inner.applied.index.subscribe();
+            within(applied.wait_for(|index| *index >= last)).await.expect("it runs");
+        }
         self
     }
 
