@@ -32,6 +32,7 @@ async fn start(name: &str) -> anyhow::Result<Cluster> {
     cluster.bootstrap_with_rules(1).await?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
+    cluster.agreed_state(DEADLINE).await?;
     Ok(cluster)
 }
 
@@ -107,6 +108,7 @@ async fn activate(cluster: &Cluster) -> Result<(), ClientError> {
 }
 
 async fn rules_in_force(cluster: &Cluster) -> anyhow::Result<Vec<u32>> {
+    cluster.agreed_state(DEADLINE).await?;
     let statuses = cluster.all_statuses().await?;
     let versions = statuses.into_iter().filter_map(|status| Some(status.topology?.rules_version));
     Ok(versions.collect())
@@ -154,7 +156,6 @@ async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded
 
     // The others go on, and starting the same program again changes nothing.
     deposits(&cluster, "without-two", 5).await?;
-    cluster.agreed_state(DEADLINE).await?;
     assert_eq!(rules_in_force(&cluster).await?, [2; 4]);
     refuses(&mut cluster, behind, why).await?;
     cluster.restart(behind).await?;
@@ -238,8 +239,40 @@ async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Resu
     assert!(told.to_string().contains("all 64 digits"), "{told}");
     let told = approve(sha256, "another").await.expect_err("approved before").to_string();
     assert!(told.contains("UNKNOWN_PROPOSAL"), "{told}");
-    assert_eq!(rules_in_force(&cluster).await?.iter().max(), Some(&2));
+    assert_eq!(rules_in_force(&cluster).await?, [2; 6]);
     let told = to("2", &[]).await.expect_err("in force already").to_string();
     assert!(told.contains("version 2 is in force, 2 is asked for"), "{told}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn maker_and_checker_read_what_each_version_changes_for_callers() -> anyhow::Result<()> {
+    let cluster = start("rules-changes").await?;
+    let json = async |user: &str, line: &str| -> anyhow::Result<serde_json::Value> {
+        let arguments = line.split(' ').chain(["--output", "json"]);
+        Ok(serde_json::from_str(&cluster.registryctl(user, arguments).await?)?)
+    };
+    let (maker, checker) = ("registry-officer-1", "registry-officer-2");
+    let mut changes = vec![String::new(); 2];
+    for version in 2..=registry_ledger::RULES_KNOWN {
+        let activate = format!("cluster rules activate --to {version} --document decision");
+        let effects = json(maker, &format!("{activate} --dry-run")).await?["effects"].clone();
+        let proposed = json(maker, &activate).await?;
+        let proposal = format!("--proposal {}", proposed["proposal_id"]);
+        let shown = json(checker, &format!("control show {proposal}")).await?;
+        assert_eq!([&proposed["effects"], &shown["effects"]], [&effects; 2]);
+        let text = effects.to_string();
+        assert!(
+            text.contains("cannot be deactivated") && !text.contains("does not know"),
+            "{text}"
+        );
+        changes.push(text);
+        let sha256 = proposed["content_sha256"].as_str().unwrap_or_default();
+        json(checker, &format!("control approve {proposal} --sha256 {sha256}")).await?;
+        cluster.agreed_state(DEADLINE).await?;
+    }
+    for (version, change) in [(2, "VINTAGE_EXPIRING"), (8, "WRONG_DECIDERS"), (9, "FailHeld")] {
+        assert!(changes[version].contains(change), "{version}: {}", changes[version]);
+    }
     Ok(())
 }

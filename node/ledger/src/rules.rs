@@ -26,6 +26,7 @@
 //!    they differ where the change says, nowhere else; a log over the activation gives one state
 //!    wherever a node begins.
 //! 6. **Docs.** A new reason stands in `docs/errors.md`; decision 10's table gets a line.
+//!    `client/registryctl/src/commands/effect/rules.rs` says what changes for callers.
 //!
 //! `registry-node --rules-up-to N` rehearses an upgrade: the node behaves like a program that
 //! knows N versions.

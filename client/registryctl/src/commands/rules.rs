@@ -6,8 +6,8 @@ use registry_client::proto::RulesActivation;
 use registry_client::proto::controlled_command::Command;
 use registry_client::upgrade::check_activation;
 
-use super::control;
 use super::failover::{check_lines, failed_checks};
+use super::{control, effect};
 use crate::args::Global;
 use crate::lists::item;
 use crate::output::Page;
@@ -19,6 +19,8 @@ pub(crate) enum RulesCommand {
     ///
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
+    ///
+    /// The output lists what the version changes for callers. Use `--dry-run` to read the list first.
     Activate(Activate),
 }
 
@@ -66,7 +68,8 @@ impl Activate {
                 without => format!(" but {}", without.join(", ")),
             };
             let headline = format!("every node{but} knows version {} of the rules", self.to);
-            return Ok(looked.with_headline(headline));
+            let changes = effect::changes_for_callers(self.to);
+            return Ok(effect::listing(looked.with_headline(headline), changes));
         }
         let (rules_version, document) = (self.to, self.document.clone());
         let activation = RulesActivation { rules_version, document };

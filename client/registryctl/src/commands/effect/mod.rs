@@ -11,6 +11,7 @@ mod market;
 mod order;
 mod parameter;
 mod pledge;
+mod rules;
 mod surrender;
 
 use registry_client::proto::controlled_command::Command;
@@ -23,6 +24,7 @@ use crate::output::{Page, Record};
 pub(super) use day::voided;
 pub(super) use goods::cancelled;
 pub(super) use pledge::defaulted;
+pub(super) use rules::changes_for_callers;
 pub(super) use surrender::{helped, surrendered};
 
 /// Sentences, or why there are none.
@@ -48,6 +50,11 @@ pub(super) async fn with_effects(page: Page, global: &Global, command: &Command)
         }
         Err(error) => vec![format!("what this would do cannot be looked up now: {error}")],
     };
+    listing(page, effects)
+}
+
+/// The page with these effects, if there are any.
+pub(super) fn listing(page: Page, effects: Vec<String>) -> Page {
     match effects.is_empty() {
         true => page,
         false => {
@@ -94,6 +101,7 @@ impl Look<'_> {
             Command::CarryOverLimits(order) => Ok(market::limits(order)),
             Command::CarryOverProcessing(order) => self.processing(order).await,
             Command::AuthorityAuction(order) => self.authority_auction(order).await,
+            Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
             // Their content says what they do.
             Command::BookLoading(_)
             | Command::Allocation(_)
@@ -107,8 +115,7 @@ impl Look<'_> {
             | Command::PolicyChange(_)
             | Command::SigningKeyRegistration(_)
             | Command::SigningKeyRevocation(_)
-            | Command::SignatureDemand(_)
-            | Command::RulesActivation(_) => Ok(Vec::new()),
+            | Command::SignatureDemand(_) => Ok(Vec::new()),
         }
     }
 
