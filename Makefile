@@ -1,44 +1,64 @@
-# Every cargo command uses the release profile and one target folder, so that
-# RocksDB's C++ is compiled once for the demo, the tests and the lints.
+# The demo, the tests and the lints use the quick build. Everything that measures or installs uses
+# the release build. docs/building.md explains both.
 export REGISTRY_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/twin-city-registry
 export CARGO_TARGET_DIR ?= $(REGISTRY_CACHE)/target
 BIN := $(CARGO_TARGET_DIR)/release
 CARGO := . $(REGISTRY_CACHE)/build.env && cargo
+QUICK_BIN := $(CARGO_TARGET_DIR)/debug
+QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo demo-stop drill test test-rules test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
 
-setup: ## Installs what the build needs (C++ compiler, libclang)
+setup: ## Installs what the release build needs (C++ compiler, libclang), and compiles RocksDB
 	@.ci/setup
 
-build: setup ## Builds every program
+setup-quick: ## Installs what the quick build needs (C++ compiler, libclang, prebuilt RocksDB)
+	@.ci/setup quick
+
+build: setup ## Builds every program for release
 	@$(CARGO) build --locked --release --workspace --bins
 
-demo: setup ## Settles the record day of 2021-12-16 on six nodes in two cities (ARGS=--keep adds a year of prices and leaves them running)
-	@$(CARGO) build --locked --release --workspace --bin registry-node --bin link-emulator --bin registryctl --bin demo
-	@$(BIN)/demo $(ARGS)
+DEMO_PROGRAMS := --locked --workspace --bin registry-node --bin link-emulator --bin registryctl --bin demo
+demo: $(if $(RELEASE),setup,setup-quick) ## Settles the record day of 2021-12-16 on six nodes in two cities (ARGS=--keep adds a year of prices and leaves them running; RELEASE=1)
+	@$(if $(RELEASE),$(CARGO) build --release,$(QUICK) cargo build) $(DEMO_PROGRAMS)
+	@$(if $(AT),.ci/at-time "$(AT)") $(if $(RELEASE),$(BIN),$(QUICK_BIN))/demo $(ARGS)
 
 demo-stop: ## Stops what "make demo ARGS=--keep" left running
-	@$(BIN)/demo stop
+	@$(firstword $(wildcard $(QUICK_BIN)/demo) $(BIN)/demo) stop
 
 drill: build ## Rehearses every event on a six-node and a witnessed cluster: target/drill/report.json
 	@promtool=$$(.ci/setup-promtool) && $(BIN)/registryctl drill all --reports target/drill --promtool "$$promtool" $(ARGS)
 
-test: setup ## Runs every test in Rust, or those chosen as "cargo test" does (ARGS="-p registry-ledger")
-	@. $(REGISTRY_CACHE)/build.env && .ci/test $(ARGS)
+test: setup-quick ## Runs the tests in Rust, or those chosen as for "cargo test" (ARGS="--test market pledge"; AT="2026-12-31 23:58 +0800" sets the clock)
+	@$(QUICK) AT="$(AT)" .ci/test $(ARGS)
 
-test-rules: ## Runs the ledger's tests alone, compiled for a quick answer while a rule is being changed (ARGS=surrender)
-	@cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
+RELEASE_TESTS := --test drill --test processes --test simulation --test model
+test-release: setup ## Runs the drills, the nemesis and the long random searches on the release build (ARGS as for "make test")
+	@. $(REGISTRY_CACHE)/build.env && AT="$(AT)" .ci/test --release $(or $(ARGS),$(RELEASE_TESTS))
 
-test-proofs: setup ## Has Go's packages for transparency logs verify the example, and follow and cosign real nodes
+test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
+	@$(QUICK) cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
+
+# Builds both programs of a released commit, and runs an ignored test of the transcripts with them.
+with_release = .ci/released "$(1)" registryctl registryctl >/dev/null && node=$$(.ci/released "$(1)") && \
+	RELEASED_PROGRAMS=$${node%/*} $(MAKE) --no-print-directory test ARGS="--test transcripts -- --ignored --exact $(2)"
+
+transcript: setup ## Records the transcript of a release with that release's programs (BASE=<commit>)
+	@export TRANSCRIPT="$(BASE)" && $(call with_release,$(BASE),record)
+
+test-released-changes: setup ## Checks that c16668c9 had released exactly the changes that the replay of 2ef6cba allows
+	@$(call with_release,c16668c9,c16668c9_has_exactly_the_released_changes)
+
+test-proofs: setup-quick ## Has Go's packages for transparency logs verify the example, and follow and cosign real nodes
 	@.ci/setup-go
 	@cd chaos-tests/outsider && export GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOCACHE=$(REGISTRY_CACHE)/go && \
-		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(BIN)/outsider
-	@OUTSIDER=$(BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored"
+		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(QUICK_BIN)/outsider
+	@OUTSIDER=$(QUICK_BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored"
 
 test-console: build ## Tests the console in Chromium on six nodes; pictures of every page: target/console/pictures
 	@.ci/setup-console
@@ -84,7 +104,7 @@ nightly: ## What takes hours and finds what the tests do not: fuzzing, planted b
 	@$(MAKE) --no-print-directory planted planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
-	@$(MAKE) --no-print-directory test-installation
+	@$(MAKE) --no-print-directory test-released-changes test-installation
 	@$(MAKE) --no-print-directory bench-guard bench dist test-install
 	@$(MAKE) --no-print-directory test-kubernetes
 	@BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
@@ -135,13 +155,13 @@ test-installation: setup ## Installs the packages on six hosts and follows the r
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
 		$(MAKE) --no-print-directory build && deploy/installation/run $(BIN) $(SCENARIOS) "$$@"
 
-lint: setup ## Lints and documentation, warnings are errors
+lint: setup-quick ## Lints and documentation, warnings are errors
 	@.ci/same-features
 	@deploy/containers/lint
 	@.ci/setup-console
 	@cd $(CONSOLE) && npx eslint . && npx tsc && node vendor/make.js --check
-	@$(CARGO) clippy --locked --release --workspace --all-targets -- -D warnings
-	@. $(REGISTRY_CACHE)/build.env && RUSTDOCFLAGS="-D warnings" cargo doc --locked --release --workspace --no-deps --document-private-items --quiet
+	@$(QUICK) cargo clippy --locked --workspace --all-targets -- -D warnings
+	@$(QUICK) RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --document-private-items --quiet
 
 fmt: ## Formats the code
 	@cargo fmt --all

@@ -1,63 +1,89 @@
-# Reads what `cargo test --no-fail-fast` said and tells how it went. `status` is cargo's and
-# has the last word: unless it is 0, the closing line says that something failed.
+# Summarizes the output of cargo-nextest and `cargo test --doc`. `status` is the exit status of the
+# run: unless it is 0, the closing line reports a failure, whatever the output says.
 
-function count(number, what) {
-  return (number + 0) " " what (number == 1 ? "" : "s")
+BEGIN { SLOWEST_COUNT = 10; SLOW_SECONDS = 5 }
+
+function count(number, noun) {
+  return (number + 0) " " noun (number == 1 ? "" : "s")
 }
 
-# What a test that failed had printed stands behind such a heading.
-/^---- .* stdout ----$/ { test = substr($0, 6, length($0) - 17) }
-/^files of this test's cluster: / { logs[test] = logs[test] "\n    its nodes' files and logs: " substr($0, 31) }
-
-# The last such line of a program stands before the names of its tests that failed.
-/^failures:$/ { listed = 0; test = "" }
-/^    / { names[++listed] = substr($0, 5) }
-
-/^test result: / {
-  passed += $4
-  failed += $6
-  ignored += $8
-  for (number = 1; $3 == "FAILED." && number <= listed; number++) waiting[++unplaced] = names[number]
-  listed = 0
+function repeat_command(arguments) {
+  return "    again: make test" (profile ? "-release" : "") (at ? " AT=\"" at "\"" : "") " ARGS=\"" arguments "\"\n"
 }
 
-# Comes after a program that failed or did not come to its end.
-/^error: .*to rerun pass `.*`$/ {
-  program = $0
-  sub(/^.*to rerun pass `/, "", program)
-  sub(/`$/, "", program)
-  for (number = 1; number <= unplaced; number++) {
-    name = waiting[number]
-    # That of an example in a comment has spaces: the program is run again whole.
-    only = name ~ / / ? "" : " -- --exact " name
-    told = told "  " name logs[name] "\n    again: make test ARGS=\"" program only "\"\n"
+# Nextest calls a test program "package", "package::test" or "package::bin/name".
+function target_option(program) {
+  if (sub(/^.*::bin\//, "", program)) return "--bin " program
+  return sub(/^.*::/, "", program) ? "--test " program : "--lib"
+}
+
+# Keeps the slowest tests, in descending order.
+function record_duration(seconds, test,    place) {
+  if (seconds < SLOW_SECONDS) return
+  for (place = ++slow_count; place > 1 && slow_seconds[place - 1] < seconds; place--) {
+    slow_seconds[place] = slow_seconds[place - 1]
+    slow_tests[place] = slow_tests[place - 1]
   }
-  if (!unplaced) {
-    crashed++
-    told = told "  a test of \"" program "\" ended its whole program\n"
-    told = told "    again, to see which: make test ARGS=\"" program " -- --test-threads=1\"\n"
+  slow_seconds[place] = seconds
+  slow_tests[place] = test
+}
+
+# After this line nextest lists the failed tests a second time.
+/^     Summary \[/ {
+  finished = 1
+  skipped = $(NF - 1)
+}
+
+# A result, such as "        PASS [   0.004s] ( 1/20) package::test module::name". The word ends in
+# column 12, which distinguishes it from the indented output of a failed test.
+!finished && substr($0, 13, 2) == " [" && /^ *[A-Z][A-Z0-9 +-]* \[ *[0-9.]+s\] / {
+  result = substr($0, 1, 12)
+  gsub(/^ +/, "", result)
+  record_duration(substr($0, 15) + 0, $(NF - 1) " " $NF)
+  if (result == "PASS" || result == "LEAK") {
+    passed++
+  } else {
+    failed++
+    cause = result == "TIMEOUT" ? " (timed out)" : result ~ /^SIG|^ABORT/ ? " (crashed with " result ")" : ""
+    failures[failed] = "  " $NF cause "\n"
+    commands[failed] = repeat_command(target_option($(NF - 1)) " -- --exact " $NF)
   }
-  unplaced = 0
-  delete logs
+}
+
+# The output of a failed test follows its result.
+/^ *files of this test's cluster: / && failed {
+  sub(/^[^:]*: /, "")
+  failures[failed] = failures[failed] "    its nodes' files and logs: " $0 "\n"
+}
+
+# The examples in doc comments.
+/^test .* \.\.\. ok$/ { passed++ }
+/^test .* \.\.\. FAILED$/ {
+  failures[++failed] = "  " substr($0, 6, length($0) - 16) "\n"
+  commands[failed] = repeat_command("--doc")
 }
 
 /^error: could not compile / { uncompiled = 1 }
 
 END {
-  ran = count(failed, "test") " failed, " count(passed, "test") " passed"
-  if (crashed) ran = count(crashed, "program") " crashed, " ran
-  if (told) printf "\nWhat failed:\n%s", told
+  if (slow_count) print "\nSlowest tests:"
+  for (place = 1; place <= slow_count && place <= SLOWEST_COUNT; place++)
+    printf "  %5.0f s  %s\n", slow_seconds[place], slow_tests[place]
+  if (failed) print "\nWhat failed:"
+  for (place = 1; place <= failed; place++) printf "%s%s", failures[place], commands[place]
+
+  totals = count(failed, "test") " failed, " count(passed, "test") " passed"
   if (status == 74)
-    last = "UNKNOWN: what the tests said could not be kept in " output ": make room and run them again"
+    last = "UNKNOWN: the output could not be stored in " output ". Free some disk space and run the tests again"
   else if (uncompiled)
     last = "FAILED: no test ran, because not everything compiled: see the first \"error\" in " output
-  else if (told)
-    last = "FAILED: " ran ": run again what stands above; all that was said is in " output
+  else if (failed)
+    last = "FAILED: " totals ": the commands above repeat the failures, and the whole output is in " output
   else if (status != 0)
-    last = "FAILED: " ran ", then cargo ended with status " status ": its reason is at the end of " output
+    last = "FAILED: " totals ", then the run ended with status " status ": the reason is at the end of " output
   else if (passed == 0)
     last = "No test ran: none has that name"
   else
-    last = "PASSED: " count(passed, "test") (ignored ? ", " ignored " ignored" : "") "; nothing to do"
+    last = "PASSED: " count(passed, "test") (skipped ? ", " skipped " skipped" : "") "; nothing to do"
   print "\n" last
 }

@@ -26,9 +26,14 @@ pub mod market;
 pub mod model;
 pub mod persons;
 pub mod pledging;
+#[cfg(all(test, target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod prebuilt_libraries_tests;
 pub mod probe;
 pub mod proving;
 pub mod sample_day;
 pub mod scratch;
 pub mod wait;
 pub mod year;
+
+/// False in the quick build, whose timings are not the product's speed.
+pub const IS_RELEASE_BUILD: bool = matches!(env!("BUILD_PROFILE").as_bytes(), b"release");

@@ -30,7 +30,7 @@ pub fn folder(name: &str) -> anyhow::Result<PathBuf> {
     // target/<profile>/deps/<test>
     let profile = here.ancestors().nth(2).context("this executable is in no folder")?;
     let folder = profile.join("chaos").join(name);
-    // The test's program shows this when the test fails; `.ci/test-summary.awk` looks for it.
+    // The test runner shows this when the test fails; `.ci/test-summary.awk` looks for it.
     eprintln!("files of this test's cluster: {}", folder.display());
     Ok(folder)
 }

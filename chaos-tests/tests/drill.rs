@@ -1,5 +1,7 @@
 //! Drills, as an operator types them: on a cluster of their own and on a named one.
 //! What they measured is in their reports, and a changed report is found.
+//!
+//! Drills measure recovery times, so `.config/nextest.toml` runs each alone on the release build.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,10 +13,6 @@ use registry_chaos_tests::scratch::{self, LeftRunning};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
-use tokio::sync::Mutex;
-
-/// Drills measure: two at once would take each other's processors.
-static ONE_AT_A_TIME: Mutex<()> = Mutex::const_new(());
 
 /// By default a lost leader is replaced just within the two seconds that its drill allows, which
 /// measures the machine. Nodes that stand for election sooner leave a busy one room.
@@ -82,7 +80,6 @@ fn passed_checks(report: &Value) -> Vec<&str> {
 
 #[tokio::test]
 async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyhow::Result<()> {
-    let _alone = ONE_AT_A_TIME.lock().await;
     let reports = scratch::folder("drill-own")?;
     // Left by an earlier run of this test; the chain would go on.
     if reports.exists() {
@@ -173,7 +170,6 @@ fn saw(reports: &Path, expected: &[&str]) -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result<()> {
-    let _alone = ONE_AT_A_TIME.lock().await;
     let (kept, reports) = named_cluster("drill-node", &[]).await?;
     let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
     // Not one that ends with its drill: its authority stays.
@@ -227,7 +223,6 @@ async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result
 
 #[tokio::test]
 async fn all_drills_leave_out_what_a_target_is_not_for() -> anyhow::Result<()> {
-    let _alone = ONE_AT_A_TIME.lock().await;
     let (kept, reports) = named_cluster("drill-left-out", &[]).await?;
     let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
     let (head, nodes) = text.split_once("\n[[nodes]]").context("nodes")?;
@@ -259,7 +254,6 @@ async fn all_drills_leave_out_what_a_target_is_not_for() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn a_named_cluster_is_drilled_only_after_its_name_was_given() -> anyhow::Result<()> {
-    let _alone = ONE_AT_A_TIME.lock().await;
     let (kept, reports) = named_cluster("drill-target", &SOONER).await?;
     let folder = kept.0.clone();
     let target = folder.join("drill-target.toml").display().to_string();
@@ -341,7 +335,6 @@ async fn interrupt_at(step: &str, arguments: &[&str], reports: &Path) -> anyhow:
 
 #[tokio::test]
 async fn drills_change_no_balance_and_no_setting_even_when_interrupted() -> anyhow::Result<()> {
-    let _alone = ONE_AT_A_TIME.lock().await;
     let (kept, reports) = cluster_of_layout("drill-settings", "dual-city", &[]).await?;
     // Without metrics, as in the target files of older releases.
     let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
@@ -371,7 +364,6 @@ async fn drills_change_no_balance_and_no_setting_even_when_interrupted() -> anyh
 
 #[tokio::test]
 async fn a_rule_that_pages_for_a_cut_off_leader_fails_the_drill() -> anyhow::Result<()> {
-    let _alone = ONE_AT_A_TIME.lock().await;
     let (kept, reports) = named_cluster("drill-alerts", &SOONER).await?;
     let target = kept.0.join("drill-target.toml").display().to_string();
     let drill = ["city-isolation", "--runs", "1", "--target", &target, "--confirm", "local"];

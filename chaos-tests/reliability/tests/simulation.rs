@@ -51,6 +51,14 @@ fn nothing_is_lost_doubled_or_wrong_under_any_fault() {
     assert!(totals.operations > 1_000 * SEEDS, "too weak a load: {totals}");
 }
 
+/// The short form for `make test`. Only the long form has every kind of fault.
+#[test]
+fn a_few_simulated_clusters_lose_and_double_nothing() {
+    let totals = run_many(Path::new(SIMULATE), None, 1, 4, |_| Ok(()));
+    let totals = totals.unwrap_or_else(|error| panic!("{error:#}"));
+    assert!(totals.operations > 1_000 && !totals.faults.is_empty(), "too weak a load: {totals}");
+}
+
 #[test]
 fn a_kind_of_fault_that_is_left_out_never_comes() {
     let faults = |left_out, seed| -> BTreeMap<String, u64> {

@@ -30,7 +30,8 @@ const YEARS: [&str; 12] = [
 #[tokio::test]
 async fn every_act_is_shown_whatever_the_day() -> anyhow::Result<()> {
     for (number, options) in RUNS.into_iter().enumerate() {
-        let done = Command::new(find_binary("demo", "REGISTRY_DEMO_BIN")?)
+        let demo = find_binary("demo", "REGISTRY_DEMO_BIN")?;
+        let done = Command::new(&demo)
             .args(options)
             .args(["--rtt-ms", "2", "--free-ports", "--work-dir"])
             .arg(scratch::folder(&format!("demo-{number}"))?)
@@ -51,6 +52,8 @@ async fn every_act_is_shown_whatever_the_day() -> anyhow::Result<()> {
         {
             assert!(shown.contains(part), "{options:?} lack {part:?}: {shown}");
         }
+        let is_quick_build = demo.parent().is_some_and(|profile| profile.ends_with("debug"));
+        assert_eq!(shown.contains("largely unoptimized"), is_quick_build, "{shown}");
         assert_eq!(shown.matches("  audit: ").count(), 2, "{options:?}: {shown}");
     }
     Ok(())

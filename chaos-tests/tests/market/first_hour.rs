@@ -90,7 +90,7 @@ fn check(promises: &[Promise], printed: &str) -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn the_page_can_be_followed_as_it_stands() -> anyhow::Result<()> {
-    for recipe in ["@$(BIN)/demo $(ARGS)\n", "@$(BIN)/demo stop\n"] {
+    for recipe in ["$(QUICK_BIN))/demo $(ARGS)\n", "$(BIN)/demo) stop\n"] {
         ensure!(MAKEFILE.contains(recipe), "the Makefile has no longer {recipe:?}");
     }
     let folder = scratch::folder("first-hour")?;

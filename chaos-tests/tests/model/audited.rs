@@ -16,7 +16,7 @@ use sha2::{Digest as _, Sha256};
 use crate::signing;
 
 /// Markets, and commands in each.
-const MARKETS: u64 = if cfg!(debug_assertions) { 4 } else { 40 };
+const MARKETS: u64 = 40;
 const COMMANDS: u64 = 2_000;
 
 /// Takes effect by an approval alone.

@@ -3,7 +3,7 @@
 use registry_chaos_tests::model::{Played, Rng};
 
 /// Markets, and commands of each.
-const SEEDS: u64 = if cfg!(debug_assertions) { 4 } else { 40 };
+const SEEDS: u64 = 40;
 const COMMANDS: u64 = 1_500;
 /// Accounts of every position: one in so many, in turn.
 const ONE_IN: usize = 5;

@@ -14,8 +14,7 @@ use registry_ledger::{Entry, Ledger, LedgerTime, Reason};
 const COMMANDS_PER_SEED: u64 = 2_000;
 /// The whole state is compared after so many commands.
 const CHECK_EVERY: u64 = 250;
-/// Unoptimised code gets a tenth of the work.
-const COMMANDS: u64 = if cfg!(debug_assertions) { 100_000 } else { 1_000_000 };
+const COMMANDS: u64 = 1_000_000;
 
 fn number_from(variable: &str, otherwise: u64) -> u64 {
     match std::env::var(variable) {
@@ -52,6 +51,15 @@ fn ledger_answers_and_state_are_what_the_naive_model_expects() {
     // A replay of few commands need not see everything.
     if commands >= COMMANDS {
         assert_everything_was_seen(&seen);
+    }
+}
+
+/// The short form for `make test`. Only the long form sees every case.
+#[test]
+fn a_few_markets_behave_as_the_naive_model_expects() {
+    for seed in 1..=10 {
+        let mut run = Run::new(seed, Model::new(), CHECK_EVERY);
+        run.play(COMMANDS_PER_SEED).unwrap_or_else(|failure| panic!("{failure}"));
     }
 }
 
@@ -262,7 +270,7 @@ fn a_failure_is_found_again_with_the_values_it_prints() {
 /// whatever is answered, nothing stops, breaks or changes by a refusal.
 #[test]
 fn hostile_commands_break_nothing() {
-    for seed in 0..if cfg!(debug_assertions) { 5 } else { 40 } {
+    for seed in 0..40 {
         let (mut model, mut ledger) = (Model::new(), Ledger::new());
         let mut workload = Workload::new(seed);
         let mut rng = Rng::new(!seed);

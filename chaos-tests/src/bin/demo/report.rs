@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context as _;
+use registry_chaos_tests::IS_RELEASE_BUILD;
 use registry_chaos_tests::cluster::HeldState;
 use registry_client::hex;
 use registry_client::proto::DailyPrice;
@@ -29,6 +30,8 @@ pub(crate) struct Report {
     pub(crate) nodes: Vec<Node>,
     /// From the start of the first process to this report.
     pub(crate) elapsed_s: f64,
+    /// False if `elapsed_s` was measured with the quick build, which is largely unoptimized.
+    pub(crate) release_build: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -104,6 +107,7 @@ impl Report {
             nodes: nodes.collect(),
             // Tenths: what the demonstration prints.
             elapsed_s: (elapsed_s * 10.0).round() / 10.0,
+            release_build: IS_RELEASE_BUILD,
         }
     }
 

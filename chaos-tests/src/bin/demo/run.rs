@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
+use registry_chaos_tests::IS_RELEASE_BUILD;
 use registry_chaos_tests::cluster::{
     Cluster, ClusterPlan, Layout, Managed, repository_root, start_links,
 };
@@ -20,6 +21,8 @@ const LINKS_TIMEOUT: Duration = Duration::from_secs(10);
 const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(20);
 /// Prefix of the request ids of everything the demonstration asks for.
 const RUN: &str = "demo";
+const QUICK_BUILD_NOTE: &str = "note: this is the quick build, which is largely unoptimized. Its \
+    timings are not the registry's speed: `make bench` measures that with the release build.";
 
 /// What to do.
 #[derive(Clone, Debug)]
@@ -41,6 +44,7 @@ pub(crate) async fn run(console: &mut Console, settings: Settings) -> anyhow::Re
         must_outlive_the_start(figures, &settings.work_dir)?;
     }
     let mut history = History::plan(&settings)?;
+    qualify_timings(console);
     for note in history.notes() {
         console.say(&format!("note: {note}"));
     }
@@ -153,7 +157,14 @@ async fn settle(
     }
     let elapsed_s = console.elapsed().as_secs_f64();
     console.say(&format!("\n{} written after {elapsed_s:.1} s.", path.display()));
+    qualify_timings(console);
     Ok(())
+}
+
+fn qualify_timings(console: &Console) {
+    if !IS_RELEASE_BUILD {
+        console.say(QUICK_BUILD_NOTE);
+    }
 }
 
 async fn stop(console: &Console, mut links: Managed, mut cluster: Cluster) -> anyhow::Result<()> {

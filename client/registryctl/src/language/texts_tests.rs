@@ -1,7 +1,7 @@
 //! Whatever a person may read has a Chinese text.
 //!
-//! `WRITE_TEXTS=1 cargo test -p registryctl language` notes what is missing in `zh/*.po`,
-//! empty, and removes what nothing says any more. Then translate the empty ones.
+//! `WRITE_TEXTS=1 make test ARGS="--bin registryctl language"` adds an empty entry to `zh/*.po`
+//! for each new text, and removes unused entries. Then translate the empty entries.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
