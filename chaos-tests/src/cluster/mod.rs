@@ -4,6 +4,7 @@ mod command_line;
 mod config;
 mod drill_target;
 mod links;
+mod monitoring;
 mod plan;
 mod ports;
 mod process;

@@ -1,44 +1,19 @@
 //! What monitoring reads of every node.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, repository_root};
 use registry_chaos_tests::link::{Command, Isolation};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 
 use super::{DEADLINE, RTT};
-
-async fn http(cluster: &Cluster, node: u64, request: &str) -> anyhow::Result<String> {
-    let address = cluster.config(node)?.node.metrics_listen.context("no address")?;
-    let mut stream = TcpStream::connect(address).await?;
-    stream.write_all(request.as_bytes()).await?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await?;
-    Ok(answer)
-}
-
-/// By name without the prefix.
-pub(super) async fn metrics(cluster: &Cluster, node: u64) -> anyhow::Result<BTreeMap<String, f64>> {
-    let request = "GET /metrics HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n";
-    let answer = http(cluster, node, request).await?;
-    anyhow::ensure!(answer.starts_with("HTTP/1.1 200"), "{answer}");
-    let (_, body) = answer.split_once("\r\n\r\n").context("no body")?;
-    let values = body.lines().filter(|line| !line.starts_with('#')).map(|line| {
-        let (name, value) = line.rsplit_once(' ').context("a name and a value")?;
-        let name = name.strip_prefix("registry_").context("the prefix")?;
-        Ok((name.to_owned(), value.parse()?))
-    });
-    values.collect()
-}
 
 async fn sum(cluster: &Cluster, name: &str) -> anyhow::Result<f64> {
     let mut sum = 0.0;
     for node in cluster.running() {
-        sum += metrics(cluster, node).await?.get(name).context("the metric")?;
+        sum += cluster.metrics(node).await?.get(name).context("the metric")?;
     }
     Ok(sum)
 }
@@ -64,7 +39,7 @@ async fn metrics_tell_who_leads_and_alarm_while_a_city_is_out() -> anyhow::Resul
     becomes(&cluster, "one_city", 0.0).await?;
     becomes(&cluster, "alarms", 0.0).await?;
     let leader = cluster.leader().await?;
-    let of = metrics(&cluster, leader.node_id).await?;
+    let of = cluster.metrics(leader.node_id).await?;
     assert_eq!(of["is_leader"], 1.0);
     assert_eq!(of["term"], leader.term as f64);
     assert!(of["log_fsyncs_total"] > 0.0 && of["disk_size_bytes"] > 0.0, "{of:?}");
@@ -78,7 +53,7 @@ async fn metrics_tell_who_leads_and_alarm_while_a_city_is_out() -> anyhow::Resul
     assert!(sum(&cluster, "alarms").await? >= 6.0);
 
     let other = "GET / HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n";
-    let answer = http(&cluster, leader.node_id, other).await?;
+    let answer = cluster.monitoring_request(leader.node_id, other).await?;
     assert!(answer.starts_with("HTTP/1.1 404"), "{answer}");
     Ok(())
 }
@@ -94,7 +69,7 @@ async fn an_isolated_leader_reports_neither_leadership_nor_a_stalled_cluster() -
     cluster.links()?.apply_all(&Command::isolate(isolated, Isolation::Both));
     let settled =
         eventually("the isolated node to report only its lost quorum", DEADLINE, || async {
-            let of = metrics(&cluster, isolated).await?;
+            let of = cluster.metrics(isolated).await?;
             // By this age, a node that reaches its peers would have raised COMMITS_STALL.
             let is_settled = of["commit_age_seconds"] > 12.0
                 && of["alarm{code=\"CITY_WITHOUT_QUORUM\"}"] == 1.0
@@ -156,7 +131,7 @@ async fn every_metric_and_label_that_an_alert_names_is_told_by_every_node() -> a
     assert!(named.len() > 30, "{named:?}");
     for node in cluster.node_ids() {
         let told: Vec<Series> =
-            metrics(&cluster, node).await?.keys().map(|name| Series::read(name)).collect();
+            cluster.metrics(node).await?.keys().map(|name| Series::read(name)).collect();
         for wanted in &named {
             let is_told = told
                 .iter()

@@ -5,7 +5,6 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::GetStatusReply;
 
-use super::metrics::metrics;
 use super::{DEADLINE, RTT, start};
 
 /// What `cluster status` finds, or complains of.
@@ -56,7 +55,7 @@ async fn commits_that_stall_are_told_and_end_the_service() -> anyhow::Result<()>
         for node in &awake {
             let what = format!("{what} at node {node}");
             let looked = eventually(&what, DEADLINE, || async {
-                let of = metrics(&cluster, *node).await?;
+                let of = cluster.metrics(*node).await?;
                 let told = (
                     of["serving"],
                     of["alarm{code=\"COMMITS_STALL\"}"],
