@@ -1,0 +1,55 @@
+//! The differences from a release that are allowed, from its `differences.toml`.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::ensure;
+use figment::providers::{Format as _, Toml};
+use serde::Deserialize;
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct AllowedDifferences {
+    /// Changes that c16668c9 has released. This list is closed.
+    pub(crate) released: Vec<Difference>,
+    /// Wrong results that were corrected after c16668c9.
+    pub(crate) corrected: Vec<Difference>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Difference {
+    pub(crate) command: String,
+    /// Exactly what the replay reports for the command.
+    changes: Vec<String>,
+    reason: String,
+    /// Arguments that restore the old behaviour. The replay runs the command again with them, and
+    /// then requires the recorded outcome.
+    pub(crate) way_back: Option<String>,
+    #[serde(skip)]
+    occurred: bool,
+}
+
+impl AllowedDifferences {
+    pub(crate) fn read(directory: &Path) -> anyhow::Result<Self> {
+        let allowed: Self =
+            Toml::from_str(&fs::read_to_string(directory.join("differences.toml"))?)?;
+        for difference in allowed.released.iter().chain(&allowed.corrected) {
+            ensure!(!difference.reason.trim().is_empty(), "{} has no reason", difference.command);
+        }
+        Ok(allowed)
+    }
+
+    /// Finds the entry that allows exactly these changes of a command, and notes that it occurred.
+    pub(crate) fn allow(&mut self, command: &str, changes: &[String]) -> Option<&Difference> {
+        let mut all = self.released.iter_mut().chain(&mut self.corrected);
+        let found = all.find(|entry| entry.command == command && entry.changes == changes)?;
+        found.occurred = true;
+        Some(found)
+    }
+
+    /// Entries that no step needed. They must be removed, or they could hide a later change.
+    pub(crate) fn unused(&self) -> impl Iterator<Item = &Difference> {
+        self.released.iter().chain(&self.corrected).filter(|entry| !entry.occurred)
+    }
+}
