@@ -40,8 +40,12 @@ impl ClusterService for Cluster {
     ) -> Result<Response<GetStatusReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
         let Gateway { config, certificates, replica, quotas, .. } = &self.0;
-        let raft = replica.status();
         let directory = replica.directory();
+        // These are read first, so a status never has one of them without its alarm.
+        let superseded_by_epoch = directory.superseded_by().unwrap_or(0);
+        let unfinished_epoch = directory.unfinished().map_or(0, |begun| begun.id.number);
+        let lacks_log_index = replica.lacks().unwrap_or(0);
+        let raft = replica.status();
         let leader = raft.leader_id.and_then(|id| directory.member(id));
         let members = self.members(&raft);
         let disk = alarms::disk(config);
@@ -88,13 +92,13 @@ impl ClusterService for Cluster {
             rules_known: config.rules_known,
             quorum_age_ms: milliseconds(raft.quorum_age),
             alarms: alarms.iter().map(|alarm| alarm.text.clone()).collect(),
-            superseded_by_epoch: directory.superseded_by().unwrap_or(0),
-            unfinished_epoch: directory.unfinished().map_or(0, |begun| begun.id.number),
+            superseded_by_epoch,
+            unfinished_epoch,
             restoration: view.ledger.restoration().map(encode_cluster::restoration),
             certificates: certificates.served(),
             cosigner_key: signing_keys::newest(&config.tls, KeyKind::Cosigner),
             log_key: signing_keys::newest(&config.tls, KeyKind::Log),
-            lacks_log_index: replica.lacks().unwrap_or(0),
+            lacks_log_index,
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
             // 0 is what a node says that knows no such field.
             commit_age_ms: raft.commit_age.map_or(-1, |age| milliseconds(Some(age)).max(1)),
