@@ -82,7 +82,7 @@ END {
   else if (status != 0)
     last = "FAILED: " totals ", then the run ended with status " status ": the reason is at the end of " output
   else if (passed == 0)
-    last = "No test ran: none has that name"
+    last = "No test ran: no test has that name" (profile ? "" : ", or it runs only under make test-release")
   else
     last = "PASSED: " count(passed, "test") (skipped ? ", " skipped " skipped" : "") "; nothing to do"
   print "\n" last
