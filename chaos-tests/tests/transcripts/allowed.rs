@@ -20,7 +20,7 @@ pub(crate) struct AllowedDifferences {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Difference {
     pub(crate) command: String,
-    /// Exactly what the replay reports for the command.
+    /// The command's changes, in the words and the order of the replay's report.
     changes: Vec<String>,
     reason: String,
     /// Arguments that restore the old behaviour. The replay runs the command again with them, and

@@ -1,5 +1,5 @@
-//! Programs that were written for a release keep working. Each test replays what the release's
-//! `registryctl` and nodes did, with today's programs. `../released/README.md` explains the files.
+//! Programs that were written for a release keep working. Each test replays a release's recorded
+//! commands with today's programs. `../released/README.md` explains the files.
 
 mod allowed;
 mod coverage;
