@@ -47,6 +47,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let out = PathBuf::from(env::var("OUT_DIR")?);
     let mut served = descriptors.clone();
     served.file.retain(|file| file.name() != OF_THE_OTHER_REGISTRY);
+    // A path of odd length locates a part of a declaration, such as its name or its number. No tool
+    // needs those locations, and every node and `registryctl` would decode them when it starts.
+    for source in served.file.iter_mut().filter_map(|file| file.source_code_info.as_mut()) {
+        source.location.retain(|at| at.path.len() % 2 == 0 || at.leading_comments.is_some());
+    }
     fs::write(out.join("descriptors.bin"), served.encode_to_vec())?;
     let mut names = tonic_prost_build::Config::new();
     // What shows messages finds their descriptors by these.
