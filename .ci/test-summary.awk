@@ -81,6 +81,8 @@ END {
     last = "FAILED: " totals ": the commands above repeat the failures, and the whole output is in " output
   else if (status != 0)
     last = "FAILED: " totals ", then the run ended with status " status ": the reason is at the end of " output
+  else if (only_compile)
+    last = "The tests are compiled, and no test ran because of --no-run"
   else if (passed == 0)
     last = "No test ran: no test has that name" (profile ? "" : ", or it runs only under make test-release")
   else
