@@ -1,5 +1,6 @@
 //! Clusters of real `registry-node` processes.
 
+mod clients;
 mod command_line;
 mod config;
 mod drill_target;

@@ -1,4 +1,4 @@
-//! A running cluster: faults on its nodes, clients to it, what it used.
+//! The processes of a running cluster: starting and stopping them, and the resources they used.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -7,10 +7,8 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
+use registry_client::pki;
 use registry_client::proto::{BootstrapReply, GetStatusReply};
-use registry_client::{
-    Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, TwoOfficers, pki,
-};
 
 use super::config::NodeConfig;
 use super::plan::{ClusterPlan, PlannedNode};
@@ -37,6 +35,8 @@ pub struct Cluster {
     links: Option<LinkEmulator>,
     binary: PathBuf,
     plan: ClusterPlan,
+    /// How far the clock of each node that is started is ahead of the machine's clock.
+    clock_offset_ms: i64,
     pub(super) watcher: Watcher,
 }
 
@@ -91,13 +91,8 @@ impl Cluster {
             (planned.config.node.id, node)
         });
         let (nodes, watcher) = (nodes.collect(), Watcher::default());
-        let mut cluster = Self { nodes, links, binary, plan, watcher };
-        for id in cluster.node_ids() {
-            cluster.launch_with(id, &[])?;
-        }
-        for id in cluster.node_ids() {
-            cluster.answering(id, START_TIMEOUT).await?;
-        }
+        let mut cluster = Self { nodes, links, binary, plan, clock_offset_ms: 0, watcher };
+        cluster.start_all(&cluster.node_ids()).await?;
         Ok(cluster)
     }
 
@@ -179,21 +174,29 @@ impl Cluster {
         Ok(())
     }
 
-    /// Stops all nodes and starts them with clocks that show this time. All get one offset, so
-    /// none finds its clock wrong. Certificates go by the machine's own clock, and stay good.
+    /// Starts these nodes together, and waits until all of them answer.
     ///
     /// # Errors
-    /// When one does not end, or does not answer in time.
-    pub async fn restart_at(&mut self, time_ms: i64) -> anyhow::Result<()> {
-        self.stop_all().await?;
-        let offset = format!("--clock-offset-ms={}", time_ms - beijing::now().0);
-        for id in self.node_ids() {
-            self.launch_with(id, &[&offset])?;
-        }
-        for id in self.node_ids() {
-            self.answering(id, START_TIMEOUT).await?;
+    /// When a node is already running, or does not answer in time.
+    pub async fn start_all(&mut self, ids: &[u64]) -> anyhow::Result<()> {
+        ids.iter().try_for_each(|id| self.launch_with(*id, &[]))?;
+        for id in ids {
+            self.answering(*id, START_TIMEOUT).await?;
         }
         Ok(())
+    }
+
+    /// Restarts the running nodes with clocks that show this time, or with the machine's clock for
+    /// `None`. Nodes that start later get the same offset, so no node finds its clock wrong. TLS
+    /// certificates are checked against the machine's clock, and stay valid.
+    ///
+    /// # Errors
+    /// When a node does not end, or does not answer in time.
+    pub async fn restart_at(&mut self, time_ms: impl Into<Option<i64>>) -> anyhow::Result<()> {
+        let running: Vec<u64> = self.running().collect();
+        self.stop_all().await?;
+        self.clock_offset_ms = time_ms.into().map_or(0, |time_ms| time_ms - beijing::now().0);
+        self.start_all(&running).await
     }
 
     /// Waits until a node has ended by itself, without an error.
@@ -301,7 +304,9 @@ impl Cluster {
         let config = &node.planned.config;
         let path = node.planned.config_path.to_string_lossy().into_owned();
         let log = self.log_path(config);
-        let arguments = [&["--config", &path], more].concat();
+        let offset = format!("--clock-offset-ms={}", self.clock_offset_ms);
+        let mut arguments = [&["--config", &path], more].concat();
+        arguments.extend((self.clock_offset_ms != 0).then_some(offset.as_str()));
         let work_dir = &self.plan.work_dir;
         let process = Managed::start(&config.node.name, &self.binary, &arguments, work_dir, &log)?;
         self.node_mut(id)?.process = Some(process);
@@ -387,58 +392,6 @@ impl Cluster {
     /// When there is no such node.
     pub fn endpoint(&self, id: u64) -> anyhow::Result<String> {
         Ok(self.node(id)?.planned.config.node.client_listen.to_string())
-    }
-
-    /// Connects as a user of the development authority, e.g. `exchange-sh`.
-    ///
-    /// # Errors
-    /// When the user has no certificate.
-    pub fn connect_as(&self, user: &str) -> anyhow::Result<Connector> {
-        let identity = Identity::from_pki(&self.plan.pki_dir(), user)?;
-        Ok(registry_client::Cluster::new(self.plan.endpoints(), identity).connector()?)
-    }
-
-    /// Connects as a user to these nodes only, the first one before the others.
-    ///
-    /// # Errors
-    /// When the user has no certificate, or there is no such node.
-    pub fn connect_to(&self, user: &str, nodes: &[u64]) -> anyhow::Result<Connector> {
-        let identity = Identity::from_pki(&self.plan.pki_dir(), user)?;
-        let endpoints: Result<Vec<_>, _> = nodes.iter().map(|id| self.endpoint(*id)).collect();
-        Ok(registry_client::Cluster::new(endpoints?, identity).connector()?)
-    }
-
-    /// The operator's client.
-    ///
-    /// # Errors
-    /// When the certificate cannot be read.
-    pub fn operator(&self) -> anyhow::Result<OperatorClient> {
-        Ok(OperatorClient::new(self.connect_as("operator-1")?))
-    }
-
-    /// The first registry officer's client.
-    ///
-    /// # Errors
-    /// When the certificate cannot be read.
-    pub fn registry(&self) -> anyhow::Result<RegistryClient> {
-        Ok(RegistryClient::new(self.connect_as("registry-officer-1")?))
-    }
-
-    /// The first registry officer as maker, the second as checker.
-    ///
-    /// # Errors
-    /// When a certificate cannot be read.
-    pub fn officers(&self) -> anyhow::Result<TwoOfficers> {
-        let checker = RegistryClient::new(self.connect_as("registry-officer-2")?);
-        Ok(TwoOfficers::new(self.registry()?, checker))
-    }
-
-    /// The exchange's client.
-    ///
-    /// # Errors
-    /// When the certificate cannot be read.
-    pub fn exchange(&self) -> anyhow::Result<ExchangeClient> {
-        Ok(ExchangeClient::new(self.connect_as("exchange-sh")?))
     }
 
     /// What each node has used so far, ended processes included.

@@ -11,7 +11,7 @@ use registry_client::proto::cash_service_client::CashServiceClient;
 use registry_client::proto::pledge_service_client::PledgeServiceClient;
 use registry_client::proto::{Consistency, ListBanksRequest, WatchPledgesRequest};
 use tokio::net::TcpStream;
-use tonic::transport::{Certificate, Channel, ClientTlsConfig, Identity};
+use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use super::{DEADLINE, RTT};
@@ -36,18 +36,6 @@ async fn start(name: &str) -> anyhow::Result<Cluster> {
     Ok(cluster)
 }
 
-/// Opens a connection of its own, without the client library's retries.
-async fn connect(cluster: &Cluster, user: &str) -> anyhow::Result<Channel> {
-    let files = registry_client::Identity::files_in_pki(&cluster.plan().pki_dir(), user);
-    let [ca, certificate, key] = files.map(fs::read);
-    let tls = ClientTlsConfig::new()
-        .domain_name("carbon-registry")
-        .ca_certificate(Certificate::from_pem(ca?))
-        .identity(Identity::from_pem(certificate?, key?));
-    let address = format!("https://{}", cluster.endpoint(NODE)?);
-    Ok(Channel::from_shared(address)?.tls_config(tls)?.connect().await?)
-}
-
 async fn list_banks(channel: &Channel) -> Result<(), Status> {
     let request = ListBanksRequest { consistency: Consistency::StaleOk.into() };
     CashServiceClient::new(channel.clone()).list_banks(request).await.map(drop)
@@ -65,12 +53,12 @@ async fn idle_connections_leave_descriptors_for_storage_and_other_callers() -> a
     let cluster = start("idle-connections").await?;
     let mut idle = Vec::new();
     for _ in 0..OPEN_FILES / 8 {
-        let channel = connect(&cluster, "bank-102").await?;
+        let channel = cluster.channel("bank-102", NODE).await?;
         list_banks(&channel).await?;
         idle.push(channel);
     }
     let refused =
-        list_banks(&connect(&cluster, "bank-102").await?).await.expect_err("at the limit");
+        list_banks(&cluster.channel("bank-102", NODE).await?).await.expect_err("at the limit");
     assert_eq!(refused.code(), Code::ResourceExhausted, "{refused}");
     assert!(refused.message().contains("limit of 64 connections"), "{refused}");
     assert_alarm_names(&cluster, "bank/102").await?;
@@ -80,13 +68,13 @@ async fn idle_connections_leave_descriptors_for_storage_and_other_callers() -> a
     for _ in 0..OPEN_FILES / 2 {
         silent.push(TcpStream::connect(cluster.endpoint(NODE)?).await?);
     }
-    list_banks(&connect(&cluster, "bank-105").await?).await?;
+    list_banks(&cluster.channel("bank-105", NODE).await?).await?;
     let open_files = fs::read_dir(format!("/proc/{}/fd", cluster.pid(NODE)?))?.count();
     assert!(open_files < OPEN_FILES / 2, "{open_files} files are open");
 
     drop(idle);
     eventually("the bank to be admitted again", DEADLINE, || async {
-        Ok(Some(list_banks(&connect(&cluster, "bank-102").await?).await?))
+        Ok(Some(list_banks(&cluster.channel("bank-102", NODE).await?).await?))
     })
     .await
 }
@@ -98,7 +86,8 @@ async fn unread_streams_are_bounded_for_their_caller_only() -> anyhow::Result<()
         let request = WatchPledgesRequest { pledgee_bank, after_event: 0 };
         PledgeServiceClient::new(channel.clone()).watch_pledges(request).await
     };
-    let connections = [connect(&cluster, "bank-102").await?, connect(&cluster, "bank-102").await?];
+    let connections =
+        [cluster.channel("bank-102", NODE).await?, cluster.channel("bank-102", NODE).await?];
     let mut unread = Vec::new();
     for channel in connections.iter().cycle().take(STREAMS) {
         unread.push(watch(channel, 102).await?);
@@ -106,7 +95,7 @@ async fn unread_streams_are_bounded_for_their_caller_only() -> anyhow::Result<()
     let refused = watch(&connections[0], 102).await.expect_err("at the limit");
     assert!(refused.message().contains("limit of 256 streams"), "{refused}");
     assert_alarm_names(&cluster, "bank/102").await?;
-    watch(&connect(&cluster, "bank-105").await?, 105).await?;
+    watch(&cluster.channel("bank-105", NODE).await?, 105).await?;
 
     drop(unread);
     eventually("a stream to be admitted again", DEADLINE, || async {

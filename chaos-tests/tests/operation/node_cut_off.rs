@@ -18,11 +18,8 @@ use registry_client::proto::pledge_service_client::PledgeServiceClient;
 use registry_client::proto::{
     Consistency, VerifyPledgeRequest, WatchEventsReply, WatchPledgesRequest,
 };
-use registry_client::{
-    BankClient, ClientError, FirmClient, Identity, ReadClient, SERVER_NAME, WatchReport,
-};
+use registry_client::{BankClient, ClientError, FirmClient, Identity, ReadClient, WatchReport};
 use tokio::sync::oneshot;
-use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 use tonic::{Code, Streaming};
 use tonic_types::StatusExt as _;
 
@@ -69,19 +66,7 @@ async fn feed(
     node: u64,
     after_event: u64,
 ) -> anyhow::Result<Streaming<WatchEventsReply>> {
-    let pki = cluster.plan().pki_dir();
-    let read = |file: String| std::fs::read_to_string(pki.join(file));
-    let user = format!("users/bank-{PLEDGEE}");
-    let identity = tonic::transport::Identity::from_pem(
-        read(format!("{user}.pem"))?,
-        read(format!("{user}.key"))?,
-    );
-    let tls = ClientTlsConfig::new()
-        .ca_certificate(Certificate::from_pem(read("client-ca.pem".to_owned())?))
-        .identity(identity)
-        .domain_name(SERVER_NAME);
-    let endpoint = Endpoint::from_shared(format!("https://{}", cluster.endpoint(node)?))?;
-    let channel = endpoint.tls_config(tls)?.connect().await?;
+    let channel = cluster.channel(&format!("bank-{PLEDGEE}"), node).await?;
     let request = WatchPledgesRequest { pledgee_bank: PLEDGEE, after_event };
     Ok(PledgeServiceClient::new(channel).watch_pledges(request).await?.into_inner())
 }

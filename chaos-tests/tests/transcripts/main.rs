@@ -2,10 +2,14 @@
 //! commands with today's programs. `../released/README.md` explains the files.
 
 mod allowed;
+mod call;
 mod coverage;
+mod grpc;
 mod pattern;
 mod session;
+mod stored_data;
 mod transcript;
+mod variables;
 
 use std::path::Path;
 
@@ -153,7 +157,9 @@ async fn record_directory(directory: &str) -> anyhow::Result<()> {
                 }
                 Action::Directive { directive, content } => {
                     let done = match directive.split(' ').collect::<Vec<_>>()[..] {
-                        ["store", archive, ref files @ ..] => session.store(archive, files).await,
+                        ["store", archive, ref files @ ..] => {
+                            stored_data::pack(&mut session.cluster, archive, files).await
+                        }
                         _ => session.direct(directive, content).await,
                     };
                     done.context(place)?;

@@ -31,7 +31,9 @@ const VARYING_KEYS: [&str; 18] = [
     "term",
 ];
 const VARYING_SUFFIXES: [&str; 2] = ["_ms", "log_index"];
-/// Keys of sentences for people, which may be reworded.
+/// Durations that the caller has chosen. They do not vary, although their keys end with `_ms`.
+const CHOSEN_DURATIONS: [&str; 2] = ["cure_period_ms", "grace_ms"];
+/// Keys of sentences for people, which may be reworded. `moved` only describes `postings`.
 const SENTENCE_KEYS: [&str; 15] = [
     "alarms", "does", "effects", "finding", "found", "hint", "meaning", "message", "moved",
     "notice", "remedy", "to_audit", "verdict", "warning", "where",
@@ -63,7 +65,8 @@ fn masked(value: &Value, detail: Detail) -> Value {
     let field = |(key, value): (&String, &Value)| {
         let detail = if key == "stamp" { Detail::Values } else { detail };
         let varies = VARYING_KEYS.contains(&key.as_str())
-            || VARYING_SUFFIXES.iter().any(|suffix| key.ends_with(suffix));
+            || VARYING_SUFFIXES.iter().any(|suffix| key.ends_with(suffix))
+                && !CHOSEN_DURATIONS.contains(&key.as_str());
         let is_masked = SENTENCE_KEYS.contains(&key.as_str())
             || RUN_KEYS.contains(&key.as_str())
             || varies && detail != Detail::Stored;

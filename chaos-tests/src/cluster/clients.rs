@@ -1,0 +1,79 @@
+//! Clients of a running cluster, with the identities of its development CA.
+
+use std::fs;
+
+use registry_client::{
+    Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, TwoOfficers,
+};
+use tonic::transport::{self, Certificate, Channel, ClientTlsConfig};
+
+use super::running::Cluster;
+
+impl Cluster {
+    /// Connects as a user of the development authority, e.g. `exchange-sh`.
+    ///
+    /// # Errors
+    /// When the user has no certificate.
+    pub fn connect_as(&self, user: &str) -> anyhow::Result<Connector> {
+        let identity = Identity::from_pki(&self.plan().pki_dir(), user)?;
+        Ok(registry_client::Cluster::new(self.plan().endpoints(), identity).connector()?)
+    }
+
+    /// Connects as a user to these nodes only, the first one before the others.
+    ///
+    /// # Errors
+    /// When the user has no certificate, or there is no such node.
+    pub fn connect_to(&self, user: &str, nodes: &[u64]) -> anyhow::Result<Connector> {
+        let identity = Identity::from_pki(&self.plan().pki_dir(), user)?;
+        let endpoints: Result<Vec<_>, _> = nodes.iter().map(|id| self.endpoint(*id)).collect();
+        Ok(registry_client::Cluster::new(endpoints?, identity).connector()?)
+    }
+
+    /// The operator's client.
+    ///
+    /// # Errors
+    /// When the certificate cannot be read.
+    pub fn operator(&self) -> anyhow::Result<OperatorClient> {
+        Ok(OperatorClient::new(self.connect_as("operator-1")?))
+    }
+
+    /// The first registry officer's client.
+    ///
+    /// # Errors
+    /// When the certificate cannot be read.
+    pub fn registry(&self) -> anyhow::Result<RegistryClient> {
+        Ok(RegistryClient::new(self.connect_as("registry-officer-1")?))
+    }
+
+    /// The first registry officer as maker, the second as checker.
+    ///
+    /// # Errors
+    /// When a certificate cannot be read.
+    pub fn officers(&self) -> anyhow::Result<TwoOfficers> {
+        let checker = RegistryClient::new(self.connect_as("registry-officer-2")?);
+        Ok(TwoOfficers::new(self.registry()?, checker))
+    }
+
+    /// The exchange's client.
+    ///
+    /// # Errors
+    /// When the certificate cannot be read.
+    pub fn exchange(&self) -> anyhow::Result<ExchangeClient> {
+        Ok(ExchangeClient::new(self.connect_as("exchange-sh")?))
+    }
+
+    /// Opens a plain gRPC connection to one node, without the client library's retries.
+    ///
+    /// # Errors
+    /// When the user has no certificate, or the node does not accept the connection.
+    pub async fn channel(&self, user: &str, id: u64) -> anyhow::Result<Channel> {
+        let files = Identity::files_in_pki(&self.plan().pki_dir(), user);
+        let [ca, certificate, key] = files.map(fs::read);
+        let tls = ClientTlsConfig::new()
+            .domain_name(SERVER_NAME)
+            .ca_certificate(Certificate::from_pem(ca?))
+            .identity(transport::Identity::from_pem(certificate?, key?));
+        let address = format!("https://{}", self.endpoint(id)?);
+        Ok(Channel::from_shared(address)?.tls_config(tls)?.connect().await?)
+    }
+}
