@@ -37,12 +37,12 @@ drill: build ## Rehearses every event on a six-node and a witnessed cluster: tar
 test: setup-quick ## Runs the tests in Rust, or those chosen as for "cargo test" (ARGS="--test market pledge"; AT="2026-12-31 23:58 +0800" sets the clock)
 	@$(QUICK) AT="$(AT)" .ci/test $(ARGS)
 
-RELEASE_TESTS := --test drill --test processes --test simulation --test model
-test-release: setup ## Runs the drills, the nemesis and the long random searches on the release build (ARGS as for "make test")
+RELEASE_TESTS := --test drill --test processes --test simulation --test model --test transcripts
+test-release: setup ## Runs the drills, the nemesis, the long random searches and all replays on the release build (ARGS as for "make test")
 	@. $(REGISTRY_CACHE)/build.env && AT="$(AT)" .ci/test --release $(or $(ARGS),$(RELEASE_TESTS))
 
 test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
-	@$(QUICK) cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
+	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
 
 # Builds both programs of a released commit, and runs an ignored test of the transcripts with them.
 with_release = .ci/released "$(1)" registryctl registryctl >/dev/null && node=$$(.ci/released "$(1)") && \

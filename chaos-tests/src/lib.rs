@@ -15,6 +15,8 @@
 pub mod beijing;
 pub mod books;
 pub mod ccer;
+#[cfg(test)]
+mod ci_steps_tests;
 pub mod cluster;
 pub mod day;
 pub mod latency;

@@ -1,0 +1,37 @@
+# shellcheck shell=bash
+# Runs and times the steps of .ci/run. The caller sets `-e`, so a failed step ends its script.
+
+step_files=$(mktemp -d)
+trap 'rm -rf "$step_files"' EXIT
+
+minutes() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
+
+# step NAME COMMAND...
+step() {
+  local start=$SECONDS
+  printf '\n== [%s] %s\n' "$(minutes "$start")" "$1"
+  "${@:2}"
+  printf '%6s  %s\n' "$(minutes $((SECONDS - start)))" "$1" >>"$step_files/times"
+}
+
+# concurrently FUNCTION FUNCTION
+# Runs two lanes of steps at the same time, and fails if either lane fails. Each lane's output is
+# printed in one piece. A failed lane is printed last, so that the output ends with the failure.
+concurrently() {
+  local lane passed=() failed=() status=0
+  local -A processes
+  for lane in "$@"; do
+    "$lane" >"$step_files/$lane" 2>&1 &
+    processes[$lane]=$!
+  done
+  for lane in "$@"; do
+    if wait "${processes[$lane]}"; then passed+=("$lane"); else status=$? failed+=("$lane"); fi
+  done
+  for lane in "${passed[@]}" "${failed[@]}"; do cat "$step_files/$lane"; done
+  return "$status"
+}
+
+print_step_times() {
+  printf '\n== [%s] All steps passed. They took:\n' "$(minutes "$SECONDS")"
+  cat "$step_files/times"
+}
