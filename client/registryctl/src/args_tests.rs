@@ -329,9 +329,9 @@ fn every_date_flag_takes_what_people_write_and_means_the_same_by_it() {
     ];
     let mut dated = 0;
     for line in LINES {
-        for form in forms {
-            let other = with_days(line, form);
-            dated += usize::from(other != *line);
+        let rewritten = forms.into_iter().map(|form| with_days(line, form));
+        for other in rewritten.filter(|other| other != line) {
+            dated += 1;
             let [one, other] =
                 [line, &*other].map(|line| format!("{:?}", parse(line).expect(line)));
             assert_eq!(other, one, "{line}");

@@ -1,5 +1,7 @@
 //! Proofs out of tiles against the definitions of RFC 6962, section 2.1.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 
 use registry_proof::merkle::{Hash, extends, leaf_hash, root_above, root_of};
@@ -21,6 +23,14 @@ fn leaves(count: u32) -> Leaves {
     Leaves((0..count).map(|number| leaf_hash(&number.to_be_bytes())).collect())
 }
 
+/// Caches `root_of`, which the definitions call for the same subtrees many times. All leaves differ,
+/// so the first leaf and the number of leaves identify a subtree.
+fn root(leaves: &[Hash]) -> Hash {
+    thread_local!(static ROOTS: RefCell<BTreeMap<(usize, Hash), Hash>> = RefCell::default());
+    let key = (leaves.len(), leaves[0]);
+    ROOTS.with_borrow_mut(|roots| *roots.entry(key).or_insert_with(|| root_of(leaves)))
+}
+
 fn halves(leaves: &[Hash]) -> (&[Hash], &[Hash]) {
     leaves.split_at(leaves.len().next_power_of_two() / 2)
 }
@@ -28,28 +38,28 @@ fn halves(leaves: &[Hash]) -> (&[Hash], &[Hash]) {
 fn path(at: usize, leaves: &[Hash]) -> Vec<Hash> {
     match halves(leaves) {
         ([], _) => Vec::new(),
-        (left, right) if at < left.len() => [path(at, left), vec![root_of(right)]].concat(),
-        (left, right) => [path(at - left.len(), right), vec![root_of(left)]].concat(),
+        (left, right) if at < left.len() => [path(at, left), vec![root(right)]].concat(),
+        (left, right) => [path(at - left.len(), right), vec![root(left)]].concat(),
     }
 }
 
 fn subproof(old: usize, leaves: &[Hash], is_known: bool) -> Vec<Hash> {
     match halves(leaves) {
-        _ if old == leaves.len() => Vec::from_iter((!is_known).then(|| root_of(leaves))),
+        _ if old == leaves.len() => Vec::from_iter((!is_known).then(|| root(leaves))),
         (left, right) if old <= left.len() => {
-            [subproof(old, left, is_known), vec![root_of(right)]].concat()
+            [subproof(old, left, is_known), vec![root(right)]].concat()
         }
-        (left, right) => [subproof(old - left.len(), right, false), vec![root_of(left)]].concat(),
+        (left, right) => [subproof(old - left.len(), right, false), vec![root(left)]].concat(),
     }
 }
 
 /// Of the leaf at a place, and from the tree that ends with it.
 fn check(all: &Leaves, size: usize, at: usize) {
     let (leaves, tree) = (&all.0[..size], TiledTree { tiles: all, size: size as u64 });
-    let (index, now) = (at as u64, (tree.size, root_of(leaves)));
+    let (index, now) = (at as u64, (tree.size, root(leaves)));
     let (Ok(found), Ok(proof), Ok(then)) =
         (tree.path_of(index), tree.proof_from(index + 1), tree.root_at(index + 1));
-    assert_eq!(then, root_of(&leaves[..=at]), "{at} of {size}");
+    assert_eq!(then, root(&leaves[..=at]), "{at} of {size}");
     assert_eq!(found, path(at, leaves), "{at} of {size}");
     assert_eq!(proof, subproof(at + 1, leaves, true), "{at} of {size}");
     assert_eq!(root_above(leaves[at], index, now.0, &found), Some(now.1), "{at} of {size}");

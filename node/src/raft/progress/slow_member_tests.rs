@@ -3,6 +3,7 @@
 use std::sync::mpsc;
 use std::time::Duration;
 
+use registry_proto::storage::LogCommand;
 use tokio::sync::oneshot;
 use tokio::task::block_in_place;
 
@@ -20,6 +21,11 @@ async fn cities_with_little_log() -> Cities {
         raft.lagging_log_bytes = LAGGING_LOG_BYTES;
     });
     cities.await.form().await
+}
+
+/// A command of about 500 bytes, which fills the log with few commits.
+fn large_command() -> LogCommand {
+    LogCommand { actor: format!("registry/{}", "o".repeat(450)), ..open_bank(100) }
 }
 
 /// What a node's log holds, as far as its entries are like those of its whole life.
@@ -47,7 +53,7 @@ async fn held_up(leader: &Consensus, slow: &Consensus) {
     for _ in 0..2 {
         let before = leader.status().counters.log_appended_bytes;
         while leader.status().counters.log_appended_bytes < before + 4 * LAGGING_LOG_BYTES {
-            within(answer(leader, open_bank(100))).await.expect("five nodes go on");
+            within(answer(leader, large_command())).await.expect("five nodes go on");
         }
         within(async {
             while kept_bytes(leader) > 2 * LAGGING_LOG_BYTES {
