@@ -77,7 +77,7 @@ pub fn run(config: Config) -> anyhow::Result<()> {
         let ended = runtime.block_on(serve(config.clone(), &threads, Box::pin(stop_asked())));
         // Ends every task, and with them whoever could still use the storage.
         drop(runtime);
-        threads.join();
+        threads.join_when_idle();
         let Some(closed) = ended? else { return Ok(()) };
         if !with_storage_closed(&config, closed)? {
             return Ok(());

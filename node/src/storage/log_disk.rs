@@ -69,6 +69,9 @@ pub(crate) trait LogDisk: Send + Sync {
         Ok(())
     }
 
+    /// Releases the files and their lock, although other handles to this log may still exist.
+    fn close(&self) {}
+
     /// In a simulation, where no time passes by itself: how long a sync takes.
     fn sync_takes(&self) -> Option<Duration> {
         None

@@ -10,7 +10,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::oneshot;
 
 use super::durability_watermark::{Acknowledged, DurabilityWatermark};
-use super::log_disk::{LogChange, Note};
+use super::log_disk::{LogChange, LogDisk, Note};
 use super::log_store::Shared;
 use crate::consensus_types::{LeaderId, LogId, TypeConfig};
 use crate::env::end_process;
@@ -65,6 +65,16 @@ enum Waiter {
     Call(oneshot::Sender<()>),
 }
 
+/// Closes the log when its writer ends. A recovery then opens the log again in the same process, so
+/// closing must not depend on the last handle being dropped.
+struct CloseOnDrop<'a>(&'a dyn LogDisk);
+
+impl Drop for CloseOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.close();
+    }
+}
+
 /// Runs until every sender is gone. A failed write or fsync ends the process:
 /// after it nobody knows what is on disk, and a retry could claim what is not.
 pub(super) async fn run(
@@ -73,6 +83,7 @@ pub(super) async fn run(
     mark: DurabilityWatermark,
     mut acknowledged: Acknowledged,
 ) {
+    let _close = CloseOnDrop(&*shared.disk);
     while let Some(first) = jobs.recv().await {
         let mut group = vec![first];
         while group.len() < GROUP_LIMIT {

@@ -81,6 +81,9 @@ pub(crate) enum StorageError {
         /// How it shows.
         why: String,
     },
+    /// The log was used after its node had stopped.
+    #[error("the log is closed, because the node is stopping")]
+    LogClosed,
     /// Another process holds the lock of the data directory.
     #[error(
         "the data directory {0} is in use by another process: this process changed nothing and stops"

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use parking_lot::{MappedRwLockReadGuard, RwLock, RwLockReadGuard};
 use rocksdb::{
     ColumnFamily, ColumnFamilyDescriptor, DB, DBCompressionType, Direction, FlushOptions,
     IteratorMode, Options, ReadOptions, WriteBatch, WriteOptions,
@@ -14,30 +15,36 @@ pub(super) const LOG_FAMILY: &str = "log";
 const META_FAMILY: &str = "meta";
 const READ: &str = "read the log";
 
-/// A database with the entries in one column family and the notes in another.
-pub(super) struct RocksLog(DB);
+/// A database with the entries in one column family and the notes in another. It is `None` once it
+/// is closed.
+pub(super) struct RocksLog(RwLock<Option<DB>>);
 
 impl RocksLog {
     /// Opens the database in `folder`, creating it when new.
     pub(super) fn open(folder: &Path) -> Result<Self, StorageError> {
         DB::open_cf_descriptors(&database_options(folder), folder, families())
-            .map(Self)
+            .map(|db| Self(RwLock::new(Some(db))))
             .map_err(StorageError::rocks("open the log database"))
     }
 
     /// Opens it without changing a byte.
     pub(super) fn open_read_only(folder: &Path) -> Result<Self, StorageError> {
         DB::open_cf_descriptors_read_only(&Options::default(), folder, families(), false)
-            .map(Self)
+            .map(|db| Self(RwLock::new(Some(db))))
             .map_err(StorageError::rocks("open the log database"))
     }
 
-    fn family(&self, name: &str) -> Result<&ColumnFamily, StorageError> {
-        self.0.cf_handle(name).ok_or_else(|| StorageError::Corrupt {
-            what: "the log database".into(),
-            why: format!("column family {name} is missing"),
-        })
+    fn database(&self) -> Result<MappedRwLockReadGuard<'_, DB>, StorageError> {
+        let open = RwLockReadGuard::try_map(self.0.read_recursive(), Option::as_ref);
+        open.map_err(|_| StorageError::LogClosed)
     }
+}
+
+fn family<'a>(db: &'a DB, name: &str) -> Result<&'a ColumnFamily, StorageError> {
+    db.cf_handle(name).ok_or_else(|| StorageError::Corrupt {
+        what: "the log database".into(),
+        why: format!("column family {name} is missing"),
+    })
 }
 
 fn key(note: Note) -> &'static [u8] {
@@ -61,20 +68,23 @@ fn index_in(key: &[u8]) -> Result<u64, StorageError> {
 
 impl LogDisk for RocksLog {
     fn note(&self, note: Note) -> Result<Option<Vec<u8>>, StorageError> {
-        self.0.get_cf(self.family(META_FAMILY)?, key(note)).map_err(StorageError::rocks(READ))
+        let db = self.database()?;
+        db.get_cf(family(&db, META_FAMILY)?, key(note)).map_err(StorageError::rocks(READ))
     }
 
     fn last_entry(&self) -> Result<Option<Vec<u8>>, StorageError> {
-        let family = self.family(LOG_FAMILY)?;
-        let last = self.0.iterator_cf_opt(family, once(), IteratorMode::End).next();
+        let db = self.database()?;
+        let log = family(&db, LOG_FAMILY)?;
+        let last = db.iterator_cf_opt(log, once(), IteratorMode::End).next();
         let last = last.transpose().map_err(StorageError::rocks(READ))?;
         Ok(last.map(|(_, value)| value.into_vec()))
     }
 
     fn read(&self, from_index: u64, take: &mut Take<'_>) -> Result<(), StorageError> {
+        let db = self.database()?;
         let start = from_index.to_be_bytes();
         let mode = IteratorMode::From(&start, Direction::Forward);
-        for item in self.0.iterator_cf_opt(self.family(LOG_FAMILY)?, once(), mode) {
+        for item in db.iterator_cf_opt(family(&db, LOG_FAMILY)?, once(), mode) {
             let (key, value) = item.map_err(StorageError::rocks(READ))?;
             if !take(index_in(&key)?, &value)? {
                 break;
@@ -84,7 +94,8 @@ impl LogDisk for RocksLog {
     }
 
     fn write(&self, changes: Vec<LogChange>, durably: bool) -> Result<(), StorageError> {
-        let (log, meta) = (self.family(LOG_FAMILY)?, self.family(META_FAMILY)?);
+        let db = self.database()?;
+        let (log, meta) = (family(&db, LOG_FAMILY)?, family(&db, META_FAMILY)?);
         let mut batch = WriteBatch::with_capacity_bytes(changes.iter().map(room).sum());
         for change in changes {
             match change {
@@ -100,28 +111,33 @@ impl LogDisk for RocksLog {
         }
         let mut options = WriteOptions::default();
         options.set_sync(durably);
-        self.0.write_opt(batch, &options).map_err(StorageError::rocks("write the log"))
+        db.write_opt(batch, &options).map_err(StorageError::rocks("write the log"))
     }
 
     fn bytes_from(&self, index: u64) -> Result<u64, StorageError> {
+        let db = self.database()?;
         let (from, to) = (index.to_be_bytes(), u64::MAX.to_be_bytes());
         let range = rocksdb::Range::new(&from, &to);
-        Ok(self.0.get_approximate_sizes_cf(self.family(LOG_FAMILY)?, &[range]).iter().sum())
+        Ok(db.get_approximate_sizes_cf(family(&db, LOG_FAMILY)?, &[range]).iter().sum())
     }
 
     fn give_back(&self, through_index: u64) -> Result<(), StorageError> {
+        let db = self.database()?;
         // Whole files below the purge point go at once instead of by compaction.
-        let log = self.family(LOG_FAMILY)?;
-        self.0
-            .delete_file_in_range_cf(log, 0u64.to_be_bytes(), through_index.to_be_bytes())
+        let log = family(&db, LOG_FAMILY)?;
+        db.delete_file_in_range_cf(log, 0u64.to_be_bytes(), through_index.to_be_bytes())
             .map_err(StorageError::rocks("purge the log"))
     }
 
     fn settle(&self) -> Result<(), StorageError> {
-        let families = [self.family(LOG_FAMILY)?, self.family(META_FAMILY)?];
-        self.0
-            .flush_cfs_opt(&families, &FlushOptions::default())
+        let db = self.database()?;
+        let families = [family(&db, LOG_FAMILY)?, family(&db, META_FAMILY)?];
+        db.flush_cfs_opt(&families, &FlushOptions::default())
             .map_err(StorageError::rocks("flush the log"))
+    }
+
+    fn close(&self) {
+        *self.0.write() = None;
     }
 }
 

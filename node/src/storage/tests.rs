@@ -28,6 +28,18 @@ use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Payload, TypeConfig, Vote};
 use crate::raft::state_machine::{StateMachine, as_snapshot};
 
+/// A recovery opens the log again in the same process, and RocksDB refuses that while it is open.
+#[test]
+fn the_log_is_closed_with_its_writer_although_a_handle_is_never_dropped() {
+    let (folder, threads) = (TempDir::new().expect("a folder"), StorageThreads::default());
+    let left_over = LogStore::open(folder.path(), &threads).expect("a new log");
+    threads.join_when_idle();
+
+    RocksLog::open(folder.path()).expect("the log is closed");
+    let refused = left_over.bytes_from(0).expect_err("the old handle is closed too");
+    assert!(matches!(refused, StorageError::LogClosed), "{refused}");
+}
+
 struct Builder;
 
 pub(crate) fn open_machine(folder: &Path) -> StateMachine {

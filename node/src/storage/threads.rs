@@ -14,9 +14,6 @@ use parking_lot::Mutex;
 
 use crate::env::simulation;
 
-/// How long a thread may wait for work once its node has ended.
-const LEFT_OVER: Duration = Duration::from_secs(5);
-
 struct Running {
     handle: JoinHandle<()>,
     /// Disconnected when the thread ends.
@@ -68,11 +65,17 @@ impl StorageThreads {
         Ok(())
     }
 
-    /// Waits until every thread has closed its database, which it does once
-    /// nobody can send it work any more. A sender that outlives the node, because what has
-    /// it is never dropped, must not keep the process from ending.
+    /// Lets every thread finish its queued work, and waits until it has closed its database. Call
+    /// this when no task runs any more. A reference cycle can keep a sender alive after its
+    /// runtime has ended, so a thread must not wait for its senders.
+    pub(crate) fn join_when_idle(&self) {
+        self.join_within(Duration::ZERO);
+    }
+
+    /// Like [`Self::join_when_idle`], but first gives tasks that still run time to end.
+    #[cfg(test)]
     pub(crate) fn join(&self) {
-        self.join_within(LEFT_OVER);
+        self.join_within(Duration::from_secs(5));
     }
 
     fn join_within(&self, patience: Duration) {
@@ -147,7 +150,7 @@ mod of_tests {
         for job in 1..=3 {
             left_over.send(job).expect("it runs");
         }
-        threads.join_within(std::time::Duration::ZERO);
+        threads.join_when_idle();
         assert_eq!(finished.try_iter().collect::<Vec<_>>(), [1, 2, 3]);
     }
 }

@@ -154,6 +154,7 @@ fn refused(sender: u64, error: &StorageError) -> Status {
         | StorageError::InUse(_)
         | StorageError::UnfinishedRestore(_)
         | StorageError::NoSpaceForCopy { .. }
+        | StorageError::LogClosed
         | StorageError::LogTailLost { .. } => Status::internal(text),
     }
 }
