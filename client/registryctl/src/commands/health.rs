@@ -66,14 +66,14 @@ impl<'a> Health<'a> {
         if !self.answers.iter().any(|status| status.bootstrapped) {
             return vec!["NOT BOOTSTRAPPED".to_owned()];
         }
-        let mut faults: Vec<String> = match self.hears_quorum() {
-            // It is this caller who does not reach them.
-            true => Vec::new(),
-            false => {
-                let cities = self.silent_cities().into_iter();
-                cities.map(|city| format!("NO QUORUM IN {city}")).collect()
-            }
+        let lost_cities = match self.hears_quorum() {
+            // Silent voters may be unreachable only for this caller. Fenced voters are lost,
+            // however recently the leader had a quorum.
+            true => self.cities_without_majority(|id| !self.is_fenced(id)),
+            false => self.silent_cities(),
         };
+        let mut faults: Vec<String> =
+            lost_cities.iter().map(|city| format!("NO QUORUM IN {city}")).collect();
         match self.leader() {
             None if self.hears_quorum() => {}
             None => faults.push("NO LEADER".to_owned()),
@@ -135,9 +135,18 @@ impl<'a> Health<'a> {
     /// Cities of which most voters do not answer.
     pub(crate) fn silent_cities(&self) -> Vec<String> {
         let answered = self.answered();
+        self.cities_without_majority(|id| answered.contains(&id))
+    }
+
+    fn is_fenced(&self, node_id: u64) -> bool {
+        self.answers.iter().any(|status| status.node_id == node_id && is_fenced(status))
+    }
+
+    /// Cities in which at most half of the voters can vote.
+    fn cities_without_majority(&self, can_vote: impl Fn(u64) -> bool) -> Vec<String> {
         let sets = self.newest().map(|status| status.voter_sets.as_slice()).unwrap_or_default();
         let lost = sets.iter().filter(|set| {
-            let up = set.node_ids.iter().filter(|id| answered.contains(id)).count();
+            let up = set.node_ids.iter().filter(|id| can_vote(**id)).count();
             up * 2 <= set.node_ids.len()
         });
         lost.map(|set| self.cities(&set.node_ids)).collect()

@@ -84,6 +84,20 @@ fn a_fenced_node_answers_and_counts_as_lost() {
 }
 
 #[test]
+fn a_fenced_majority_is_a_fault_while_the_leaders_last_quorum_is_still_recent() {
+    let faults = |fenced: &[u64], dead: &[u64]| {
+        let mut nodes = cluster(dead);
+        for status in nodes.iter_mut().filter_map(|node| node.status.as_mut().ok()) {
+            status.quorum_age_ms = 200;
+            status.lacks_log_index = if fenced.contains(&status.node_id) { 90 } else { 0 };
+        }
+        Health::new(&nodes).faults()
+    };
+    assert_eq!(faults(&[22, 23], &[]), ["NO QUORUM IN wuhan"]);
+    assert_eq!(faults(&[23], &[22]), Vec::<String>::new(), "the leader may still reach node 22");
+}
+
+#[test]
 fn a_city_that_only_the_caller_does_not_reach_is_no_fault() {
     let cut_off = |age_ms| -> Vec<NodeStatus> {
         let nodes = cluster(&[11, 12, 13]).into_iter();
