@@ -113,14 +113,16 @@ async fn the_page_can_be_followed_as_it_stands() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// With nothing of this process but which programs to run.
+/// Returns a shell that inherits only the paths of the programs and the clock of `.ci/at-time`.
 fn fresh_shell(folder: &Path, home: &Path) -> anyhow::Result<Command> {
     let mut shell = Command::new("bash");
     shell.current_dir(folder).env_clear().stdin(Stdio::null()).kill_on_drop(true);
     shell.env("PATH", "/usr/local/bin:/usr/bin:/bin").env("HOME", home);
     shell.env("DEMO", find_binary("demo", "REGISTRY_DEMO_BIN")?);
     let programs = ["REGISTRY_NODE_BIN", "LINK_EMULATOR_BIN", "REGISTRYCTL_BIN"];
-    shell.envs(programs.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
+    let clock = ["LD_PRELOAD", "FAKETIME", "FAKETIME_DONT_FAKE_MONOTONIC", "MALLOC_CONF"];
+    let inherited = programs.into_iter().chain(clock);
+    shell.envs(inherited.filter_map(|name| Some((name, std::env::var_os(name)?))));
     Ok(shell)
 }
 

@@ -1,7 +1,9 @@
 //! Contexts, as a person makes and uses them: the real program, a file of its own, no node.
 
+mod isolated;
+
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::Value;
 use tempfile::TempDir;
@@ -17,8 +19,8 @@ impl Home {
     }
 
     fn run(&self, line: &str, variables: &[(&str, &str)]) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_registryctl"));
-        command.current_dir(self.0.path()).env_clear().env("HOME", self.0.path());
+        let mut command = isolated::command(env!("CARGO_BIN_EXE_registryctl"));
+        command.current_dir(self.0.path()).env("HOME", self.0.path());
         command.envs(variables.iter().copied()).args(["--output", "json"]);
         command.args(line.split_whitespace()).output().expect("the program")
     }

@@ -2,10 +2,11 @@
 //! room, against a node that opens accounts: what it does and returns stays the same.
 
 mod account_node;
+mod isolated;
 
 use std::fs::File;
 use std::io::pipe;
-use std::process::{Command, Output, Stdio};
+use std::process::{Output, Stdio};
 
 use account_node::Bed;
 
@@ -44,12 +45,11 @@ impl Bed {
         let close =
             |end: End, how: &str| if end == End::Closed { how.to_owned() } else { String::new() };
         let script = format!("exec \"$@\" {} {}", close(out, ">&-"), close(err, "2>&-"));
-        Command::new("/bin/sh")
+        isolated::command("/bin/sh")
             .args(["-c", &script, "sh", env!("CARGO_BIN_EXE_registryctl")])
             .args(line.split(' '))
             .args(["--endpoints", &self.address, "--identity", "pki/registry-officer-1"])
             .current_dir(self.dir.path())
-            .env_clear()
             // The library's own account of every attempt goes to standard error too.
             .env("REGISTRYCTL_LOG", "debug")
             .stdin(Stdio::null())

@@ -1,6 +1,6 @@
 //! Commands that take a file show how they understand it, without a node or a certificate.
 
-use std::process::Command;
+mod isolated;
 
 use serde_json::{Value, json};
 
@@ -19,8 +19,8 @@ fn every_command_with_a_file_of_trades_shows_it_unsent() {
         format!("settle-day --trades day.csv {identities}"),
     ];
     for line in lines {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_registryctl"));
-        command.current_dir(folder.path()).env_clear().env("HOME", folder.path());
+        let mut command = isolated::command(env!("CARGO_BIN_EXE_registryctl"));
+        command.current_dir(folder.path()).env("HOME", folder.path());
         command.args(line.split(' ')).args(["--date", "2021-12-16", "--dry-run"]);
         let ended = command.args(["--output", "json"]).output().expect("the program");
         let told = String::from_utf8_lossy(&ended.stderr);

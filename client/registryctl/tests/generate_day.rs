@@ -1,7 +1,8 @@
 //! `generate-day` makes trades of the instrument that the figures are of.
 
+mod isolated;
+
 use std::path::Path;
-use std::process::Command;
 
 const FIGURES: &str = "\
 日期,品种,前收盘价,开盘价,最高价,最低价,收盘价,挂牌成交量,挂牌成交额,大宗成交量,大宗成交额
@@ -13,8 +14,8 @@ const FIGURES: &str = "\
 
 /// What it complains of, if it fails.
 fn registryctl(folder: &Path, line: &str) -> Result<(), String> {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_registryctl"));
-    command.current_dir(folder).env_clear().env("HOME", folder).args(line.split(' '));
+    let mut command = isolated::command(env!("CARGO_BIN_EXE_registryctl"));
+    command.current_dir(folder).env("HOME", folder).args(line.split(' '));
     let ended = command.output().expect("the program");
     match ended.status.success() {
         true => Ok(()),

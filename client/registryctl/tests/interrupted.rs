@@ -1,6 +1,7 @@
 //! Signals that reach the program while a node holds its write without responding.
 
 mod account_node;
+mod isolated;
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{Child, Command, Stdio};
@@ -15,13 +16,12 @@ const WRITE: &str = "account open --uscc 91330100799655058B --name Hang --timeou
 /// Starts a write and waits until the node has it. `signals` is an option of `env` that sets how
 /// the program inherits signals. Returns the process and the write's request id.
 fn start_write(bed: &Bed, signals: &str, flags: &[&str]) -> (Child, String) {
-    let child = Command::new("/usr/bin/env")
+    let child = isolated::command("/usr/bin/env")
         .args([signals, env!("CARGO_BIN_EXE_registryctl")])
         .args(WRITE.split(' '))
         .args(["--endpoints", &bed.address, "--identity", "pki/registry-officer-1"])
         .args(flags)
         .current_dir(bed.dir.path())
-        .env_clear()
         .stdin(Stdio::null())
         .stderr(Stdio::piped())
         .spawn();
