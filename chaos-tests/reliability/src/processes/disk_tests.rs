@@ -70,13 +70,20 @@ impl Bench {
         self.cluster.with_logs(found.await)
     }
 
-    /// Nothing of what was wrong is left to be told, by anybody.
+    /// Waits until no node has an alarm and all nodes follow one leader. The alarms can end before
+    /// an election that the fault has started.
     async fn all_are_well(&self) -> anyhow::Result<()> {
-        let found = eventually("no alarm of a node", PATIENCE, || async {
+        let found = eventually("one leader and no alarm", PATIENCE, || async {
+            let mut leaders = BTreeSet::new();
             for node in self.cluster.node_ids() {
-                let alarms = self.alarms(node).await?;
+                let endpoint = self.cluster.endpoint(node)?;
+                let status = self.cluster.operator()?.status(&endpoint, 0).await?;
+                let alarms = &status.alarm_list;
                 anyhow::ensure!(alarms.is_empty(), "node {node}: {alarms:?}");
+                anyhow::ensure!(status.leader_id > 0, "node {node} knows no leader");
+                leaders.insert((status.term, status.leader_id));
             }
+            anyhow::ensure!(leaders.len() == 1, "terms and leaders: {leaders:?}");
             Ok(Some(()))
         });
         self.cluster.with_logs(found.await)
@@ -116,6 +123,11 @@ async fn a_disk_that_hangs_is_told_and_two_of_them_end_the_service() -> anyhow::
 
     for node in hanging {
         bench.disks[&node].answer();
+    }
+    // A node reports its old term until it has worked through what waited for its disk.
+    let newest = bench.cluster.leader().await?.last_log_index;
+    for node in bench.cluster.node_ids() {
+        bench.cluster.applied(node, newest + 1, PATIENCE).await?;
     }
     bench.all_are_well().await?;
     assert_eq!(bench.verdict().await?, "serving");
