@@ -7,6 +7,7 @@ use std::time::Instant;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_root};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
+use registry_client::proto::GetStatusReply;
 use serde_json::Value;
 
 use super::disk::{Disk, Trap, unmount_all};
@@ -54,9 +55,13 @@ impl Bench {
         Ok([nodes[0], nodes[1]])
     }
 
+    async fn status(&self, node: u64) -> anyhow::Result<GetStatusReply> {
+        Ok(self.cluster.operator()?.status(&self.cluster.endpoint(node)?, 0).await?)
+    }
+
     /// The codes of what a node complains of.
     async fn alarms(&self, node: u64) -> anyhow::Result<BTreeSet<String>> {
-        let status = self.cluster.operator()?.status(&self.cluster.endpoint(node)?, 0).await?;
+        let status = self.status(node).await?;
         Ok(status.alarm_list.into_iter().map(|alarm| alarm.code).collect())
     }
 
@@ -76,8 +81,7 @@ impl Bench {
         let found = eventually("one leader and no alarm", PATIENCE, || async {
             let mut leaders = BTreeSet::new();
             for node in self.cluster.node_ids() {
-                let endpoint = self.cluster.endpoint(node)?;
-                let status = self.cluster.operator()?.status(&endpoint, 0).await?;
+                let status = self.status(node).await?;
                 let alarms = &status.alarm_list;
                 anyhow::ensure!(alarms.is_empty(), "node {node}: {alarms:?}");
                 anyhow::ensure!(status.leader_id > 0, "node {node} knows no leader");
@@ -124,7 +128,8 @@ async fn a_disk_that_hangs_is_told_and_two_of_them_end_the_service() -> anyhow::
     for node in hanging {
         bench.disks[&node].answer();
     }
-    // A node reports its old term until it has worked through what waited for its disk.
+    // A node may report a stale term until its queued disk writes finish. So wait until every node
+    // has applied a new log entry. An idle leader appends empty entries.
     let newest = bench.cluster.leader().await?.last_log_index;
     for node in bench.cluster.node_ids() {
         bench.cluster.applied(node, newest + 1, PATIENCE).await?;
