@@ -2,7 +2,8 @@
 # Runs and times the steps of .ci/run. The caller sets `-e`, so a failed step ends its script.
 
 step_files=$(mktemp -d)
-trap 'rm -rf "$step_files"' EXIT
+background=
+trap '[ -z "$background" ] || kill -- "-$background" 2>/dev/null || true; rm -rf "$step_files"' EXIT
 
 minutes() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 
@@ -28,6 +29,25 @@ concurrently() {
     if wait "${processes[$lane]}"; then passed+=("$lane"); else status=$? failed+=("$lane"); fi
   done
   for lane in "${passed[@]}" "${failed[@]}"; do cat "$step_files/$lane"; done
+  return "$status"
+}
+
+# start_in_background FUNCTION
+# Runs a lane of steps at the lowest priority, so that it uses the processor time that other steps
+# leave idle. The lane has its own process group, which is stopped if the script ends first.
+start_in_background() {
+  set -m
+  { renice -n 19 -p "$BASHPID" >/dev/null; "$1"; } </dev/null >"$step_files/background" 2>&1 &
+  background=$!
+  set +m
+}
+
+# Waits for the background lane, prints its output, and fails if the lane failed.
+finish_background() {
+  local status=0
+  wait "$background" || status=$?
+  background=
+  cat "$step_files/background"
   return "$status"
 }
 
