@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountKind, AuctionNotice, AuctionSide, Date, DayState, Ledger, MarketReceipt, ProvinceCode,
-    Quantity, Reason, Trade,
+    Quantity, Reason, Trade, TradeKind,
 };
 
 use super::calendar::{beijing_day, day_number};
@@ -54,6 +54,11 @@ impl Model {
     /// Tonnes of a notice's trades that are not voided.
     pub(super) fn auctioned(&self, notice: &AuctionNotice) -> i128 {
         self.days.get(&notice.date).map_or(0, |day| tonnes_of(notice, &day.before))
+    }
+
+    pub(super) fn is_auction_of_seller(&self, date: Date, trade: &Trade) -> bool {
+        let is_of_seller = |it: &AuctionNotice| it.side == AuctionSide::Sell && belongs(trade, it);
+        trade.kind == TradeKind::Auction && self.notices_of(date).into_iter().any(is_of_seller)
     }
 
     pub(super) fn check_auctioned(

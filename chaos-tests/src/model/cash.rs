@@ -144,6 +144,9 @@ impl Model {
         if self.positions.cash(account, bank) < i128::from(amount.0) {
             return refuse(Reason::InsufficientCash, "amount_yuan");
         }
+        if self.has_twelfth_rules() && !self.plants(Planted::FeeTakesOwedMoney) {
+            self.check_money_stays(account, bank, amount.0.into())?;
+        }
         Ok(amount.0.into())
     }
 

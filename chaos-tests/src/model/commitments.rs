@@ -65,6 +65,9 @@ impl Model {
                 }
                 self.check_money_stays(*account, *bank, amount.0.into())
             }
+            Command::Repo(RepoCommand::Propose { terms, .. }) => {
+                self.check_not_provincial(terms.seller, "account_id")
+            }
             Command::Repo(RepoCommand::Accept { repo, account }) => {
                 let Ok(Repo { terms, state: RepoState::Proposed, .. }) = self.known_repo(*repo)
                 else {
@@ -80,6 +83,8 @@ impl Model {
                     FreePosition::Trading,
                     terms.quantity,
                 )?;
+                self.check_not_provincial(terms.seller, "repo_id")?;
+                self.check_may_pay_interest(&terms)?;
                 let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
                 self.check_money_stays(terms.buyer, terms.buyer_bank, fen)
             }
@@ -107,7 +112,7 @@ impl Model {
         Ok(())
     }
 
-    fn check_money_stays(
+    pub(super) fn check_money_stays(
         &self,
         buyer: AccountId,
         bank: BankId,

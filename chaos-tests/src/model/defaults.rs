@@ -85,6 +85,7 @@ impl Model {
             _ => None,
         });
         givers
+            .filter(|id| self.may_cover(*id, trade.seller))
             .map(|id| (id, self.positions.goods(id, trade.instrument, Position::Registered)))
             .collect()
     }

@@ -38,7 +38,7 @@ impl Model {
             }
             LockCommand::Accept { house, lock } => {
                 let lock = self.lock_in(lock, |it| it.house == house, &[LockState::Offered])?;
-                self.refuse_frozen(lock.account, LOCK)?;
+                self.check_offer_may_bind(lock.account, LOCK)?;
                 Lock { state: LockState::Locked, ..lock }
             }
             LockCommand::Release { house, lock, quantity } => {

@@ -40,6 +40,7 @@ mod inclusive;
 mod locks;
 mod officers;
 mod offsets;
+mod outflows;
 mod parameters;
 mod payments;
 mod planted;

@@ -163,6 +163,12 @@ pub enum Planted {
     ConsentNeverEnds,
     /// A surrender has a certificate before its province has approved it.
     ApplicationCertified,
+    /// A provincial account sells outside its own auctions.
+    ProvinceSellsFreely,
+    /// A fee takes money that undelivered trades need.
+    FeeTakesOwedMoney,
+    /// An offer that was made before a restriction is still accepted.
+    RestrictedOfferAccepted,
 }
 
 impl Planted {
@@ -248,5 +254,8 @@ impl Planted {
         Self::HolderEndsLock,
         Self::ConsentNeverEnds,
         Self::ApplicationCertified,
+        Self::ProvinceSellsFreely,
+        Self::FeeTakesOwedMoney,
+        Self::RestrictedOfferAccepted,
     ];
 }

@@ -41,7 +41,7 @@ impl Model {
         }
         self.refuse_overdue(contract)?;
         self.refuse_doubtful(contract)?;
-        self.refuse_frozen(contract.pledgor, "pledge_id")?;
+        self.check_offer_may_bind(contract.pledgor, "pledge_id")?;
         let log_index = self.log_index;
         let contract = self.change(id);
         contract.state = PledgeState::Active;
@@ -188,7 +188,7 @@ impl Model {
             return refuse(Reason::NoSubstitution, "pledge_id");
         };
         self.refuse_stay(contract)?;
-        self.refuse_frozen(contract.pledgor, "pledge_id")?;
+        self.check_offer_may_bind(contract.pledgor, "pledge_id")?;
         if other.expires_at <= self.now {
             return refuse(Reason::ProposalExpired, "pledge_id");
         }
@@ -216,9 +216,7 @@ impl Model {
     }
 
     pub(super) fn decline_other(&mut self, actor: &str, id: PledgeId, version: u32) -> Outcome {
-        let contract = self.contract(id)?;
-        self.only_pledgor(actor, contract.pledgor)
-            .or_else(|_| only(actor, &pledgee_of(contract)))?;
+        self.check_may_decline(actor, self.contract(id)?)?;
         if self.seen_in(id, version, &RUNNING)?.other.is_none() {
             return refuse(Reason::NoSubstitution, "pledge_id");
         }

@@ -401,18 +401,27 @@ impl Model {
         }
         self.refuse_overdue(contract)?;
         self.refuse_doubtful(contract)?;
-        self.refuse_frozen(contract.pledgor, "pledge_id")?;
+        self.check_offer_may_bind(contract.pledgor, "pledge_id")?;
         self.change(id).state = PledgeState::Accepted;
         self.step(id)
     }
 
     fn decline_pledge(&mut self, actor: &str, id: PledgeId, version: u32) -> Outcome {
-        let contract = self.contract(id)?;
-        self.only_pledgor(actor, contract.pledgor)
-            .or_else(|_| only(actor, &pledgee_of(contract)))?;
+        self.check_may_decline(actor, self.contract(id)?)?;
         self.seen_in(id, version, &[PledgeState::Proposed, PledgeState::Accepted])?;
         self.give_up(id, PledgeState::Declined);
         self.step(id)
+    }
+
+    pub(super) fn check_may_decline(
+        &self,
+        actor: &str,
+        contract: &Contract,
+    ) -> Result<(), Refused> {
+        if self.has_twelfth_rules() && super::actors::is_officer(actor) {
+            return Ok(());
+        }
+        self.only_pledgor(actor, contract.pledgor).or_else(|_| only(actor, &pledgee_of(contract)))
     }
 
     /// An offer ends: its tonnes go where they came from.

@@ -185,7 +185,12 @@ impl Model {
         if self.now.0 < beijing_midnight_ms(repo.terms.return_date) {
             return refuse(Reason::ReturnNotDue, "repo_id");
         }
-        let returned = self.give_repo_back(repo).map_err(short)?;
+        let returned = self.give_repo_back(repo).map_err(|shortage| {
+            match self.is_return_owed_elsewhere(&repo, shortage) {
+                true => (Reason::OwedForTrades, "repo_id".to_owned()),
+                false => short(shortage),
+            }
+        })?;
         Ok(Receipt::Repo(Box::new(returned)))
     }
 
@@ -214,10 +219,10 @@ impl Model {
         if self.is_frozen(giver) || self.is_frozen(taker) {
             return Err(RepoShortage::Frozen);
         }
-        if self.positions.goods(giver, code, Position::Trading) < tonnes {
+        if self.tonnes_for_leg(giver, terms) < tonnes {
             return Err(RepoShortage::Goods);
         }
-        if self.positions.cash(taker, taker_bank) < fen {
+        if self.money_for_leg(taker, taker_bank) < fen {
             return Err(RepoShortage::Cash);
         }
         self.positions.post_goods(giver, code, Position::Trading, -tonnes);

@@ -1,8 +1,8 @@
 //! Restrictions as one list of those that stand, and what each scope forbids.
 
 use registry_ledger::{
-    AccountId, Authority, Command, ComplianceCommand, FreePosition, Ledger, Reason, Receipt,
-    RepoCommand, RepoState, Restricted, Restriction, Trade, TransferCause,
+    AccountId, Authority, Command, ComplianceCommand, Date, FreePosition, Ledger, Reason, Receipt,
+    RepoCommand, RepoState, RepoTerms, Restricted, Restriction, Trade, TransferCause,
 };
 
 use super::deeds::{Deed, DeedKind};
@@ -58,6 +58,33 @@ impl Model {
         self.check_allowed(seller, Act::SellInRepo, "repo_id")
     }
 
+    /// Rejects a step that makes an earlier offer of a pledge or a lock binding.
+    pub(super) fn check_offer_may_bind(
+        &self,
+        account: AccountId,
+        field: &str,
+    ) -> Result<(), Refused> {
+        self.refuse_frozen(account, field)?;
+        if !self.has_twelfth_rules() || self.plants(Planted::RestrictedOfferAccepted) {
+            return Ok(());
+        }
+        self.check_allowed(account, Act::GiveUnits, field)
+    }
+
+    /// Rejects the opening of a repo whose seller may not promise the interest.
+    pub(super) fn check_may_pay_interest(&self, terms: &RepoTerms) -> Result<(), Refused> {
+        if self.has_twelfth_rules() && terms.return_price > terms.opening_price {
+            return self.check_allowed(terms.seller, Act::PayOut, "repo_id");
+        }
+        Ok(())
+    }
+
+    /// Whether a default may take an account's registered allowances for a seller.
+    pub(super) fn may_cover(&self, giver: AccountId, seller: AccountId) -> bool {
+        let act = if giver == seller { Act::MoveToTrading } else { Act::GiveUnits };
+        !self.has_twelfth_rules() || self.check_allowed(giver, act, "").is_ok()
+    }
+
     /// A deed, by one person or by two.
     pub(super) fn check_deed_allowed(&self, deed: &Deed, command: &Command) -> Result<(), Refused> {
         if let Command::Repo(RepoCommand::Accept { repo, .. }) = command {
@@ -109,8 +136,14 @@ impl Model {
         }
     }
 
-    /// Both sides of a trade are open, and were not restricted when it was made.
-    pub(super) fn check_traders(&self, trade: &Trade, sale: Sale) -> Result<(), Refused> {
+    /// Checks that both parties are open and were not restricted at the trade's time, and that a
+    /// province sells only in its own auction.
+    pub(super) fn check_traders(
+        &self,
+        date: Date,
+        trade: &Trade,
+        sale: Sale,
+    ) -> Result<(), Refused> {
         let heeded = !self.plants(Planted::RestrictedAccountTrades);
         let bars = |it: &Restriction| {
             heeded && forbids(it.scope, Act::Trade) && it.imposed_at <= trade.traded_at
@@ -122,7 +155,10 @@ impl Model {
                 return refuse(Reason::AccountRestricted, field);
             }
         }
-        Ok(())
+        if sale == Sale::Enforced || self.is_auction_of_seller(date, trade) {
+            return Ok(());
+        }
+        self.check_not_provincial(trade.seller, "seller_account")
     }
 
     pub(super) fn restrict(

@@ -132,7 +132,7 @@ impl Model {
         if !day.instruments.contains(&trade.instrument) {
             return bad(Reason::WrongInstrument, "instrument");
         }
-        self.check_traders(trade, sale).or_else(|(reason, side)| bad(reason, &side))?;
+        self.check_traders(day.date, trade, sale).or_else(|(reason, side)| bad(reason, &side))?;
         if !self.banks.contains_key(&trade.buyer_bank) {
             return bad(Reason::UnknownBank, "buyer_bank");
         }

@@ -17,6 +17,7 @@ mod look_first;
 mod numbered;
 mod offset_commands;
 mod offsets;
+mod outflows;
 mod payments;
 mod pledges;
 mod publication;

@@ -14,6 +14,7 @@ mod variables;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
+use registry_ledger::RULES_KNOWN;
 
 use allowed::AllowedDifferences;
 use session::{Programs, Session};
@@ -21,6 +22,7 @@ use transcript::{Action, read_chapters, released_path};
 
 /// The number of entries in the closed list of changes between 2ef6cba and c16668c9.
 const RELEASED_CHANGES: usize = 9;
+const RULES_OF_C16668C9: u32 = 11;
 
 /// Fails unless the outcomes differ from the recorded ones by exactly the allowed differences.
 async fn replay(
@@ -62,9 +64,10 @@ async fn replay_step(
             return session.direct(directive, content).await.map(|()| None);
         }
     };
+    let recorded = pattern::after_more_activations(recorded, session.more_activations);
     let mut command = command.clone();
     loop {
-        let changes = pattern::changes(recorded, &session.run(&command).await?.0);
+        let changes = pattern::changes(&recorded, &session.run(&command).await?.0);
         if changes.is_empty() {
             return Ok(None);
         }
@@ -79,6 +82,9 @@ async fn replay_step(
 async fn replay_today(release: &str, first_rules: Option<u32>) -> anyhow::Result<()> {
     let name = format!("transcript-{release}-{}", first_rules.unwrap_or(0));
     let mut session = Session::start(&name, Programs::of_this_build()?, first_rules).await?;
+    if first_rules.is_none() {
+        session.more_activations = (RULES_KNOWN - RULES_OF_C16668C9).into();
+    }
     let directory = released_path(release);
     replay(release, &mut session, AllowedDifferences::read(&directory)?).await?;
     let uncovered = coverage::uncovered(&directory, session.collect_called_methods().await?)?;
@@ -94,7 +100,7 @@ async fn callers_of_2ef6cba_keep_working_under_its_rules() -> anyhow::Result<()>
 
 #[tokio::test(flavor = "multi_thread")]
 async fn callers_of_c16668c9_keep_working_under_its_rules() -> anyhow::Result<()> {
-    replay_today("c16668c9", Some(11)).await
+    replay_today("c16668c9", Some(RULES_OF_C16668C9)).await
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -41,6 +41,9 @@ const SENTENCE_KEYS: [&str; 15] = [
 /// Keys that vary even when the data is stored: they describe the command's own run.
 const RUN_KEYS: [&str; 2] = ["restored_state_digest", "took_ms"];
 
+/// Keys whose value is the number of an event.
+const EVENT_NUMBER_KEYS: [&str; 4] = ["event", "event_count", "restriction_id", "through_event"];
+
 /// How much of a command's output is recorded.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Detail {
@@ -99,6 +102,34 @@ fn type_name(value: &Value) -> &'static str {
         Value::String(_) => "<string>",
         Value::Array(_) => "<array>",
         Value::Object(_) => "<object>",
+    }
+}
+
+/// Adapts a pattern to a new cluster that activated `count` more versions of the rules than the
+/// recorded cluster. Each activation is one event directly after the genesis, so every later event
+/// has a higher number.
+pub(crate) fn after_more_activations(pattern: &Outcome, count: u64) -> Outcome {
+    let mut pattern = pattern.clone();
+    pattern.output.iter_mut().for_each(|value| renumber_events(value, count));
+    pattern
+}
+
+fn renumber_events(value: &mut Value, count: u64) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(|item| renumber_events(item, count)),
+        Value::Object(fields) => {
+            let counts_activations =
+                fields.get("kind").is_none_or(|kind| kind == "cluster_changed");
+            for (key, value) in fields {
+                let is_affected = EVENT_NUMBER_KEYS.contains(&key.as_str())
+                    || key == "events" && counts_activations;
+                match value.as_u64() {
+                    Some(number @ 1..) if is_affected => *value = json!(number + count),
+                    _ => renumber_events(value, count),
+                }
+            }
+        }
+        _ => {}
     }
 }
 
@@ -180,4 +211,16 @@ fn a_pattern_of_keys_notices_only_a_removed_key() {
     let recorded = outcome(0, json!({"nodes": [{"name": "a", "lag": 1}, {"name": "b", "lag": 0}]}));
     let today = outcome(0, json!({"nodes": [{"name": "c"}]}));
     assert_eq!(changes(&pattern_of(&recorded, Detail::Keys), &today), ["out/nodes/0/lag: removed"]);
+}
+
+#[test]
+fn more_activations_change_only_event_numbers_and_their_counts() {
+    let audit = |events: u64, activations: u64| {
+        let kinds = json!([
+            {"kind": "cluster_changed", "events": activations},
+            {"kind": "deposited", "events": 4},
+        ]);
+        outcome(0, json!({"events": events, "kinds": kinds, "last": {"event": events}, "days": 5}))
+    };
+    assert_eq!(changes(&after_more_activations(&audit(15, 10), 2), &audit(17, 12)), [""; 0]);
 }

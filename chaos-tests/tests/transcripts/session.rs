@@ -49,6 +49,8 @@ pub(crate) struct Session {
     programs: Programs,
     /// The value of `cluster bootstrap --rules`, if the default is not wanted.
     first_rules: Option<u32>,
+    /// How many more versions of the rules the bootstrap activates than in the recording.
+    pub(crate) more_activations: u64,
     variables: Variables,
     offsets_registry: ReferenceRegistry,
     called_methods: BTreeSet<String>,
@@ -73,7 +75,15 @@ impl Session {
         }
         let cluster = Cluster::start(plan, Duration::ZERO).await?;
         let called_methods = BTreeSet::new();
-        Ok(Self { cluster, programs, first_rules, variables, offsets_registry, called_methods })
+        Ok(Self {
+            cluster,
+            programs,
+            first_rules,
+            more_activations: 0,
+            variables,
+            offsets_registry,
+            called_methods,
+        })
     }
 
     /// Runs a command, and returns its outcome and how much of the outcome is to be recorded.

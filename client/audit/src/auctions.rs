@@ -121,6 +121,14 @@ impl Auctions {
         Ok(())
     }
 
+    /// Whether a trade belongs to an auction whose applicant is the trade's seller.
+    pub(crate) fn is_of_seller(&self, date: Date, trade: &TradeLine) -> bool {
+        let is_its_auction =
+            |one: &Auction| one.notice.side == AuctionSide::Sells && one.has(trade);
+        trade.way == TradeWay::Auction
+            && self.days.get(&date).into_iter().flatten().any(is_its_auction)
+    }
+
     fn of(&mut self, date: Date, trade: &TradeLine) -> Checked<&mut Auction> {
         let found = self.days.get_mut(&date).into_iter().flatten().find(|one| one.has(trade));
         found.ok_or_else(|| {

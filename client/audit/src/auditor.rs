@@ -8,7 +8,9 @@ use super::awaited::{Awaited, Following, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
-use super::cluster::{ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, PROOFS, WHOLE_MARKET};
+use super::cluster::{
+    ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, OUTFLOWS_GATED, PROOFS, WHOLE_MARKET,
+};
 use super::code::{Date, HolderKind, ParameterName, beijing_days};
 use super::compliance::{self, Compliance, InForce};
 use super::cut_offs::CutOffs;
@@ -25,6 +27,7 @@ use super::inclusive::Persons;
 use super::kept::kept;
 use super::lists::Lists;
 use super::locks::Locks;
+use super::outflows::leg_shortage;
 use super::parameters::Parameters;
 use super::past_days::PastDays;
 use super::payments::Payments;
@@ -306,6 +309,9 @@ impl Auditor {
         if rules_version >= WHOLE_MARKET {
             self.check_not_refused(event)?;
         }
+        if rules_version >= OUTFLOWS_GATED {
+            self.check_outflow(event)?;
+        }
         self.signatures.take(event, self.cluster.id(), (&self.pledges, &self.proposals))?;
         let mut follows = Vec::new();
         match &event.what {
@@ -371,10 +377,14 @@ impl Auditor {
             EventKind::TradesAccepted { date, chunk, first, trades_sha256, .. } => {
                 self.day(*date)?.accept(*chunk, *first, trades_sha256, trades)?;
                 self.holders.check_trades(trades, false)?;
+                self.check_sellers(*date, trades)?;
                 self.check_limits(trades)?;
             }
             EventKind::TradesSettled { date, first, trades_sha256, .. } => {
                 self.holders.check_trades(trades, self.selling.is_some())?;
+                if self.selling.is_none() {
+                    self.check_sellers(*date, trades)?;
+                }
                 if let Some((parties, tonnes)) = self.selling.take()
                     && let [trade] = trades
                 {
@@ -407,6 +417,7 @@ impl Auditor {
                 self.day(*date)?.amend(before, after.as_ref())?;
                 self.auctions.take_out(*date, before)?;
                 self.holders.check_trades(after.as_slice(), false)?;
+                self.check_sellers(*date, after.as_slice())?;
                 self.check_limits(after.as_slice())?;
             }
             EventKind::TradesDelivered { date, first, count, held } => {
@@ -623,7 +634,9 @@ impl Auditor {
                 let books = &self.books;
                 let return_ahead = rules_version >= REPO_OPENS_BEFORE_ITS_RETURN;
                 let principal = principal(event, rules_version);
-                self.repos.take(event, principal, return_ahead, |leg| books.short_of(leg))?;
+                let day = self.day.as_ref().filter(|_| rules_version >= OUTFLOWS_GATED);
+                let short_of = |leg: &[_]| leg_shortage(books, day, leg);
+                self.repos.take(event, principal, return_ahead, short_of)?;
             }
         }
         if rules_version >= ACCOUNTS_LIVE {

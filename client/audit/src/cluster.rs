@@ -25,7 +25,7 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
 }
 
 /// Newest version of the ledger's rules that this audit knows.
-pub(crate) const RULES_KNOWN: u32 = 11;
+pub(crate) const RULES_KNOWN: u32 = 12;
 
 /// Since this version parameters are dated rows, a year takes the vintages that they name,
 /// a pre-allocation has a limit, and others surrender for a firm.
@@ -40,6 +40,10 @@ pub(crate) const ACCOUNTS_LIVE: u32 = 8;
 pub(crate) const WHOLE_MARKET: u32 = 9;
 /// Since this version there are policies, certificates and participants' signatures.
 pub(crate) const PROOFS: u32 = 11;
+
+/// Since this version, claims on an account block more outflows, and officers can decline offers
+/// of collateral.
+pub(crate) const OUTFLOWS_GATED: u32 = 12;
 
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;

@@ -1,11 +1,15 @@
 //! A default: what covers a held trade once its time is over, and that nothing else fails it.
 
+use std::collections::BTreeSet;
+
 use crate::actors::{by_officer_or, principal};
 use crate::auditor::Auditor;
 use crate::awaited::{Awaited, approval_of};
 use crate::books::Books;
-use crate::cluster::WHOLE_MARKET;
-use crate::code::{CashPot, Date, ParameterName as Name, PositionPart, TradeStatus, beijing_days};
+use crate::cluster::{OUTFLOWS_GATED, WHOLE_MARKET};
+use crate::code::{
+    CashPot, Date, ParameterName as Name, PositionPart, RestrictionScope, TradeStatus, beijing_days,
+};
 use crate::day::State;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, between, same};
@@ -24,7 +28,9 @@ pub(crate) struct DefaultTerms {
     buyer_has_time: bool,
     seller_cover: Vec<Source>,
     buyer_cover: Vec<Source>,
-    /// Unless it is frozen or closed.
+    /// Sellers whose own registered allowances cannot cover a trade.
+    restricted_sellers: BTreeSet<u64>,
+    /// `None` if the account is frozen, restricted or closed.
     reserve_account: Option<u64>,
     must_cover: bool,
 }
@@ -92,7 +98,9 @@ impl DefaultTerms {
         let registered =
             |account| books.tonnes(account, trade.instrument, PositionPart::Registered);
         let keeper = self.reserve_account.filter(|keeper| *keeper != trade.seller);
-        let has = Drawn { own: registered(trade.seller), reserve: keeper.map_or(0, registered) };
+        let is_restricted = self.restricted_sellers.contains(&trade.seller);
+        let own = if is_restricted { 0 } else { registered(trade.seller) };
+        let has = Drawn { own, reserve: keeper.map_or(0, registered) };
         let Some(tonnes) = Drawn::of(tonnes, &self.seller_cover, has) else {
             return Outcome::Fails;
         };
@@ -137,13 +145,23 @@ impl Auditor {
         let day = self.day.as_ref().filter(|_| self.cluster.rules_version() >= WHOLE_MARKET)?;
         let waited_ms = now_ms.saturating_sub(day.overdue_since_ms(now_ms)?);
         let (parameters, today) = (&self.parameters, beijing_days(now_ms));
-        let gives =
-            |keeper: &u64| !self.books.is_frozen(*keeper) && !self.holders.is_closed(*keeper);
+        let restrictions_bind = self.cluster.rules_version() >= OUTFLOWS_GATED;
+        let gives = |keeper: &u64| {
+            let is_free =
+                self.holders.check_free(*keeper, &[RestrictionScope::Units], i64::MAX).is_ok();
+            !self.books.is_frozen(*keeper)
+                && !self.holders.is_closed(*keeper)
+                && (is_free || !restrictions_bind)
+        };
         Some(DefaultTerms {
             seller_has_time: waited_ms <= parameters.deadline_ms(Name::SellerDeadline, day.date),
             buyer_has_time: waited_ms <= parameters.deadline_ms(Name::BuyerDeadline, day.date),
             seller_cover: parameters.cover(Name::SellerCover, today),
             buyer_cover: parameters.cover(Name::BuyerCover, today),
+            restricted_sellers: match restrictions_bind {
+                true => self.holders.restricted_sellers(),
+                false => BTreeSet::new(),
+            },
             reserve_account: parameters.reserve_account(today).filter(gives),
             must_cover: parameters.must_cover(today),
         })

@@ -47,6 +47,7 @@ mod lists;
 mod live;
 mod locks;
 mod originals;
+mod outflows;
 mod pages;
 mod parameters;
 mod past_days;

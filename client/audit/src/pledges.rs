@@ -4,10 +4,10 @@ mod payment;
 
 use std::collections::BTreeMap;
 
-use super::actors::principal;
+use super::actors::{is_officer, principal};
 use super::awaited::Awaited;
 use super::books::Books;
-use super::cluster::ACCOUNTS_LIVE;
+use super::cluster::{ACCOUNTS_LIVE, OUTFLOWS_GATED};
 use super::code::{Date, FreePart, Instrument, PositionPart, beijing_days};
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
@@ -237,6 +237,10 @@ impl Pledges {
         let now_ms = event.ledger_time_ms;
         let principal = principal(event, rules_version);
         let by = |role: &str, id: u64| same("who does it", &*format!("{role}/{id}"), principal);
+        let may_decline = |parties| {
+            is_party(principal, parties)
+                || (is_officer(principal) && rules_version >= OUTFLOWS_GATED)
+        };
         match &event.what {
             EventKind::PledgeProposed { .. } => self.propose(event, principal, books)?,
             EventKind::PledgeAccepted { parties } => {
@@ -258,7 +262,7 @@ impl Pledges {
                 let instrument = pledge.instrument;
                 must_post(event, &back)?;
                 self.hold(parties.pledgor, instrument, -tonnes);
-                if !expired && !is_party(principal, parties) {
+                if !expired && !may_decline(parties) {
                     return Ok(vec![Awaited::Reason]);
                 }
             }
@@ -370,7 +374,7 @@ impl Pledges {
                 let way = (PositionPart::Pledged, other.from.into());
                 must_post(event, &moved(parties.pledgor, other.instrument, way, other.tonnes))?;
                 self.hold(parties.pledgor, other.instrument, -other.tonnes);
-                if now_ms < other.expires_at_ms && !is_party(principal, parties) {
+                if now_ms < other.expires_at_ms && !may_decline(parties) {
                     return Ok(vec![Awaited::Reason]);
                 }
             }

@@ -1,12 +1,12 @@
 //! What version 9 of the rules refuses of earlier operations, for whoever would lose by them.
 
 use crate::auditor::Auditor;
-use crate::code::{
-    CashPart, Date, HolderKind, Instrument, ParameterName, PositionPart, beijing_days,
-};
+use crate::cluster::OUTFLOWS_GATED;
+use crate::code::{Date, HolderKind, Instrument, ParameterName, beijing_days};
 use crate::day::{Day, State};
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
+use crate::outflows::needed_for_trades;
 use crate::posting::Posting;
 
 /// Is part of the next one.
@@ -82,31 +82,26 @@ impl Auditor {
                 | EventKind::WithdrawalRequested { .. }
                 | EventKind::RepoOpened { .. }
         );
+        let is_bound_since_12 = matches!(
+            event.what,
+            EventKind::FeeCharged { .. }
+                | EventKind::TradingFeesCharged { .. }
+                | EventKind::ReserveRepaid { .. }
+        );
+        let is_bound =
+            is_bound || (is_bound_since_12 && self.cluster.rules_version() >= OUTFLOWS_GATED);
         let Some(day) = self.day.as_ref().filter(|_| is_bound) else { return Ok(()) };
         for posting in &event.postings {
-            let (account, needed, left): (u64, i128, i64) = match *posting {
-                Posting::Goods {
-                    account,
-                    instrument,
-                    part: part @ PositionPart::Trading,
-                    tonnes: ..0,
-                } => {
-                    let sales = day
-                        .waiting()
-                        .filter(|one| (one.seller, one.instrument) == (account, instrument));
-                    let tonnes = sales.map(|sale| i128::from(sale.tonnes)).sum();
-                    (account, tonnes, self.books.tonnes(account, instrument, part))
+            let (account, left) = match *posting {
+                Posting::Goods { account, instrument, part, .. } => {
+                    (account, self.books.tonnes(account, instrument, part))
                 }
-                Posting::Cash { account, bank, part: part @ CashPart::Available, fen: ..0 } => {
-                    let bought = day
-                        .waiting()
-                        .filter(|one| (one.buyer, one.buyer_bank.into()) == (account, bank));
-                    let fen =
-                        bought.map(|one| i128::from(one.tonnes) * i128::from(one.price_fen)).sum();
-                    (account, fen, self.books.fen(account, bank, part))
+                Posting::Cash { account, bank, part, .. } => {
+                    (account, self.books.fen(account, bank, part))
                 }
                 _ => continue,
             };
+            let needed = needed_for_trades(day, posting);
             if needed > left.into() {
                 let what = format!("what account {account} keeps for trades that wait");
                 return Err(Wrong::new(what, format!("{needed} or more"), left));

@@ -3,6 +3,7 @@
 use crate::balances::{Balances, Held};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
+use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
 use crate::records::{Marked, Opens, record};
 use crate::rejection::{Reason, Rejection};
@@ -179,6 +180,9 @@ impl Ledger {
         account: Account,
         balances: Balances,
     ) {
+        if account.kind == AccountKind::Province {
+            self.provincial_accounts.insert(id);
+        }
         self.accounts.open(&marked.0).push(account);
         self.balances.open(&marked.1).push(balances);
         self.by_uscc.insert(id, &self.accounts);
@@ -194,7 +198,7 @@ impl Ledger {
         let before = self.known_balances(account, "account_id")?.holding(instrument);
         self.known_instrument(instrument, "instrument")?;
         positive_quantity(quantity, "quantity_tco2e")?;
-        self.require_unfrozen(account, "account_id")?;
+        self.check_outflow(Outflow::of_move(account, instrument, from, quantity), "account_id")?;
         let available = before.free(from);
         if available < quantity {
             return Err(short_of(account, instrument, available, quantity));

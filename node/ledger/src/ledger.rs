@@ -100,6 +100,8 @@ pub struct Ledger {
 
     /// Index: who has the account of a legal entity.
     pub(crate) by_uscc: CodeIndex,
+    /// Index: the accounts of provincial authorities, which every sale is checked against.
+    pub(crate) provincial_accounts: BTreeSet<AccountId>,
     /// Index: accounts whose balances wait for the next opening, some of them repeatedly.
     pub(crate) pending_in: Vec<AccountId>,
     /// Index: what all accounts hold together.

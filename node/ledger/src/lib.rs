@@ -51,6 +51,7 @@ mod ledger;
 mod lock;
 mod market_receipt;
 mod opening;
+mod outflow;
 mod overview;
 mod packed;
 mod parameters;

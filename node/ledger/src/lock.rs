@@ -7,6 +7,7 @@ use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::{Table, record};
 use crate::rejection::{Reason, Rejection};
@@ -121,7 +122,7 @@ impl Ledger {
         reference: &str,
     ) -> Result<Lock, Rejection> {
         self.registered(account, instrument, quantity)?;
-        self.require_unfrozen(account, "account_id")?;
+        self.check_outflow(Outflow::new(account, Purpose::LockOffer), "account_id")?;
         if self.known_account(house, HOUSE)?.kind != AccountKind::Institution || house == account {
             let message = format!("account {} is no other institution's", house.0);
             return Err(Rejection::new(Reason::AccountKind, HOUSE, message));
@@ -158,7 +159,7 @@ impl Ledger {
 
     fn accept_lock(&mut self, lock: Lock) -> Result<Lock, Rejection> {
         let Lock { number, account, house, .. } = lock;
-        self.require_unfrozen(account, LOCK)?;
+        self.check_outflow(Outflow::new(account, Purpose::LockAcceptance), LOCK)?;
 
         self.record(EventKind::LockAccepted { lock: number, account, house }, Vec::new());
         Ok(Lock { state: LockState::Locked, ..lock })
@@ -193,7 +194,7 @@ impl Ledger {
             let message = format!("account {} would give to itself", account.0);
             return Err(Rejection::new(Reason::SelfTransfer, TO, message));
         }
-        self.require_unfrozen(account, LOCK)?;
+        self.check_outflow(Outflow::new(account, Purpose::LockTaking), LOCK)?;
         text::check_line(document, "document")?;
 
         let postings = vec![

@@ -10,6 +10,7 @@
 //!
 //! 1. **Rule.** Raise `RULES_KNOWN`. Name the change and its version here; where the rule is
 //!    checked, ask for it. The old branch stays, for old entries.
+//!    Whatever takes money or allowances from an account needs a row in `outflow/table.rs`.
 //! 2. **Wire.** A new command names its version in its row of `node/src/operations/table.rs`, a
 //!    field or enum value in `LATER` of `since.rs`; a test names what has none. Nodes that do
 //!    not know a field in a chunk of trades pass over it instead of stopping, so the ledger heeds
@@ -41,7 +42,7 @@ use crate::types::InstrumentCode;
 
 /// Newest version of the rules that this program applies. A node that meets a
 /// later one stops: it would come to other answers than the others.
-pub const RULES_KNOWN: u32 = 11;
+pub const RULES_KNOWN: u32 = 12;
 
 /// What every registry begins with.
 pub const FIRST_RULES: u32 = 1;
@@ -125,6 +126,21 @@ pub const FEWER_RECORDS_CHANGE: u32 = 10;
 /// Since version 11 the ledger has a policy for its checkpoints, certificates, and participants'
 /// keys and signatures.
 pub const PROOFS: u32 = 11;
+
+/// Since version 12, fees, repayments to the reserve and the return leg of a repo cannot take what
+/// undelivered trades need.
+pub(crate) const TRADES_BIND_EVERY_PAYMENT: u32 = 12;
+
+/// Since version 12, a restriction also blocks the cover of a default, and the acceptance of an
+/// offer that was made before the restriction.
+pub(crate) const RESTRICTIONS_BIND_EVERY_STEP: u32 = 12;
+
+/// Since version 12, a provincial account sells only in its own auctions.
+pub(crate) const AUTHORITIES_SELL_BY_AUCTION: u32 = 12;
+
+/// Since version 12, an officer can decline an offer of collateral, so that the offer cannot
+/// shield allowances from a recall.
+pub(crate) const OFFICERS_DECLINE_OFFERS: u32 = 12;
 
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.

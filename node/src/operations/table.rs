@@ -78,12 +78,12 @@ operations! {
         50 ProposePledge: pledge::propose, by &[FIRM_OWN],
             of account |asked| asked.pledgor_account;
         51 AcceptPledge: pledge::accept, by &[BANK];
-        52 DeclinePledge: pledge::decline, by &[BANK, FIRM];
+        52 DeclinePledge: pledge::decline, by &[REGISTRY, BANK, FIRM];
         53 AddToPledge: pledge::add, by &[FIRM];
         54 ReleasePledge: pledge::release, by &[BANK];
         55 OfferSubstitution: pledge::offer_substitution, by &[FIRM];
         56 AcceptSubstitution: pledge::accept_substitution, by &[BANK];
-        57 DeclineSubstitution: pledge::decline_substitution, by &[BANK, FIRM];
+        57 DeclineSubstitution: pledge::decline_substitution, by &[REGISTRY, BANK, FIRM];
         58 DeclareDefault: pledge::declare_default, by &[BANK];
         59 SellPledged: pledge::sell, by &[EXCHANGE];
         60 TakeProceeds: pledge::take_proceeds, by &[BANK_OWN], of bank |asked| asked.bank_id;

@@ -29,7 +29,7 @@ pub(super) async fn list_withdrawals(
 ) -> Reply<proto::ListWithdrawalsReply> {
     let limit = page_size(message.page_size)?;
     let after = message.after_withdrawal_id;
-    let (stamp, (withdrawals, more)) = gateway
+    let (stamp, (withdrawals, frozen_withdrawal_ids, more)) = gateway
         .read(message.consistency, |ledger| {
             let mut filter = WithdrawalFilter::default();
             if message.bank_id != 0 {
@@ -41,13 +41,20 @@ pub(super) async fn list_withdrawals(
             let mut found = ledger.withdrawals_after(filter, after, limit + 1);
             let more = found.len() > limit;
             found.truncate(limit);
-            Ok((found.iter().map(encode::withdrawal).collect::<Vec<_>>(), more))
+            let frozen = found.iter().filter(|withdrawal| ledger.is_frozen(withdrawal.account));
+            let frozen = frozen.map(|withdrawal| withdrawal.number).collect();
+            Ok((found.iter().map(encode::withdrawal).collect::<Vec<_>>(), frozen, more))
         })
         .await?;
     let last = withdrawals.last().map_or(0, |last| last.withdrawal_id);
     let next_after_withdrawal_id = if more { last } else { 0 };
     let stamp = Some(stamp);
-    Ok(Response::new(proto::ListWithdrawalsReply { stamp, withdrawals, next_after_withdrawal_id }))
+    Ok(Response::new(proto::ListWithdrawalsReply {
+        stamp,
+        withdrawals,
+        next_after_withdrawal_id,
+        frozen_withdrawal_ids,
+    }))
 }
 
 pub(super) async fn reconciliation(

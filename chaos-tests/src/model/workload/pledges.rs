@@ -126,14 +126,13 @@ impl Workload {
         contract: &Contract,
     ) -> Option<(String, PledgeCommand)> {
         let (pledge, version) = (contract.id, contract.version);
-        let (pledgor, pledgee) = (pledgor_of(contract), pledgee_of(contract));
-        let either = if self.rng.chance(50) { pledgor.clone() } else { pledgee.clone() };
+        let pledgee = pledgee_of(contract);
         let given_up =
             contract.offered() && model.refuse_overdue(contract).is_err() && self.rng.chance(50);
         let roll = if given_up { 0 } else { self.rng.below(10) };
         Some(match (contract.state, roll) {
             (PledgeState::Proposed, 0..2) | (PledgeState::Accepted, 0) => {
-                (either, PledgeCommand::Decline { pledge, version })
+                (self.decliner(contract), PledgeCommand::Decline { pledge, version })
             }
             (PledgeState::Proposed, _) => (pledgee, PledgeCommand::Accept { pledge, version }),
             (PledgeState::Accepted, _) => {
@@ -161,6 +160,15 @@ impl Workload {
             (PledgeState::Enforcing, _) => ("exchange/sh".to_owned(), self.sale(model, contract)?),
             _ => return None,
         })
+    }
+
+    /// Chooses who declines an offer: an officer or one of the two parties.
+    fn decliner(&mut self, contract: &Contract) -> String {
+        match self.rng.below(5) {
+            0 => self.officer(),
+            1 | 2 => pledgor_of(contract),
+            _ => pledgee_of(contract),
+        }
     }
 
     fn running_step(
@@ -191,10 +199,7 @@ impl Workload {
                 (pledgor, PledgeCommand::Substitute { pledge, version, offer })
             }
             4..6 => (pledgee, PledgeCommand::AcceptSubstitution { pledge, version }),
-            6 => {
-                let either = if self.rng.chance(50) { pledgor } else { pledgee };
-                (either, PledgeCommand::DeclineSubstitution { pledge, version })
-            }
+            6 => (self.decliner(contract), PledgeCommand::DeclineSubstitution { pledge, version }),
             7 if self.rng.chance(30) => {
                 let document = self.text(200);
                 (self.officer(), PledgeCommand::ReleaseByCourt { pledge, version, document })

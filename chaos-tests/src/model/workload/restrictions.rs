@@ -38,6 +38,9 @@ fn parties(model: &Model, command: &mut Command) -> Vec<AccountId> {
             let known = model.repos.iter().filter(|known| known.id == *repo);
             known.flat_map(|repo| [repo.terms.seller, repo.terms.buyer]).collect()
         }
+        Command::Pledge(
+            PledgeCommand::Accept { pledge, .. } | PledgeCommand::Activate { pledge, .. },
+        ) => model.contract(*pledge).map(|contract| contract.pledgor).into_iter().collect(),
         other => model.deed(other).map(|deed| deed.account).into_iter().collect(),
     }
 }
@@ -73,6 +76,11 @@ impl Workload {
             5..7 => {
                 let enforced = self.some_of_kind(model, |it| it.state == PledgeState::Enforcing)?;
                 Some(("exchange/sh".to_owned(), Command::Pledge(self.sale(model, &enforced)?)))
+            }
+            7 => {
+                let offered = self.some_of_kind(model, |it| it.offered())?;
+                let (actor, command) = self.next_step(model, &offered)?;
+                Some((actor, Command::Pledge(command)))
             }
             _ => None,
         }

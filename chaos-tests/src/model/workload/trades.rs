@@ -11,7 +11,7 @@ use crate::model::restrictions::Sale;
 impl Workload {
     /// A valid trade of the day; most can deliver.
     pub(super) fn trade(&mut self, model: &Model, day: &Day) -> Option<Trade> {
-        let allowed = |trade: &Trade| model.check_traders(trade, Sale::Voluntary).is_ok();
+        let allowed = |trade: &Trade| model.check_traders(day.date, trade, Sale::Voluntary).is_ok();
         (0..8).find_map(|_| self.any_trade(model, day).filter(allowed))
     }
 

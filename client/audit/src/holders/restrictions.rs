@@ -1,5 +1,7 @@
 //! Restrictions: who imposes and lifts them, and that nothing happens which they forbid.
 
+use std::collections::BTreeSet;
+
 use super::Holders;
 use crate::awaited::Awaited;
 use crate::code::{Authority, PositionPart, RestrictionScope as Scope, TransferCause};
@@ -130,8 +132,14 @@ impl Holders {
         Ok(())
     }
 
+    /// The accounts whose allowances may not be moved to `trading`.
+    pub(crate) fn restricted_sellers(&self) -> BTreeSet<u64> {
+        let is_restricted = |account: &u64| self.check_free(*account, SELLING, i64::MAX).is_err();
+        self.restrictions.keys().copied().filter(is_restricted).collect()
+    }
+
     /// That none of these scopes stands which was imposed until then.
-    fn check_free(&self, account: u64, scopes: &[Scope], at_ms: i64) -> Checked {
+    pub(crate) fn check_free(&self, account: u64, scopes: &[Scope], at_ms: i64) -> Checked {
         let forbids = |one: &&Restriction| {
             one.imposed_at_ms <= at_ms && (one.scope == Scope::All || scopes.contains(&one.scope))
         };

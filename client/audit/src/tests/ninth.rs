@@ -9,6 +9,7 @@ mod earlier_state;
 mod lists;
 mod locks;
 mod offsets;
+mod outflows;
 mod refusals;
 
 use registry_core::formats::ClearingHasher;

@@ -234,7 +234,12 @@ fn one_withdrawal(script: &Script, request: &ListWithdrawalsRequest) -> ListWith
     let withdrawals: Vec<_> = behind.next().cloned().into_iter().collect();
     let last = withdrawals.last().map_or(0, |listed| listed.withdrawal_id);
     let next_after_withdrawal_id = if behind.next().is_some() { last } else { 0 };
-    ListWithdrawalsReply { stamp: script.stamp, withdrawals, next_after_withdrawal_id }
+    ListWithdrawalsReply {
+        stamp: script.stamp,
+        withdrawals,
+        next_after_withdrawal_id,
+        ..Default::default()
+    }
 }
 
 fn one_claim(script: &Script, request: &GetReconciliationRequest) -> GetReconciliationReply {

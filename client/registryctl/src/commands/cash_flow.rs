@@ -370,10 +370,20 @@ impl Withdrawals {
         };
         let reply = global.reads()?.list_withdrawals(request).await?;
         let next = reply.next_after_withdrawal_id;
-        Ok(Page::default()
-            .list("withdrawals", &reply.withdrawals, cash::withdrawal)
-            .one(Record::default().with("next_after_withdrawal_id", next))
-            .stamp(stamp(reply.stamp)))
+        let frozen = &reply.frozen_withdrawal_ids;
+        let mut page = Page::default()
+            .list("withdrawals", &reply.withdrawals, |withdrawal| {
+                let is_frozen = frozen.contains(&withdrawal.withdrawal_id);
+                cash::withdrawal(withdrawal).with("account_frozen", is_frozen)
+            })
+            .one(Record::default().with("next_after_withdrawal_id", next));
+        if !frozen.is_empty() {
+            page = page.with_notice(
+                "Do not pay a withdrawal from a frozen account. If it is already paid, confirm it \
+                 and inform the registry.",
+            );
+        }
+        Ok(page.stamp(stamp(reply.stamp)))
     }
 }
 

@@ -11,6 +11,7 @@ use crate::amount::format_yuan;
 use crate::journal::{CashControl, CashPosition, EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::outflow::Purpose;
 use crate::parameters::Percent;
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
@@ -28,7 +29,7 @@ impl Ledger {
         amount: Fen,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.available_cash(account, bank, amount)?;
+        self.available_cash(Purpose::Fee, account, bank, amount)?;
         text::check_line(document, "document")?;
 
         let (after, postings) = self.take_fee(account, bank, amount)?;
@@ -87,7 +88,7 @@ impl Ledger {
         bank: BankId,
         amount: Fen,
     ) -> Result<(CashBalance, Vec<Posting>), Rejection> {
-        let before = self.available_cash(account, bank, amount)?;
+        let before = self.available_cash(Purpose::Fee, account, bank, amount)?;
         let after = CashBalance { available: minus(before.available, amount)?, ..before };
         let control_accounts = self.control_accounts(bank);
         let control_accounts =

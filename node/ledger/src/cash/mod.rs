@@ -14,6 +14,7 @@ use crate::account::overflow;
 use crate::amount::format_yuan;
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::CashBalance;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -106,9 +107,10 @@ impl Ledger {
         }
     }
 
-    /// Money of an account at a bank, and that there is enough of it.
+    /// Returns an account's balance at a bank, if `amount` may be taken from it for `purpose`.
     pub(crate) fn available_cash(
         &self,
+        purpose: Purpose,
         account: AccountId,
         bank: BankId,
         amount: Fen,
@@ -116,7 +118,7 @@ impl Ledger {
         let balance = self.known_balances(account, "account_id")?.cash(bank);
         self.known_bank(bank, "bank_id")?;
         positive_amount(amount)?;
-        self.require_unfrozen(account, "account_id")?;
+        self.check_outflow(Outflow::new(account, purpose).of_money(bank, amount), "account_id")?;
         if balance.available < amount {
             return Err(Rejection::new(
                 Reason::InsufficientCash,

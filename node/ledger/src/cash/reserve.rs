@@ -11,6 +11,7 @@ use crate::amount::format_yuan;
 use crate::bank::from_outside;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
+use crate::outflow::Purpose;
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -34,6 +35,12 @@ impl Ledger {
     ) -> impl Iterator<Item = (AccountId, BankId, Fen)> {
         let behind = (Bound::Excluded((account, bank)), Bound::Unbounded);
         self.claims.range(behind).map(|((account, bank), claim)| (*account, *bank, *claim))
+    }
+
+    /// Whether an account owes the reserve money or allowances.
+    pub(crate) fn owes_reserve(&self, account: AccountId) -> bool {
+        self.claims_after(account, BankId(0)).next().is_some_and(|(of, ..)| of == account)
+            || self.tonnes_owed_by(account).next().is_some()
     }
 
     pub(crate) fn fund_reserve(
@@ -93,7 +100,7 @@ impl Ledger {
         bank: BankId,
         amount: Fen,
     ) -> Result<Receipt, Rejection> {
-        let before = self.available_cash(account, bank, amount)?;
+        let before = self.available_cash(Purpose::ReserveRepayment, account, bank, amount)?;
         let claim = self.claim(account, bank);
         if claim == Fen(0) {
             let message =

@@ -7,6 +7,7 @@ use super::{ControlAccounts, OpenWithdrawal, into_control_account, less_in, minu
 use crate::account::overflow;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::{Removable, Table, record};
 use crate::rejection::{Reason, Rejection};
@@ -115,7 +116,7 @@ impl Ledger {
         bank: BankId,
         amount: Fen,
     ) -> Result<Receipt, Rejection> {
-        let before = self.available_cash(account, bank, amount)?;
+        let before = self.available_cash(Purpose::Withdrawal, account, bank, amount)?;
         let open = self.withdrawals.of(account);
         if open >= OPEN_WITHDRAWALS_LIMIT {
             return Err(Rejection::new(
@@ -156,6 +157,10 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let (withdrawal, before) = self.open_withdrawal(bank, number)?;
         let OpenWithdrawal { account, amount, .. } = withdrawal;
+        self.check_outflow(
+            Outflow::new(account, Purpose::WithdrawalConfirmation),
+            "withdrawal_id",
+        )?;
         let after = CashBalance { pending_out: minus(before.pending_out, amount)?, ..before };
         let control_accounts = self.control_accounts(bank);
         let control_accounts = ControlAccounts {

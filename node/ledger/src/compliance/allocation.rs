@@ -7,10 +7,11 @@ use super::{
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{FREEZE_BINDS_PROVINCES, MARKET_RULES};
+use crate::rules::MARKET_RULES;
 use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
@@ -30,9 +31,7 @@ impl Ledger {
         }
         self.check_own_firm(province, account)?;
         let own = self.own_account(province)?;
-        if self.rules_version() >= FREEZE_BINDS_PROVINCES {
-            self.require_unfrozen(own, "province")?;
-        }
+        self.check_outflow(Outflow::new(own, Purpose::Allocation), "province")?;
         let gives = self.registered(own, instrument, quantity)?;
         let takes = self.known_balances(account, "account_id")?.holding(instrument);
         text::check_line(document, "document")?;
@@ -72,6 +71,7 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         let province = self.known_province_of(account, "account_id")?;
+        self.check_outflow(Outflow::new(account, Purpose::Recall), "account_id")?;
         let holding = self.registered(account, instrument, quantity)?;
         text::check_line(document, "document")?;
         let after = Holding { registered: minus(holding.registered, quantity)?, ..holding };

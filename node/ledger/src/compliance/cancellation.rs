@@ -3,6 +3,7 @@
 use super::{Cancellation, ComplianceReceipt, into_control_account, less_of, minus};
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::Rejection;
@@ -19,7 +20,7 @@ impl Ledger {
         reason: &str,
     ) -> Result<Receipt, Rejection> {
         let holding = self.registered(account, instrument, quantity)?;
-        self.require_unfrozen(account, "account_id")?;
+        self.check_outflow(Outflow::new(account, Purpose::Cancellation), "account_id")?;
         text::check_line(beneficiary, "beneficiary")?;
         text::check_line(reason, "reason")?;
         let after = Holding { registered: minus(holding.registered, quantity)?, ..holding };

@@ -14,6 +14,7 @@ use crate::calendar::{beijing_day_number, day_number};
 use crate::instrument::from_issuance;
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -38,7 +39,7 @@ impl Ledger {
         };
         let (account, from, to, quantity) = (*account, *from, *to, *quantity);
         let before = self.known_balances(account, "account_id")?;
-        self.require_unfrozen(account, "account_id")?;
+        self.check_outflow(Outflow::new(account, Purpose::CarryOver), "account_id")?;
         let (old, new) = (before.holding(from), before.holding(to));
         self.known_instrument(from, "from_instrument")?;
         let mut minted = *self.known_instrument(to, "to_instrument")?;

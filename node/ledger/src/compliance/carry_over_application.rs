@@ -13,6 +13,7 @@ use crate::instrument::from_issuance;
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -53,7 +54,7 @@ impl Ledger {
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
         self.known_balances(account, ACCOUNT)?;
-        self.require_unfrozen(account, ACCOUNT)?;
+        self.check_outflow(Outflow::new(account, Purpose::CarryOver), ACCOUNT)?;
         self.known_instrument(from, "from_instrument")?;
         plus(self.known_instrument(to, "to_instrument")?.issued, quantity)?;
         let vintage = check_vintages(from, to)?;
@@ -148,7 +149,7 @@ impl Ledger {
                 return Err(Rejection::new(Reason::Malformed, field, message));
             }
             let CarryOverApplication { account, from, to, quantity, .. } = *application;
-            self.require_unfrozen(account, &field)?;
+            self.check_outflow(Outflow::new(account, Purpose::CarryOver), &field)?;
             self.require_may_carry_over(account, check_vintages(from, to)?)
                 .map_err(|refused| Rejection { field: field.clone(), ..refused })?;
             let used = carried.entry((account, to));

@@ -10,6 +10,7 @@ use super::{
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -29,7 +30,7 @@ impl Ledger {
         self.require_market_rules()?;
         self.check_own_firm(province, account)?;
         let own = self.own_account(province)?;
-        self.require_unfrozen(own, "province")?;
+        self.check_outflow(Outflow::new(own, Purpose::Allocation), "province")?;
         let gives = self.registered(own, instrument, withheld)?;
         require_allowance(instrument)?;
         self.check_vintage(year, instrument)?;

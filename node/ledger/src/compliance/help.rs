@@ -12,6 +12,7 @@ use super::{
 use crate::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -84,7 +85,7 @@ impl Ledger {
             let message = format!("account {} asked for this help; its helper gives it", account.0);
             return Err(Rejection::new(Reason::NotCounterparty, "account_id", message));
         }
-        self.require_unfrozen(helper, "account_id")?;
+        self.check_outflow(Outflow::new(helper, Purpose::Help), "account_id")?;
         let holding = self.registered(helper, instrument, quantity)?;
         self.check_application(account, year, instrument, quantity, SURRENDER)?;
         let after = Holding {

@@ -7,6 +7,7 @@ use super::{
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
@@ -24,7 +25,7 @@ impl Ledger {
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
         let province = self.province_of_firm(account, "account_id")?;
-        self.require_unfrozen(account, "account_id")?;
+        self.check_outflow(Outflow::new(account, Purpose::Surrender), "account_id")?;
         let holding = self.registered(account, instrument, quantity)?;
         self.check_application(account, year, instrument, quantity, QUANTITY)?;
         let after = Holding {
@@ -60,9 +61,10 @@ impl Ledger {
         if let Some(offset) = self.offset_of(&open) {
             return Ok(self.decide_offset(&open, offset, None));
         }
+        let holder = open.holder();
+        self.check_outflow(Outflow::new(holder, Purpose::SurrenderApproval), "surrender_id")?;
         let after = Holding { pending_out: minus(holding.pending_out, quantity)?, ..holding };
 
-        let holder = open.holder();
         self.set_holding(holder, instrument, after);
         let surrender = self.decide(&open, SurrenderState::Approved, "");
         self.retire(instrument, quantity);

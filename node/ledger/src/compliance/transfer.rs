@@ -5,6 +5,7 @@ use super::{ComplianceReceipt, TransferCause, less_of, minus, more_of, plus};
 use crate::holder::Succession;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
+use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::text;
@@ -31,10 +32,7 @@ impl Ledger {
             let message = format!("account {} would give to itself", from.0);
             return Err(Rejection::new(Reason::SelfTransfer, "to_account_id", message));
         }
-        // A court may order what it keeps the holder from doing.
-        if cause != TransferCause::Court {
-            self.require_unfrozen(from, FROM)?;
-        }
+        self.check_outflow(Outflow::of_transfer(from, cause), FROM)?;
         let moved = match part {
             Some((instrument, quantity)) => {
                 self.registered(from, instrument, quantity).map_err(inside)?;

@@ -5,6 +5,7 @@ use super::state::{Freeze, FreezeTarget};
 use crate::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -35,6 +36,7 @@ impl Ledger {
         let instrument = freeze.held_instrument()?;
         let (registered, trading) = freeze.less(quantity)?;
         let gives = self.known_balances(account, "freeze_id")?.holding(instrument);
+        self.check_outflow(Outflow::new(account, Purpose::CourtOrder), "freeze_id")?;
         let takes = takes.holding(instrument);
         text::check_line(document, "document")?;
 

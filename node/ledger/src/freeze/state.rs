@@ -125,19 +125,6 @@ impl Ledger {
         !self.freezes.accounts.is_empty() && self.freezes.accounts.contains_key(&account)
     }
 
-    /// Refuses what a frozen account may not do.
-    pub(crate) fn require_unfrozen(
-        &self,
-        account: AccountId,
-        field: &str,
-    ) -> Result<(), Rejection> {
-        if !self.is_frozen(account) {
-            return Ok(());
-        }
-        let message = format!("account {} is frozen by a court", account.0);
-        Err(Rejection::new(Reason::AccountFrozen, field, message))
-    }
-
     /// A freeze that has not been lifted.
     #[must_use]
     pub fn freeze(&self, id: FreezeId) -> Option<&Freeze> {

@@ -16,7 +16,7 @@ use crate::rules::ACCOUNTS_LIVE;
 use crate::types::AccountId;
 
 pub use reorganisation::{Reorganisation, Succession};
-pub(crate) use representatives::{firm_of, is_of_another_firm, is_of_firm};
+pub(crate) use representatives::{firm_of, is_of_another_firm, is_of_firm, is_officer};
 pub use restriction::RESTRICTIONS_LIMIT;
 pub(crate) use state::Holders;
 pub use state::{Allowance, Authority, Closure, Holder, Restricted, Restriction};

@@ -1,8 +1,7 @@
 //! Who acts for a firm. Whatever takes tonnes or money out of its hands without a trade is a
 //! deed: one person may do it within the account's limits for a day, two without any.
 
-use super::restriction::SELLING;
-use super::{Allowance, HolderCommand, Restricted};
+use super::{Allowance, HolderCommand};
 use crate::amount::format_yuan;
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, OffsetCommand};
@@ -19,17 +18,11 @@ use crate::text;
 use crate::types::{AccountId, Fen, PledgeId, Quantity};
 
 const ACCOUNT: &str = "account_id";
-const UNITS: &[Restricted] = &[Restricted::Units];
-const CASH: &[Restricted] = &[Restricted::Cash];
-const BUYING: &[Restricted] = &[Restricted::Trading, Restricted::Cash];
-const BORROWING: &[Restricted] = &[Restricted::Trading, Restricted::Units, Restricted::Cash];
 
 /// What a command would commit of an account.
 struct Deed {
     account: AccountId,
     commits: Allowance,
-    /// Restrictions that forbid it.
-    forbidden_by: &'static [Restricted],
 }
 
 /// Whether an actor is `firm/17`, or one of its representatives such as `firm/17-a`.
@@ -48,7 +41,7 @@ pub(crate) fn firm_of(actor: &str) -> Option<&str> {
     Some(name.split_once('-').map_or(name, |(number, _)| number))
 }
 
-fn is_officer(actor: &str) -> bool {
+pub(crate) fn is_officer(actor: &str) -> bool {
     actor.starts_with("registry/")
 }
 
@@ -77,14 +70,12 @@ impl Ledger {
         if self.rules_version() < ACCOUNTS_LIVE {
             return self.dispatch(entry, command);
         }
-        self.check_bystanders(command)?;
-        self.check_committed(&entry.actor, command)?;
+        self.check_requested_outflows(&entry.actor, command)?;
         // The rule refuses an account that is closed or unknown, and no second person would help.
         let is_open = |deed: &Deed| self.known_balances(deed.account, ACCOUNT).is_ok();
         let Some(deed) = self.deed(&entry.actor, command).filter(is_open) else {
             return self.dispatch(entry, command);
         };
-        self.require_unrestricted(deed.account, deed.forbidden_by, ACCOUNT)?;
         if is_cancellation(command) && !is_of_firm(&entry.actor, deed.account) {
             let message = "no officer alone cancels a firm's units; propose it as an order, for \
                            a second officer to approve";
@@ -107,14 +98,11 @@ impl Ledger {
         account: AccountId,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        let deed = self.deed(&entry.actor, command).filter(|deed| deed.account == account);
-        let Some(deed) = deed else {
+        if self.deed(&entry.actor, command).is_none_or(|deed| deed.account != account) {
             let message = format!("the order is about nothing of account {}", account.0);
             return Err(Rejection::new(Reason::NotCounterparty, ACCOUNT, message));
-        };
-        self.check_bystanders(command)?;
-        self.check_committed(&entry.actor, command)?;
-        self.require_unrestricted(account, deed.forbidden_by, ACCOUNT)?;
+        }
+        self.check_requested_outflows(&entry.actor, command)?;
         self.dispatch(entry, command)
     }
 
@@ -206,54 +194,53 @@ impl Ledger {
         reason = "a command is a deed only if it is named here"
     )]
     fn deed(&self, actor: &str, command: &Command) -> Option<Deed> {
-        let tonnes = |account, quantity, forbidden_by| {
-            Some(Deed { account, commits: Allowance { quantity, amount: Fen(0) }, forbidden_by })
+        let tonnes = |account, quantity| {
+            Some(Deed { account, commits: Allowance { quantity, amount: Fen(0) } })
         };
-        let money = |account, amount, forbidden_by| {
+        let money = |account, amount| {
             let commits = Allowance { quantity: Quantity(0), amount };
-            Some(Deed { account, commits, forbidden_by })
+            Some(Deed { account, commits })
         };
         let own = |account| Some(account).filter(|account| is_of_firm(actor, *account));
         let pledgor = |id: &PledgeId| own(self.pledge(*id)?.pledgor);
         match command {
-            Command::RequestWithdrawal { account, amount, .. } => money(*account, *amount, CASH),
+            Command::RequestWithdrawal { account, amount, .. } => money(*account, *amount),
             Command::Compliance(ComplianceCommand::ApplySurrender {
                 account, quantity, ..
             })
             | Command::Offset(OffsetCommand::Surrender { account, quantity, .. }) => {
-                tonnes(*account, *quantity, &[])
+                tonnes(*account, *quantity)
             }
             Command::Compliance(ComplianceCommand::Cancel { account, quantity, .. })
             | Command::Lock(LockCommand::Offer { account, quantity, .. }) => {
-                tonnes(*account, *quantity, UNITS)
+                tonnes(*account, *quantity)
             }
             Command::Compliance(ComplianceCommand::GiveHelp { helper, surrender }) => {
                 let asked = self.compliance.surrenders.get(*surrender);
-                tonnes(*helper, asked.filter(|it| it.helper() == Some(*helper))?.quantity, UNITS)
+                tonnes(*helper, asked.filter(|it| it.helper() == Some(*helper))?.quantity)
             }
             Command::Pledge(PledgeCommand::Propose(offer)) => {
-                tonnes(own(offer.pledgor)?, offer.quantity, UNITS)
+                tonnes(own(offer.pledgor)?, offer.quantity)
             }
             Command::Pledge(PledgeCommand::Add { pledge, quantity, .. }) => {
-                tonnes(pledgor(pledge)?, *quantity, UNITS)
+                tonnes(pledgor(pledge)?, *quantity)
             }
             Command::Pledge(PledgeCommand::Substitute { pledge, offer, .. }) => {
-                tonnes(pledgor(pledge)?, offer.quantity, UNITS)
+                tonnes(pledgor(pledge)?, offer.quantity)
             }
             Command::Pledge(PledgeCommand::PayClaim { pledge, amount, .. }) => {
-                money(pledgor(pledge)?, *amount, CASH)
+                money(pledgor(pledge)?, *amount)
             }
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
                 // The return takes its price by itself, and nothing bounds that price.
                 let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
                 let amount = Fen(more.saturating_mul(terms.quantity.0));
                 let commits = Allowance { quantity: terms.quantity, amount };
-                let forbidden_by = if more > 0 { BORROWING } else { SELLING };
-                Some(Deed { account: terms.seller, commits, forbidden_by })
+                Some(Deed { account: terms.seller, commits })
             }
             Command::Repo(RepoCommand::Accept { repo, account }) => {
                 let repo = self.repos.get(*repo).filter(|repo| repo.terms.buyer == *account)?;
-                money(*account, repo.terms.opening_amount()?, BUYING)
+                money(*account, repo.terms.opening_amount()?)
             }
             _ => None,
         }

@@ -1,23 +1,17 @@
-//! Restrictions (限制使用) by the registry or the exchange. What comes in, and surrender, stay
-//! possible under all of them.
+//! Imposes and lifts restrictions (限制使用). `outflow/table.rs` says what each scope blocks.
 
 use super::{Authority, Restricted, Restriction};
-use crate::command::Command;
-use crate::compliance::{ComplianceCommand, TransferCause};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::repo::{RepoCommand, RepoState};
 use crate::text;
-use crate::types::{AccountId, FreePosition};
+use crate::types::AccountId;
 
 /// Restrictions of one account at a time.
 pub const RESTRICTIONS_LIMIT: usize = 16;
 
 const ACCOUNT: &str = "account_id";
-/// What keeps tonnes from being sold.
-pub(super) const SELLING: &[Restricted] = &[Restricted::Trading, Restricted::Units];
 
 impl Ledger {
     pub(super) fn restrict(
@@ -86,47 +80,13 @@ impl Ledger {
         self.holder(account).map_or(&[], |holder| &holder.restrictions)
     }
 
-    /// Refuses what a restriction forbids of a command that is no deed of the account, or is
-    /// another account's too.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "what is not named here goes on")]
-    pub(super) fn check_bystanders(&self, command: &Command) -> Result<(), Rejection> {
-        match command {
-            Command::MoveHolding { account, from: FreePosition::Registered, .. } => {
-                self.require_unrestricted(*account, SELLING, ACCOUNT)
-            }
-            Command::Compliance(ComplianceCommand::Transfer { cause, from, .. })
-                if *cause != TransferCause::Court =>
-            {
-                self.require_unrestricted(*from, &[Restricted::Units], "from_account_id")
-            }
-            Command::Repo(RepoCommand::Accept { repo, account }) => {
-                // A buyer of the past is told nothing of the seller's restrictions.
-                let offered = self.repos.get(*repo).filter(|repo| {
-                    repo.terms.buyer == *account && repo.state == RepoState::Proposed
-                });
-                offered.map_or(Ok(()), |repo| {
-                    self.require_unrestricted(repo.terms.seller, SELLING, "repo_id")
-                })
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// The message has no reason: another firm may be the one who asked.
-    pub(crate) fn require_unrestricted(
+    /// The number of the account's oldest restriction that covers one of the scopes.
+    pub(crate) fn first_restriction(
         &self,
         account: AccountId,
         scopes: &[Restricted],
-        field: &str,
-    ) -> Result<(), Rejection> {
-        let forbids = |it: &&Restriction| scopes.iter().any(|scope| it.scope.covers(*scope));
-        let Some(restriction) = self.restrictions(account).iter().find(forbids) else {
-            return Ok(());
-        };
-        let message = format!(
-            "restriction {} keeps account {} from this; whoever imposed it must lift it first",
-            restriction.number, account.0
-        );
-        Err(Rejection::new(Reason::AccountRestricted, field, message))
+    ) -> Option<u64> {
+        let covers = |it: &&Restriction| scopes.iter().any(|scope| it.scope.covers(*scope));
+        self.restrictions(account).iter().find(covers).map(|restriction| restriction.number)
     }
 }

@@ -6,6 +6,7 @@ use crate::account::positive_quantity;
 use crate::amount::format_price;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::pledge::check::{FIELD, refuse_stay, require_pledgee};
 use crate::pledge::command::SubstitutionOffer;
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
@@ -35,7 +36,10 @@ impl Ledger {
             return Err(Rejection::new(Reason::SubstitutionOpen, FIELD, message));
         }
         refuse_stay(pledge)?;
-        self.require_unfrozen(pledge.pledgor, FIELD)?;
+        self.check_outflow(
+            Outflow::of_collateral(pledge.pledgor, offer.instrument, offer.from, offer.quantity),
+            FIELD,
+        )?;
         self.check_substitution(pledge, offer).map_err(|rejection| rejection.inside("offer"))?;
         let SubstitutionOffer { instrument, quantity, from, .. } = *offer;
         let goods = Goods { account: pledge.pledgor, instrument, quantity };
@@ -97,7 +101,7 @@ impl Ledger {
         let pledge = self.pledge_in(id, version, &AMENDABLE)?;
         let offer = open_substitution(pledge)?;
         refuse_stay(pledge)?;
-        self.require_unfrozen(pledge.pledgor, FIELD)?;
+        self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         if offer.expires_at <= self.now() {
             let message = format!(
                 "the other tonnes of pledge {} were offered until {} ms",
@@ -147,8 +151,7 @@ impl Ledger {
         id: PledgeId,
         version: u32,
     ) -> Result<Receipt, Rejection> {
-        let pledge = self.known_pledge(id)?;
-        self.require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))?;
+        self.require_decliner(actor, self.known_pledge(id)?)?;
         open_substitution(self.pledge_in(id, version, &AMENDABLE)?)?;
 
         self.end_substitution(id);

@@ -1,10 +1,10 @@
 //! What every command about a pledge looks at first.
 
-use crate::holder::is_of_firm;
+use crate::holder::{is_of_firm, is_officer};
 use crate::ledger::Ledger;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ACCOUNTS_LIVE;
+use crate::rules::{ACCOUNTS_LIVE, OFFICERS_DECLINE_OFFERS};
 use crate::types::{AccountId, PledgeId};
 
 /// Where most commands about pledges are refused.
@@ -41,6 +41,14 @@ pub(super) fn refuse_stay(pledge: &Pledge) -> Result<(), Rejection> {
 impl Ledger {
     pub(super) fn require_pledgor(&self, actor: &str, pledge: &Pledge) -> Result<(), Rejection> {
         self.require_firm(actor, pledge.pledgor)
+    }
+
+    /// Rejects a caller who may not decline an offer of collateral for this pledge.
+    pub(super) fn require_decliner(&self, actor: &str, pledge: &Pledge) -> Result<(), Rejection> {
+        if is_officer(actor) && self.rules_version() >= OFFICERS_DECLINE_OFFERS {
+            return Ok(());
+        }
+        self.require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))
     }
 
     pub(super) fn require_firm(&self, actor: &str, account: AccountId) -> Result<(), Rejection> {

@@ -21,7 +21,7 @@ pub enum PledgeCommand {
         /// As the pledgee has seen it.
         version: u32,
     },
-    /// Either of the two says no before the pledge is active.
+    /// The pledgor, the pledgee or an officer ends the offer before the pledge is active.
     Decline {
         pledge: PledgeId,
         /// As seen.
@@ -75,7 +75,7 @@ pub enum PledgeCommand {
         /// As seen.
         version: u32,
     },
-    /// Either of the two says no to the other tonnes.
+    /// The pledgor, the pledgee or an officer declines the substitute collateral.
     DeclineSubstitution {
         pledge: PledgeId,
         /// As seen.

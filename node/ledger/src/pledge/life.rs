@@ -4,6 +4,7 @@ use crate::account::{overflow, positive_quantity};
 use crate::amount::format_price;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::pledge::check::{FIELD, refuse_stay, require_pledgee};
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::state::{Pledge, PledgeState};
@@ -33,7 +34,7 @@ impl Ledger {
         text::check_line(filing_reference, "filing_reference")?;
         self.refuse_overdue(pledge)?;
         self.refuse_unsound(pledge)?;
-        self.require_unfrozen(pledge.pledgor, FIELD)?;
+        self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         let (pledge, filing_reference) = (pledge.to_ref(), filing_reference.to_owned());
 
         self.change_pledge(id, |pledge| {
@@ -59,7 +60,10 @@ impl Ledger {
         let needed = [PledgeState::Active, PledgeState::MarginCall];
         let pledge = self.pledge_in(id, version, &needed)?;
         positive_quantity(quantity, "quantity_tco2e")?;
-        self.require_unfrozen(pledge.pledgor, FIELD)?;
+        self.check_outflow(
+            Outflow::of_collateral(pledge.pledgor, pledge.instrument, from, quantity),
+            FIELD,
+        )?;
         let (of, goods) = (pledge.to_ref(), pledge.goods(quantity));
         let after = self.pledgeable(goods, from, FIELD)?;
         let sum =

@@ -5,6 +5,7 @@ use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::pledge::check::{FIELD, require_pledgee};
 use crate::pledge::command::PledgeOffer;
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
@@ -52,7 +53,10 @@ impl Ledger {
         let PledgeOffer { pledgor, pledgee, instrument, quantity, from, .. } = *offer;
         self.known_balances(pledgor, "pledgor_account")?;
         self.require_firm(actor, pledgor)?;
-        self.require_unfrozen(pledgor, "pledgor_account")?;
+        self.check_outflow(
+            Outflow::of_collateral(pledgor, instrument, from, quantity),
+            "pledgor_account",
+        )?;
         self.known_bank(pledgee, "pledgee_bank")?;
         self.known_instrument(instrument, "instrument")?;
         positive_quantity(quantity, "quantity_tco2e")?;
@@ -247,7 +251,7 @@ impl Ledger {
         }
         self.refuse_overdue(pledge)?;
         self.refuse_unsound(pledge)?;
-        self.require_unfrozen(pledge.pledgor, FIELD)?;
+        self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         let pledge = pledge.to_ref();
 
         self.change_pledge(id, |pledge| pledge.state = PledgeState::Accepted);
@@ -261,8 +265,7 @@ impl Ledger {
         id: PledgeId,
         version: u32,
     ) -> Result<Receipt, Rejection> {
-        let pledge = self.known_pledge(id)?;
-        self.require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))?;
+        self.require_decliner(actor, self.known_pledge(id)?)?;
         self.pledge_in(id, version, &[PledgeState::Proposed, PledgeState::Accepted])?;
 
         self.end_offer(id, PledgeState::Declined);

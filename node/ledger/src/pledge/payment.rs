@@ -4,6 +4,7 @@ use crate::amount::format_yuan;
 use crate::cash::{into_control_account, less_in, minus, plus};
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
+use crate::outflow::Purpose;
 use crate::pledge::check::refuse_stay;
 use crate::pledge::state::PledgeState;
 use crate::receipt::{CashBalance, Receipt};
@@ -27,7 +28,8 @@ impl Ledger {
         let pledge = self.pledge_since(id, version, &needed)?;
         refuse_stay(pledge)?;
         let (of, quantity) = (pledge.to_ref(), pledge.quantity);
-        let before = self.available_cash(of.pledgor, of.pledgee, amount)?;
+        let before =
+            self.available_cash(Purpose::PledgeClaimPayment, of.pledgor, of.pledgee, amount)?;
         let due = minus(pledge.claim, pledge.proceeds)?;
         if amount > due {
             let message = format!(

@@ -212,6 +212,9 @@ impl Ledger {
             }
             RepoShortage::Goods => {
                 let held = self.balances_at(leg.giver).map(|a| a.holding(terms.instrument));
+                if held.is_some_and(|held| held.trading >= terms.quantity) {
+                    return needed_for_trades(leg.giver, repo.id);
+                }
                 let message = format!(
                     "account {} has {} t of {} to trade, repo {} needs {} t",
                     leg.giver.0,
@@ -225,6 +228,9 @@ impl Ledger {
             RepoShortage::Cash => {
                 let bank = if opening { terms.buyer_bank } else { terms.seller_bank };
                 let cash = self.balances_at(leg.taker).map(|a| a.cash(bank));
+                if cash.is_some_and(|cash| cash.available >= leg.amount) {
+                    return needed_for_trades(leg.taker, repo.id);
+                }
                 let message = format!(
                     "account {} has {} yuan at bank {}, repo {} needs {}",
                     leg.taker.0,
@@ -247,6 +253,16 @@ impl Ledger {
             Rejection::new(Reason::UnknownRepo, "repo_id", format!("no repo {}", id.0))
         })
     }
+}
+
+/// Rejects a leg whose asset is there, but is needed for trades. The message has no figures,
+/// because the caller may be the other party.
+fn needed_for_trades(AccountId(account): AccountId, RepoId(repo): RepoId) -> Rejection {
+    let message = format!(
+        "the return of repo {repo} would take what account {account} needs for undelivered \
+         trades; top the account up, or try again when those trades are settled"
+    );
+    Rejection::new(Reason::OwedForTrades, "repo_id", message)
 }
 
 pub(super) fn wrong_state(repo: &Repo, wanted: &str) -> Rejection {

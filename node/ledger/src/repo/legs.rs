@@ -4,6 +4,7 @@
 use super::{RepoShortage, RepoTerms};
 use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
+use crate::outflow::{Blocker, Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding};
 use crate::records::record;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
@@ -18,6 +19,8 @@ pub(super) struct Leg {
     instrument: InstrumentCode,
     quantity: Quantity,
     pub(super) amount: Fen,
+    giver_purpose: Purpose,
+    taker_purpose: Purpose,
 }
 
 /// What a leg leads to, computed before anything moves.
@@ -32,6 +35,16 @@ pub(super) struct Moved {
 }
 
 impl RepoTerms {
+    /// Whether the seller pays more for the return than it receives at the opening.
+    pub(crate) fn has_interest(&self) -> bool {
+        self.return_price > self.opening_price
+    }
+
+    /// The seller's allowances and the buyer's money in the opening leg.
+    pub(crate) fn opening_outflows(&self) -> [Outflow; 2] {
+        self.opening_leg().outflows()
+    }
+
     /// The terms were checked: amounts fit.
     pub(super) fn opening_leg(&self) -> Leg {
         Leg {
@@ -42,6 +55,11 @@ impl RepoTerms {
             instrument: self.instrument,
             quantity: self.quantity,
             amount: self.opening_amount().unwrap_or_default(),
+            giver_purpose: match self.has_interest() {
+                true => Purpose::RepoSaleWithInterest,
+                false => Purpose::RepoSale,
+            },
+            taker_purpose: Purpose::RepoPurchase,
         }
     }
 
@@ -52,14 +70,24 @@ impl RepoTerms {
             giver_bank: self.buyer_bank,
             taker_bank: self.seller_bank,
             amount: self.return_amount().unwrap_or_default(),
+            giver_purpose: Purpose::RepoReturn,
+            taker_purpose: Purpose::RepoReturn,
             ..self.opening_leg()
         }
     }
 }
 
 impl Leg {
+    /// The giver's allowances and the taker's money.
+    fn outflows(&self) -> [Outflow; 2] {
+        [
+            Outflow::new(self.giver, self.giver_purpose).of_trading(self.instrument, self.quantity),
+            Outflow::new(self.taker, self.taker_purpose).of_money(self.taker_bank, self.amount),
+        ]
+    }
+
     pub(super) fn postings(&self) -> Vec<Posting> {
-        let Self { giver, taker, giver_bank, taker_bank, instrument, quantity, amount } = *self;
+        let Self { giver, taker, giver_bank, taker_bank, instrument, quantity, amount, .. } = *self;
         let goods = |account, quantity| Posting::Goods {
             account,
             instrument,
@@ -92,7 +120,8 @@ impl Ledger {
     /// What the leg leads to, or what is short; reads only.
     pub(super) fn repo_leg(&self, leg: &Leg) -> Result<Moved, RepoShortage> {
         let (goods, cash) = (RepoShortage::Goods, RepoShortage::Cash);
-        if self.is_frozen(leg.giver) || self.is_frozen(leg.taker) {
+        let blockers @ [goods_blocker, cash_blocker] = leg.outflows().map(|it| self.blocker(it));
+        if blockers.iter().any(|blocker| matches!(blocker, Some(Blocker::Freeze))) {
             return Err(RepoShortage::Frozen);
         }
         let giver = self.balances_at(leg.giver).ok_or(goods)?;
@@ -101,10 +130,10 @@ impl Ledger {
         let mut taker_holding = taker.holding(leg.instrument);
         let mut giver_cash = giver.cash(leg.giver_bank);
         let mut taker_cash = taker.cash(leg.taker_bank);
-        if giver_holding.trading < leg.quantity {
+        if giver_holding.trading < leg.quantity || goods_blocker.is_some() {
             return Err(goods);
         }
-        if taker_cash.available < leg.amount {
+        if taker_cash.available < leg.amount || cash_blocker.is_some() {
             return Err(cash);
         }
         // From here on nothing can overflow: all positions together are what was

@@ -5,10 +5,10 @@ use crate::account::positive_quantity;
 use crate::amount::format_price;
 use crate::calendar::beijing_ms_of_day;
 use crate::compliance::{ProvinceCode, less_of, more_of};
-use crate::holder::Restricted;
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::outflow::{Outflow, Purpose};
 use crate::parameters::Hours;
 use crate::receipt::Receipt;
 use crate::records::record;
@@ -167,8 +167,7 @@ impl Ledger {
                 return Err(Rejection::new(Reason::AccountKind, ACCOUNT, message));
             }
         }
-        self.require_unfrozen(applicant, ACCOUNT)?;
-        self.require_unrestricted(applicant, &[Restricted::Trading, Restricted::Units], ACCOUNT)?;
+        self.check_outflow(Outflow::new(applicant, Purpose::AuthorityAuction), ACCOUNT)?;
         let trading = self.known_balances(applicant, ACCOUNT)?.holding(instrument).trading;
         let Some(lacking) = quantity.checked_sub(trading).filter(|lacking| lacking.0 > 0) else {
             return Ok(Vec::new());
@@ -178,6 +177,13 @@ impl Ledger {
             less_of(applicant, instrument, Position::Registered, lacking),
             more_of(applicant, instrument, Position::Trading, lacking),
         ])
+    }
+
+    /// Whether a trade belongs to an auction whose applicant is the trade's seller.
+    pub(super) fn is_sellers_auction(&self, date: Date, trade: &Trade) -> bool {
+        let is_its_notice =
+            |notice: &AuctionNotice| notice.side == AuctionSide::Sell && notice.has(trade);
+        trade.kind == TradeKind::Auction && self.auctions_of(date).any(|(_, it)| is_its_notice(it))
     }
 
     /// A day's notices with their numbers, in order.

@@ -7,6 +7,7 @@ use crate::compliance::{less_of, more_of};
 use crate::journal::{CashControl, EventKind, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::outflow::{Outflow, Purpose};
 use crate::parameters::{CoverTerms, Source};
 use crate::receipt::{Receipt, TradeResult};
 use crate::records::record;
@@ -69,7 +70,7 @@ impl Ledger {
 
     /// Reads only.
     fn cover_of(&self, date: Date, trade: &Trade, terms: &CoverTerms) -> Result<Cover, Uncovered> {
-        if self.is_frozen(trade.seller) || self.is_frozen(trade.buyer) {
+        if self.is_delivery_blocked(trade) {
             return Err(Uncovered::Fails);
         }
         let (seller, buyer) = (self.balances_at(trade.seller), self.balances_at(trade.buyer));
@@ -82,13 +83,18 @@ impl Ledger {
         {
             return Err(Uncovered::Waits);
         }
-        let lender = terms.reserve_account.filter(|it| *it != trade.seller && !self.is_frozen(*it));
+        let may_give = |account, purpose| self.blocker(Outflow::new(account, purpose)).is_none();
+        let may_use_own = may_give(trade.seller, Purpose::CoverFromRegistered);
+        let own = if may_use_own { held.registered.0 } else { 0 };
+        let lender = terms.reserve_account.filter(|lender| {
+            *lender != trade.seller && may_give(*lender, Purpose::CoverFromReserve)
+        });
         let in_reserve = lender.and_then(|lender| self.balances_at(lender));
         let in_reserve = in_reserve.map_or(0, |it| it.holding(trade.instrument).registered.0);
         let [registered, lent] = drawn(
             tonnes,
             &terms.seller_cover,
-            [(Source::Registered, held.registered.0), (Source::Reserve, in_reserve)],
+            [(Source::Registered, own), (Source::Reserve, in_reserve)],
         )
         .ok_or(Uncovered::Fails)?;
         let controls = self.control_accounts(trade.buyer_bank);
@@ -182,7 +188,7 @@ impl Ledger {
         const ACCOUNT: &str = "account_id";
         self.require_rules(REAL_MARKET)?;
         self.registered(account, instrument, quantity)?;
-        self.require_unfrozen(account, ACCOUNT)?;
+        self.check_outflow(Outflow::new(account, Purpose::ReserveRepayment), ACCOUNT)?;
         let before = self.owed_tonnes(account, instrument);
         let Some(owed) = before.checked_sub(quantity).filter(|owed| owed.0 >= 0) else {
             let message = format!(

@@ -6,6 +6,7 @@
 
 use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding, Receipt, TradeResult};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -166,6 +167,12 @@ impl Ledger {
         }
     }
 
+    /// Whether a claim on the seller's or the buyer's account blocks the delivery.
+    pub(crate) fn is_delivery_blocked(&self, trade: &Trade) -> bool {
+        let is_blocked = |party| self.blocker(Outflow::new(party, Purpose::Delivery)).is_some();
+        is_blocked(trade.seller) || is_blocked(trade.buyer)
+    }
+
     /// What both legs lead to; reads only.
     pub(crate) fn legs(&self, trade: &Trade) -> Result<Legs, HeldReason> {
         self.legs_with(trade, Help::default())
@@ -173,7 +180,7 @@ impl Ledger {
 
     /// The same with help that comes just before.
     pub(crate) fn legs_with(&self, trade: &Trade, help: Help) -> Result<Legs, HeldReason> {
-        if self.is_frozen(trade.seller) || self.is_frozen(trade.buyer) {
+        if self.is_delivery_blocked(trade) {
             return Err(HeldReason::AccountFrozen);
         }
         let (goods, cash) = (HeldReason::GoodsShort, HeldReason::CashShort);

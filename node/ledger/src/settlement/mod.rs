@@ -5,7 +5,6 @@ pub(crate) mod amend;
 pub(crate) mod auction;
 pub(crate) mod chunk;
 pub(crate) mod clearing;
-mod committed;
 pub(crate) mod day;
 mod default;
 pub(crate) mod delivery;

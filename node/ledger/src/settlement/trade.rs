@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::account::overflow;
 use crate::amount::format_price;
 use crate::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
-use crate::holder::Restricted;
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::parameters::TradingTerms;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::REAL_MARKET;
@@ -122,8 +122,19 @@ impl<'a> TradeCheck<'a> {
             }
             if ledger.holders.bars(id, trade.traded_at) && forced != Some(id) {
                 ledger.require_open(id, &place.field(name))?;
-                ledger.require_unrestricted(id, &[Restricted::Trading], &place.field(name))?;
+                ledger.check_outflow(
+                    Outflow::new(id, Purpose::TradeAcceptance),
+                    &place.field(name),
+                )?;
             }
+        }
+        let sale = Outflow::new(trade.seller, Purpose::OrdinarySale);
+        // The field's name is built only for a rejection, because every trade comes here.
+        if ledger.blocker(sale).is_some()
+            && forced.is_none()
+            && !ledger.is_sellers_auction(day.date, trade)
+        {
+            ledger.check_outflow(sale, &place.field("seller_account"))?;
         }
         for (id, name) in [(trade.buyer_bank, "buyer_bank"), (trade.seller_bank, "seller_bank")] {
             if ledger.banks.get(id).is_none() {

@@ -6,6 +6,7 @@ mod cities;
 mod fewer_records;
 mod market;
 mod money;
+mod outflows;
 mod real_market;
 mod salt;
 

@@ -66,6 +66,15 @@ function Withdrawals() {
     figure(t('Amount, CNY'), 'amount_yuan', 10),
     text(t('Asked for'), (of) => moment(of.requested_at_ms), 11),
   ];
+  /** @param {Row} of */
+  const show = (of) => {
+    /** @type {Row[]} */
+    const rows = of.rows;
+    const numbers = rows.filter((row) => row.account_frozen).map((row) => row.withdrawal_id).join(', ');
+    return html`
+      ${numbers && html`<p class="attention">${t('Do not pay these withdrawals, because a court has frozen the account:')} ${numbers}</p>`}
+      <${Table} title=${t('Withdrawals')} columns=${columns} rows=${rows} empty=${t('Nothing waits')} />`;
+  };
   return html`<${Section} name="withdrawals" title=${t('Withdrawals')} got=${useList('withdrawals', 'withdrawals', {})}
-    show=${(/** @type {Row} */ of) => html`<${Table} title=${t('Withdrawals')} columns=${columns} rows=${of.rows} empty=${t('Nothing waits')} />`} />`;
+    show=${show} />`;
 }

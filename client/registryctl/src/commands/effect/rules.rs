@@ -1,7 +1,7 @@
 //! What changes for callers when a version of the rules is activated.
 
 /// The changes of each version that can be activated, beginning with version 2.
-const CHANGES: [&[&str]; 10] = [
+const CHANGES: [&[&str]; 11] = [
     // Version 2.
     &["Surrenders and carry-overs of an instrument are refused after its last usable day \
          (VINTAGE_EXPIRING)."],
@@ -72,6 +72,17 @@ const CHANGES: [&[&str]; 10] = [
     // Version 11.
     &["Proof certificates and participants' signatures become available. Existing requests are \
          not affected until officers require signatures."],
+    // Version 12.
+    &[
+        "A fee, a repayment to the reserve or the return of a repo cannot take what undelivered \
+         trades need (OWED_FOR_TRADES).",
+        "A restriction also blocks the acceptance of a pledge, lock or repo that was offered \
+         before it (ACCOUNT_RESTRICTED).",
+        "A default is not covered from the registered allowances of a restricted account.",
+        "A provincial account sells only in an auction that its province proposed \
+         (ACCOUNT_KIND).",
+        "An officer can decline an offer of collateral for a pledge.",
+    ],
 ];
 
 /// Sentences for the maker and the checker of an activation.

@@ -30,7 +30,7 @@ pub(crate) enum PledgeCommand {
     ///
     /// The pledge counts once officers of the registry have activated it with `pledge activate`.
     Accept(Seen),
-    /// Refuse a pledge that is not active yet: its tonnes are free again (bank).
+    /// Refuse a pledge that is not active yet: its tonnes are free again (bank, registry).
     Decline(Seen),
     /// Take back an offer that is not active yet: the tonnes are free (firm).
     TakeBack(Seen),
@@ -55,7 +55,7 @@ pub(crate) enum PledgeCommand {
     Substitute(Box<party::Substitute>),
     /// Take the other tonnes, and give back those pledged before (bank).
     AcceptSubstitution(Seen),
-    /// Refuse the other tonnes: the pledge stays as it is (bank).
+    /// Refuse the other tonnes: the pledge stays as it is (bank, registry).
     DeclineSubstitution(Seen),
     /// Take your offer of other tonnes back (firm).
     TakeBackSubstitution(Seen),

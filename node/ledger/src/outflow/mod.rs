@@ -1,0 +1,168 @@
+//! The gate that money and allowances pass before they leave an account or are encumbered.
+//!
+//! [`table`] says which claim on an account blocks which purpose. [`requests`] names the outflows
+//! of every command. A rule calls [`Ledger::check_outflow`] before it moves the asset.
+
+mod requests;
+mod table;
+#[cfg(test)]
+mod table_tests;
+mod undelivered;
+
+use self::table::{Claim, Stage};
+use crate::amount::format_yuan;
+use crate::ledger::Ledger;
+use crate::rejection::{Reason, Rejection};
+use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+
+pub(crate) use table::Purpose;
+
+/// Money or allowances that are about to leave an account, or to be encumbered.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Outflow {
+    account: AccountId,
+    purpose: Purpose,
+    /// `None` if the outflow takes nothing that a trade could be delivered from.
+    asset: Option<Asset>,
+}
+
+/// The assets from which trades are delivered.
+#[derive(Clone, Copy, Debug)]
+enum Asset {
+    TradingAllowances(InstrumentCode, Quantity),
+    Money(BankId, Fen),
+}
+
+/// The claim that blocks an outflow.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Blocker {
+    Freeze,
+    /// The restriction with this number.
+    Restriction(u64),
+    /// Undelivered trades need this quantity of allowances.
+    AllowancesOwed(InstrumentCode, Quantity),
+    /// Undelivered trades need this amount of money.
+    MoneyOwed(BankId, Fen),
+    ReserveDebt,
+    ProvincialAccount,
+}
+
+impl Outflow {
+    pub(crate) fn new(account: AccountId, purpose: Purpose) -> Self {
+        Self { account, purpose, asset: None }
+    }
+
+    /// Takes allowances from the `trading` position.
+    pub(crate) fn of_trading(self, instrument: InstrumentCode, quantity: Quantity) -> Self {
+        Self { asset: Some(Asset::TradingAllowances(instrument, quantity)), ..self }
+    }
+
+    /// Takes money that is available at a bank.
+    pub(crate) fn of_money(self, bank: BankId, amount: Fen) -> Self {
+        Self { asset: Some(Asset::Money(bank, amount)), ..self }
+    }
+}
+
+impl Ledger {
+    /// Rejects an outflow that a claim blocks when the asset moves. `field` names the request's
+    /// field that led to the account.
+    pub(crate) fn check_outflow(&self, outflow: Outflow, field: &str) -> Result<(), Rejection> {
+        self.check_at(Stage::Execution, outflow, field)
+    }
+
+    /// Returns the claim that blocks an outflow when the asset moves. This is for rules that hold
+    /// or skip a movement instead of rejecting a command.
+    #[inline]
+    pub(crate) fn blocker(&self, outflow: Outflow) -> Option<Blocker> {
+        self.blocker_at(Stage::Execution, outflow)
+    }
+
+    fn check_at(&self, stage: Stage, outflow: Outflow, field: &str) -> Result<(), Rejection> {
+        self.blocker_at(stage, outflow).map_or(Ok(()), |it| Err(it.rejection(outflow, field)))
+    }
+
+    /// The gate. The first claim of the purpose's row that applies to the account is the result.
+    #[inline]
+    fn blocker_at(&self, stage: Stage, outflow: Outflow) -> Option<Blocker> {
+        let Outflow { account, purpose, asset } = outflow;
+        let rules_version = self.rules_version();
+        let row = purpose.row().iter();
+        let mut in_force = row.filter(|cell| cell.stage == stage && cell.since <= rules_version);
+        in_force.find_map(|cell| match cell.claim {
+            Claim::Freeze => self.is_frozen(account).then_some(Blocker::Freeze),
+            Claim::Restriction(scopes) => {
+                self.first_restriction(account, scopes).map(Blocker::Restriction)
+            }
+            Claim::UndeliveredTrades => self.needed_for_trades(account, asset?),
+            Claim::ReserveDebt => self.owes_reserve(account).then_some(Blocker::ReserveDebt),
+            Claim::ProvincialAccount => {
+                self.provincial_accounts.contains(&account).then_some(Blocker::ProvincialAccount)
+            }
+        })
+    }
+}
+
+impl Blocker {
+    /// These sentences are stored with the response, so they must not be reworded.
+    fn rejection(self, outflow: Outflow, field: &str) -> Rejection {
+        let account = outflow.account;
+        let is_repo_sale =
+            matches!(outflow.purpose, Purpose::RepoSale | Purpose::RepoSaleWithInterest);
+        match self {
+            Self::Freeze => {
+                let message = format!("account {} is frozen by a court", account.0);
+                Rejection::new(Reason::AccountFrozen, field, message)
+            }
+            // The restriction's reason is left out, because another firm may be the caller.
+            Self::Restriction(number) => {
+                let message = format!(
+                    "restriction {} keeps account {} from this; whoever imposed it must lift it first",
+                    number, account.0
+                );
+                Rejection::new(Reason::AccountRestricted, field, message)
+            }
+            // The caller is the repo's buyer, who must not learn what the seller sold to others.
+            Self::AllowancesOwed(..) if is_repo_sale => {
+                let message = format!(
+                    "account {} needs these tonnes for trades that wait; accept when \
+                     these are settled",
+                    account.0
+                );
+                Rejection::new(Reason::OwedForTrades, "quantity_tco2e", message)
+            }
+            Self::AllowancesOwed(instrument, Quantity(owed)) => {
+                let message = format!(
+                    "account {} must deliver {owed} t of {instrument} for trades that wait; leave them \
+                     in trading until these are settled",
+                    account.0
+                );
+                Rejection::new(Reason::OwedForTrades, "quantity_tco2e", message)
+            }
+            Self::MoneyOwed(bank, owed) => {
+                let message = format!(
+                    "account {} must pay {} yuan at bank {} for trades that wait; leave them there until \
+                     these are settled",
+                    account.0,
+                    format_yuan(owed),
+                    bank.0
+                );
+                Rejection::new(Reason::OwedForTrades, "amount_yuan", message)
+            }
+            Self::ReserveDebt => {
+                let message = format!(
+                    "account {} owes the reserve, and withdraws when that is repaid",
+                    account.0
+                );
+                Rejection::new(Reason::ReserveOwed, field, message)
+            }
+            Self::ProvincialAccount => {
+                let message = format!(
+                    "account {} belongs to a provincial authority, which sells only in an \
+                     auction that it proposed; check the seller's account number",
+                    account.0
+                );
+                Rejection::new(Reason::AccountKind, field, message)
+            }
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! The outflows that each command requests.
+//!
+//! No match here has a wildcard. A new command therefore does not compile until it is listed with
+//! a purpose, or as a command that takes nothing from an account.
+
+use super::table::Stage;
+use super::{Outflow, Purpose};
+use crate::command::Command;
+use crate::compliance::{CarryOverCommand, ComplianceCommand, OffsetCommand, TransferCause};
+use crate::freeze::FreezeCommand;
+use crate::holder::{HolderCommand, is_of_firm};
+use crate::ledger::Ledger;
+use crate::lock::LockCommand;
+use crate::pledge::PledgeCommand;
+use crate::rejection::Rejection;
+use crate::repo::{RepoCommand, RepoState};
+use crate::types::{AccountId, FreePosition, InstrumentCode, PledgeId, Quantity};
+
+const ACCOUNT: &str = "account_id";
+
+/// Lists a command whose rule passes the gate with these purposes when it moves the asset.
+fn checked_by_rule(purposes: &[Purpose]) -> Result<(), Rejection> {
+    let mut cells = purposes.iter().flat_map(|purpose| purpose.row());
+    debug_assert!(cells.all(|cell| cell.stage == Stage::Execution), "{purposes:?}");
+    Ok(())
+}
+
+impl Ledger {
+    /// Rejects a command whose outflow is blocked before its own rule runs.
+    pub(crate) fn check_requested_outflows(
+        &self,
+        actor: &str,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        match command {
+            Command::RequestWithdrawal { account, bank, amount } => {
+                self.request(Outflow::new(*account, Purpose::Withdrawal).of_money(*bank, *amount))
+            }
+            Command::MoveHolding { account, instrument, from, quantity } => {
+                self.request(Outflow::of_move(*account, *instrument, *from, *quantity))
+            }
+            Command::Pledge(command) => self.check_pledge_request(actor, command),
+            Command::Repo(command) => self.check_repo_request(command),
+            Command::Compliance(command) => self.check_compliance_request(command),
+            Command::Lock(LockCommand::Offer { account, .. }) => {
+                self.request(Outflow::new(*account, Purpose::LockOffer))
+            }
+            Command::Lock(LockCommand::Accept { .. }) => {
+                checked_by_rule(&[Purpose::LockAcceptance])
+            }
+            Command::Lock(LockCommand::Take { .. }) => checked_by_rule(&[Purpose::LockTaking]),
+            Command::ConfirmWithdrawal { .. } => {
+                checked_by_rule(&[Purpose::WithdrawalConfirmation])
+            }
+            Command::ChargeFee { .. } | Command::ChargeTradingFees { .. } => {
+                checked_by_rule(&[Purpose::Fee])
+            }
+            Command::RepayReserve { .. } | Command::ReturnTonnes { .. } => {
+                checked_by_rule(&[Purpose::ReserveRepayment])
+            }
+            Command::SubmitTrades(_) | Command::AmendTrade { .. } => {
+                checked_by_rule(&[Purpose::TradeAcceptance, Purpose::OrdinarySale])
+            }
+            Command::SettleTrade { .. } => checked_by_rule(&[
+                Purpose::TradeAcceptance,
+                Purpose::OrdinarySale,
+                Purpose::Delivery,
+            ]),
+            Command::DeliverTrades { .. }
+            | Command::RetryHeld { .. }
+            | Command::UseReserve { .. } => checked_by_rule(&[Purpose::Delivery]),
+            Command::FailHeld { .. } => checked_by_rule(&[
+                Purpose::CoverFromRegistered,
+                Purpose::CoverFromReserve,
+                Purpose::Delivery,
+            ]),
+            Command::AnnounceAuction { .. } => checked_by_rule(&[Purpose::AuthorityAuction]),
+            Command::ExpireDue => checked_by_rule(&[Purpose::RepoReturn]),
+            Command::CarryOver(
+                CarryOverCommand::Apply { .. } | CarryOverCommand::Process { .. },
+            ) => checked_by_rule(&[Purpose::CarryOver]),
+            Command::Freeze(FreezeCommand::Execute { .. }) => {
+                checked_by_rule(&[Purpose::CourtOrder])
+            }
+
+            // The command inside these is checked when it is executed.
+            Command::Approve(_) | Command::Holder(HolderCommand::Order { .. }) => Ok(()),
+
+            // Offsets and persons' grams are not holdings of an account.
+            Command::Offset(
+                OffsetCommand::Receive(_)
+                | OffsetCommand::Surrender { .. }
+                | OffsetCommand::Release { .. }
+                | OffsetCommand::Answer { .. },
+            )
+            | Command::Inclusive(_) => Ok(()),
+
+            // These commands take nothing from an account.
+            Command::Genesis(_)
+            | Command::OpenAccount { .. }
+            | Command::ChangeAccount { .. }
+            | Command::LoadAccounts { .. }
+            | Command::OpenBank { .. }
+            | Command::Deposit { .. }
+            | Command::Payment { .. }
+            | Command::RegisterInstrument { .. }
+            | Command::Issue { .. }
+            | Command::SetHolidays(_)
+            | Command::OpenDay { .. }
+            | Command::SubmitManifest { .. }
+            | Command::ClearDay(_)
+            | Command::ConfirmClearing { .. }
+            | Command::IssueStatements(_)
+            | Command::RaiseObjection { .. }
+            | Command::ResolveObjection { .. }
+            | Command::FinalizeDay(_)
+            | Command::SuspendDay(_)
+            | Command::ResumeDay(_)
+            | Command::Propose { .. }
+            | Command::Decline { .. }
+            | Command::WithdrawProposal(_)
+            | Command::RejectWithdrawal { .. }
+            | Command::DepositToSuspense { .. }
+            | Command::AllocateSuspense { .. }
+            | Command::ReturnSuspense { .. }
+            | Command::FundReserve { .. }
+            | Command::Cluster(_)
+            | Command::Freeze(FreezeCommand::Impose { .. } | FreezeCommand::Lift { .. })
+            | Command::SetUsableUntil { .. }
+            | Command::ReportBalance { .. }
+            | Command::SetParameter { .. }
+            | Command::Holder(
+                HolderCommand::Restrict { .. }
+                | HolderCommand::Lift { .. }
+                | HolderCommand::SetLimits { .. }
+                | HolderCommand::Close { .. },
+            )
+            | Command::CarryOver(
+                CarryOverCommand::FixLimits { .. } | CarryOverCommand::Decline { .. },
+            )
+            | Command::Lock(LockCommand::Withdraw { .. } | LockCommand::Release { .. })
+            | Command::SetPreviousClose { .. }
+            | Command::SetEarlierTotals(_)
+            | Command::SetConsent { .. }
+            | Command::PayOut { .. }
+            | Command::Proof(_) => Ok(()),
+        }
+    }
+
+    fn request(&self, outflow: Outflow) -> Result<(), Rejection> {
+        self.check_at(Stage::Request, outflow, ACCOUNT)
+    }
+
+    /// A caller who is not the pledgor is rejected by the rule, and learns nothing of the claims.
+    fn check_pledge_request(&self, actor: &str, command: &PledgeCommand) -> Result<(), Rejection> {
+        let own = |id: &PledgeId| self.pledge(*id).filter(|it| is_of_firm(actor, it.pledgor));
+        let outflow = match command {
+            PledgeCommand::Propose(offer) => is_of_firm(actor, offer.pledgor).then(|| {
+                Outflow::of_collateral(offer.pledgor, offer.instrument, offer.from, offer.quantity)
+            }),
+            PledgeCommand::Add { pledge, from, quantity, .. } => own(pledge)
+                .map(|it| Outflow::of_collateral(it.pledgor, it.instrument, *from, *quantity)),
+            PledgeCommand::Substitute { pledge, offer, .. } => own(pledge).map(|it| {
+                Outflow::of_collateral(it.pledgor, offer.instrument, offer.from, offer.quantity)
+            }),
+            PledgeCommand::PayClaim { pledge, amount, .. } => own(pledge).map(|it| {
+                Outflow::new(it.pledgor, Purpose::PledgeClaimPayment).of_money(it.pledgee, *amount)
+            }),
+            PledgeCommand::Accept { .. }
+            | PledgeCommand::Activate { .. }
+            | PledgeCommand::AcceptSubstitution { .. } => {
+                return checked_by_rule(&[Purpose::PledgeAcceptance]);
+            }
+            PledgeCommand::Sell { .. } => {
+                return checked_by_rule(&[Purpose::TradeAcceptance, Purpose::Delivery]);
+            }
+            PledgeCommand::Decline { .. }
+            | PledgeCommand::Release { .. }
+            | PledgeCommand::ReleaseByCourt { .. }
+            | PledgeCommand::DeclineSubstitution { .. }
+            | PledgeCommand::Default { .. }
+            | PledgeCommand::Enforce { .. }
+            | PledgeCommand::TakeProceeds { .. } => None,
+        };
+        outflow.map_or(Ok(()), |outflow| self.request(outflow))
+    }
+
+    fn check_repo_request(&self, command: &RepoCommand) -> Result<(), Rejection> {
+        match command {
+            RepoCommand::Propose { terms, .. } => {
+                let purpose = match terms.has_interest() {
+                    true => Purpose::RepoOfferWithInterest,
+                    false => Purpose::RepoOffer,
+                };
+                self.request(Outflow::new(terms.seller, purpose))
+            }
+            RepoCommand::Accept { repo, account } => {
+                match self.repos.get(*repo).filter(|repo| repo.terms.buyer == *account) {
+                    Some(repo) if repo.state == RepoState::Proposed => {
+                        let [sale, purchase] = repo.terms.opening_outflows();
+                        self.check_at(Stage::Request, sale, "repo_id")?;
+                        self.request(purchase)
+                    }
+                    // The buyer of an earlier repo learns nothing about the seller.
+                    Some(_) => self.request(Outflow::new(*account, Purpose::RepoPurchase)),
+                    None => Ok(()),
+                }
+            }
+            RepoCommand::Return { .. } => checked_by_rule(&[Purpose::RepoReturn]),
+            RepoCommand::Decline { .. } => Ok(()),
+        }
+    }
+
+    fn check_compliance_request(&self, command: &ComplianceCommand) -> Result<(), Rejection> {
+        match command {
+            ComplianceCommand::Cancel { account, .. } => {
+                self.request(Outflow::new(*account, Purpose::Cancellation))
+            }
+            ComplianceCommand::GiveHelp { helper, surrender } => {
+                let surrender = self.compliance.surrenders.get(*surrender);
+                match surrender.is_some_and(|it| it.helper() == Some(*helper)) {
+                    true => self.request(Outflow::new(*helper, Purpose::Help)),
+                    false => Ok(()),
+                }
+            }
+            ComplianceCommand::Transfer { cause, from, .. } => {
+                let outflow = Outflow::of_transfer(*from, *cause);
+                self.check_at(Stage::Request, outflow, "from_account_id")
+            }
+            ComplianceCommand::Allocate { .. } | ComplianceCommand::EntrustSurrender { .. } => {
+                checked_by_rule(&[Purpose::Allocation])
+            }
+            ComplianceCommand::Recall { .. } => checked_by_rule(&[Purpose::Recall]),
+            ComplianceCommand::ApplySurrender { .. } => checked_by_rule(&[Purpose::Surrender]),
+            ComplianceCommand::ApproveSurrender { .. } => {
+                checked_by_rule(&[Purpose::SurrenderApproval])
+            }
+            ComplianceCommand::CarryOver { .. } => checked_by_rule(&[Purpose::CarryOver]),
+            ComplianceCommand::AssignProvince { .. }
+            | ComplianceCommand::RecordEmissions { .. }
+            | ComplianceCommand::CorrectEmissions { .. }
+            | ComplianceCommand::DeclineSurrender { .. }
+            | ComplianceCommand::AskHelp { .. }
+            | ComplianceCommand::DeclineHelp { .. } => Ok(()),
+        }
+    }
+}
+
+impl Outflow {
+    /// A move between the two free positions of one account.
+    pub(crate) fn of_move(
+        account: AccountId,
+        instrument: InstrumentCode,
+        from: FreePosition,
+        quantity: Quantity,
+    ) -> Self {
+        match from {
+            FreePosition::Registered => Self::new(account, Purpose::MoveToTrading),
+            FreePosition::Trading => {
+                Self::new(account, Purpose::MoveFromTrading).of_trading(instrument, quantity)
+            }
+        }
+    }
+
+    /// Allowances that are offered or added as collateral for a pledge.
+    pub(crate) fn of_collateral(
+        account: AccountId,
+        instrument: InstrumentCode,
+        from: FreePosition,
+        quantity: Quantity,
+    ) -> Self {
+        let outflow = Self::new(account, Purpose::PledgeOffer);
+        match from {
+            FreePosition::Registered => outflow,
+            FreePosition::Trading => outflow.of_trading(instrument, quantity),
+        }
+    }
+
+    /// A transfer without a trade.
+    pub(crate) fn of_transfer(account: AccountId, cause: TransferCause) -> Self {
+        let is_court = cause == TransferCause::Court;
+        Self::new(account, if is_court { Purpose::CourtOrder } else { Purpose::Reorganisation })
+    }
+}

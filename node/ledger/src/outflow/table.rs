@@ -1,0 +1,150 @@
+//! Which claim on an account blocks which outflow, and since which version of the rules.
+//!
+//! The order of a row and the stage of a cell decide which rejection a command gets when several
+//! apply. Old log entries must get their old rejection, so a new cell needs a new version.
+//! `docs/market/outflows.md` is generated from this table.
+
+use self::Claim::{Freeze, ProvincialAccount, ReserveDebt, Restriction, UndeliveredTrades};
+use crate::holder::Restricted::{self, Cash, Trading, Units};
+use crate::rules::{
+    ACCOUNTS_LIVE, AUTHORITIES_SELL_BY_AUCTION, FIRST_RULES, FREEZE_BINDS_PROVINCES, REAL_MARKET,
+    RESTRICTIONS_BIND_EVERY_STEP, TRADES_BIND_EVERY_PAYMENT,
+};
+
+/// Something about an account that can block an outflow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Claim {
+    /// A court has frozen the whole account.
+    Freeze,
+    /// The account has a restriction with one of these scopes, or with the scope `all`.
+    Restriction(&'static [Restricted]),
+    /// The outflow would leave less than the account's accepted and held trades need.
+    UndeliveredTrades,
+    /// The account owes the reserve money or allowances.
+    ReserveDebt,
+    /// The account holds a province's undistributed allowances.
+    ProvincialAccount,
+}
+
+/// When a claim is checked. Both stages belong to the same log entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Before the daily limits and the command's own rule are checked.
+    Request,
+    /// In the rule that moves the asset, also if no participant requested the movement.
+    Execution,
+}
+
+/// One claim that blocks one purpose.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Cell {
+    pub(super) claim: Claim,
+    pub(super) stage: Stage,
+    /// The first version of the rules under which the claim blocks the purpose.
+    pub(super) since: u32,
+}
+
+const fn on_request(claim: Claim, since: u32) -> Cell {
+    Cell { claim, stage: Stage::Request, since }
+}
+
+const fn on_execution(claim: Claim, since: u32) -> Cell {
+    Cell { claim, stage: Stage::Execution, since }
+}
+
+/// Restrictions have blocked requests since they were introduced.
+const fn restriction(scopes: &'static [Restricted]) -> Cell {
+    on_request(Restriction(scopes), ACCOUNTS_LIVE)
+}
+
+const FREEZE: Cell = on_execution(Freeze, FIRST_RULES);
+const TRADES: Cell = on_request(UndeliveredTrades, REAL_MARKET);
+const TRADES_ON_EXECUTION: Cell = on_execution(UndeliveredTrades, TRADES_BIND_EVERY_PAYMENT);
+const UNITS_ON_EXECUTION: Cell = on_execution(Restriction(&[Units]), RESTRICTIONS_BIND_EVERY_STEP);
+const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION);
+
+/// Defines each purpose together with its row, so that no purpose exists without a row.
+macro_rules! purposes {
+    ($($(#[$doc:meta])* $purpose:ident: [$($cell:expr),* $(,)?];)+) => {
+        /// Why money or allowances leave an account, or are encumbered.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub(crate) enum Purpose {
+            $($(#[$doc])* $purpose,)+
+        }
+
+        impl Purpose {
+            #[cfg(test)]
+            pub(super) const ALL: &[Self] = &[$(Self::$purpose),+];
+
+            /// The claims that block this purpose, in the order in which they are checked.
+            #[inline]
+            pub(super) fn row(self) -> &'static [Cell] {
+                match self {
+                    $(Self::$purpose => const { &[$($cell),*] },)+
+                }
+            }
+        }
+    };
+}
+
+purposes! {
+    Withdrawal: [on_request(ReserveDebt, REAL_MARKET), TRADES, restriction(&[Cash]), FREEZE];
+    /// The bank has already paid, and the ledger must not differ from the bank's books.
+    WithdrawalConfirmation: [];
+    Fee: [FREEZE, TRADES_ON_EXECUTION];
+    MoveToTrading: [restriction(&[Trading, Units]), FREEZE];
+    MoveFromTrading: [TRADES, FREEZE];
+    /// Checked for both parties, but only if `Holders::bars` finds a restriction that is at least
+    /// as old as the trade.
+    TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNTS_LIVE)];
+    /// The seller's side of a trade, except in its own auction or in an enforcement.
+    OrdinarySale: [on_execution(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION)];
+    AuthorityAuction: [
+        on_execution(Freeze, REAL_MARKET),
+        on_execution(Restriction(&[Trading, Units]), REAL_MARKET),
+    ];
+    /// Checked for both parties.
+    Delivery: [FREEZE];
+    /// A default moves the seller's own allowances to `trading`.
+    CoverFromRegistered: [
+        on_execution(Freeze, REAL_MARKET),
+        on_execution(Restriction(&[Trading, Units]), RESTRICTIONS_BIND_EVERY_STEP),
+    ];
+    /// The reserve's account lends allowances to a seller in default.
+    CoverFromReserve: [on_execution(Freeze, REAL_MARKET), UNITS_ON_EXECUTION];
+    ReserveRepayment: [FREEZE, TRADES_ON_EXECUTION];
+    RepoOffer: [PROVINCE, restriction(&[Trading, Units])];
+    /// The return price is above the opening price, so the seller also promises money.
+    RepoOfferWithInterest: [PROVINCE, restriction(&[Trading, Units, Cash])];
+    RepoSale: [restriction(&[Trading, Units]), TRADES, PROVINCE, FREEZE];
+    RepoSaleWithInterest: [
+        restriction(&[Trading, Units]),
+        TRADES,
+        PROVINCE,
+        on_request(Restriction(&[Cash]), RESTRICTIONS_BIND_EVERY_STEP),
+        FREEZE,
+    ];
+    RepoPurchase: [TRADES, restriction(&[Trading, Cash]), FREEZE];
+    /// Checked for both parties.
+    RepoReturn: [FREEZE, TRADES_ON_EXECUTION];
+    /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
+    PledgeOffer: [TRADES, restriction(&[Units]), FREEZE];
+    /// A step that makes an offer binding: the bank's acceptance, or the activation.
+    PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION];
+    PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE];
+    LockOffer: [restriction(&[Units]), FREEZE];
+    LockAcceptance: [FREEZE, UNITS_ON_EXECUTION];
+    /// The lock is the clearing house's security, so a later restriction does not block it.
+    LockTaking: [FREEZE];
+    Surrender: [FREEZE];
+    SurrenderApproval: [];
+    Help: [restriction(&[Units]), FREEZE];
+    Cancellation: [restriction(&[Units]), FREEZE];
+    CarryOver: [FREEZE];
+    /// A province allocates allowances, or entrusts their surrender to the registry.
+    Allocation: [on_execution(Freeze, FREEZE_BINDS_PROVINCES)];
+    /// A merger, a division or a succession.
+    Reorganisation: [restriction(&[Units]), FREEZE];
+    Recall: [];
+    CourtOrder: [];
+}

@@ -1,0 +1,52 @@
+//! What an account must keep for its trades, from their acceptance until they settle or fail.
+
+use super::{Asset, Blocker};
+use crate::ledger::Ledger;
+use crate::types::{AccountId, DayState, Fen, Quantity, Trade, TradeStatus};
+
+impl Ledger {
+    /// Returns what the account's undelivered trades need, if the outflow would leave less.
+    pub(super) fn needed_for_trades(&self, account: AccountId, asset: Asset) -> Option<Blocker> {
+        let balances = self.balances_at(account)?;
+        match asset {
+            Asset::TradingAllowances(instrument, quantity) => {
+                let sold = |trade: &Trade| {
+                    let is_sale = (trade.seller, trade.instrument) == (account, instrument);
+                    if is_sale { trade.quantity.0 } else { 0 }
+                };
+                let balance = balances.holding(instrument).trading;
+                let owed = self.owed_beyond_rest(account, balance.0, quantity.0, sold)?;
+                Some(Blocker::AllowancesOwed(instrument, Quantity(owed)))
+            }
+            Asset::Money(bank, amount) => {
+                let cost = |trade: &Trade| {
+                    let is_purchase = (trade.buyer, trade.buyer_bank) == (account, bank);
+                    trade.amount().filter(|_| is_purchase).unwrap_or_default().0
+                };
+                let balance = balances.cash(bank).available;
+                let owed = self.owed_beyond_rest(account, balance.0, amount.0, cost)?;
+                Some(Blocker::MoneyOwed(bank, Fen(owed)))
+            }
+        }
+    }
+
+    /// Sums `need` over the account's undelivered trades, and returns the sum if it exceeds what
+    /// the outflow leaves. Proceeds of other trades do not count, because those trades may fail.
+    /// An outflow of nothing, or of more than the balance, is left to the command's own rule.
+    fn owed_beyond_rest(
+        &self,
+        account: AccountId,
+        balance: i64,
+        outflow: i64,
+        need: impl Fn(&Trade) -> i64,
+    ) -> Option<i64> {
+        let rest = balance.checked_sub(outflow).filter(|rest| outflow > 0 && *rest >= 0)?;
+        // A final day has no undelivered trade, and may have to be read from disk.
+        let day = self.days.values().next_back().filter(|day| day.state != DayState::Final)?;
+        let trades = day.whole().trades_of(account).into_iter();
+        let undelivered =
+            trades.filter(|it| matches!(it.status, TradeStatus::Accepted | TradeStatus::Held(_)));
+        let owed = undelivered.fold(0_i64, |sum, it| sum.saturating_add(need(&it.trade)));
+        (rest < owed).then_some(owed)
+    }
+}

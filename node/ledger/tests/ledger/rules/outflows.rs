@@ -1,0 +1,238 @@
+//! Versions 11 and 12 of the rules side by side: the outflows that version 12 blocks.
+
+use registry_ledger::{
+    AccountId, AuctionNotice, AuctionSide, Command, DayState, Fen, HeldReason, PROOFS,
+    PledgeCommand, PledgeId, Quantity, Reason, Receipt, RepoCommand, RepoId, RepoShortage,
+    RepoState, RepoTerms, Restricted, Trade, TradeStatus,
+};
+
+use super::activate;
+use crate::auctions::{announce, bid, notice, of_hubei};
+use crate::cash::{fee, fund, repay};
+use crate::compliance::{FUND, OWN, holding, recall};
+use crate::default::{overdue, purchase, sale, tonnes};
+use crate::holder::{OFFICER, deposit, firms, ok_as, repo_offer, restarted, restrict, why};
+use crate::pledge::{self, PLEDGEE, PLEDGOR, offer, offered};
+use crate::real_market::{Checked, Plays, market};
+use crate::world::{
+    ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, cea, fail, open_day, settle, submit,
+    to_trading, today, trade,
+};
+use crate::{locks, repo};
+
+/// The price of one test trade, in fen.
+const PRICE: i64 = 430_600;
+/// The number of the next pledge in [`firms`].
+const NEW_PLEDGE: PledgeId = PledgeId(3);
+
+/// Returns the world under version 11 and, after a restart, under version 12.
+fn under_both_versions(mut old: World) -> [World; 2] {
+    while old.ledger.rules_version() < PROOFS {
+        activate(&mut old);
+    }
+    let mut new = old.clone();
+    activate(&mut new);
+    [old, restarted(&mut new)]
+}
+
+/// Asserts that version 11 accepts a command and version 12 rejects it. Returns the world under
+/// version 12.
+#[track_caller]
+fn assert_newly_rejected(
+    world: World,
+    actor: &str,
+    command: Command,
+    expected: (Reason, &str),
+) -> World {
+    let [mut old, mut new] = under_both_versions(world);
+    ok_as(&mut old, actor, command.clone());
+    assert_eq!(why(&new.refused_as(actor, command)), expected);
+    new
+}
+
+#[test]
+fn a_fee_leaves_the_money_that_trades_need() {
+    let world = market().day("2021-12-16", &[trade(1)], DayState::Open);
+    let too_much = fee(BUYER, ICBC, Fen(MONEY.0 - PRICE + 1));
+    let owed = (Reason::OwedForTrades, "amount_yuan");
+    let world = assert_newly_rejected(world, OFFICER, too_much, owed);
+    let world = world.after([fee(BUYER, ICBC, Fen(MONEY.0 - PRICE))]).until(DayState::Final);
+    assert_eq!(world.ledger.last_day().unwrap().delivered_count, 1);
+}
+
+#[test]
+fn a_repayment_to_the_reserve_leaves_the_money_that_trades_need() {
+    let world = overdue([fund(ICBC, Fen(PRICE))], &[purchase(1), purchase(2)]);
+    let world = world.after([fail(&[1]), deposit(POOR, PRICE + 5)]);
+    let owed = (Reason::OwedForTrades, "amount_yuan");
+    assert_newly_rejected(world, OFFICER, repay(POOR, ICBC, Fen(6)), owed).ok(repay(
+        POOR,
+        ICBC,
+        Fen(5),
+    ));
+}
+
+/// A repo of 100 t is due today, and both parties have exactly what its return needs. Then the
+/// exchange sends a trade.
+fn due_repo_and(trade: Trade) -> World {
+    let terms = RepoTerms { return_date: today(), grace_ms: 23 * HOUR_MS, ..repo::terms() };
+    market().after([
+        repo::propose_for(terms, HOUR_MS),
+        repo::accept(1, BUYER),
+        Command::Deposit { account: SELLER, bank: ABC, amount: Fen(10_000) },
+        open_day(today()),
+        submit(1, &[Trade { quantity: Quantity(1), ..trade }]),
+    ])
+}
+
+#[test]
+fn the_return_of_a_repo_leaves_what_trades_need() {
+    let seller_buys = Trade { buyer: SELLER, buyer_bank: ABC, seller: POOR, ..trade(1) };
+    let buyer_sells = Trade { seller: BUYER, buyer: POOR, ..trade(1) };
+    for (trade, shortage) in [(seller_buys, RepoShortage::Cash), (buyer_sells, RepoShortage::Goods)]
+    {
+        let request = Command::Repo(RepoCommand::Return { repo: RepoId(1), account: None });
+        let owed = (Reason::OwedForTrades, "repo_id");
+        assert_newly_rejected(due_repo_and(trade), OFFICER, request, owed);
+
+        let after_due_time = under_both_versions(due_repo_and(trade)).map(|world| {
+            let world = world.after([Command::ExpireDue]);
+            let repo = world.ledger.known_repo(RepoId(1)).unwrap();
+            (repo.state, repo.shortage)
+        });
+        assert_eq!(
+            after_due_time,
+            [(RepoState::Returned, None), (RepoState::Open, Some(shortage))]
+        );
+    }
+}
+
+/// The status of an uncovered sale by firm 3 after `FailHeld`, under both versions.
+fn after_default(own: i64, in_reserve: i64, restriction: Command) -> [TradeStatus; 2] {
+    let world = overdue(tonnes(own, in_reserve), &[sale(1)]).after([restriction]);
+    under_both_versions(world).map(|mut world| match world.ok(fail(&[1])) {
+        Receipt::Trades(results) => results[0].status,
+        other => panic!("{other:?}"),
+    })
+}
+
+#[test]
+fn a_default_is_not_covered_from_restricted_allowances() {
+    let newly_failed = [TradeStatus::Delivered, TradeStatus::Failed(HeldReason::GoodsShort)];
+    for scope in [Restricted::Trading, Restricted::Units, Restricted::All] {
+        assert_eq!(after_default(100, 0, restrict(POOR, scope)), newly_failed, "{scope:?}");
+    }
+    assert_eq!(after_default(0, 100, restrict(FUND, Restricted::Units)), newly_failed);
+
+    let delivered = [TradeStatus::Delivered; 2];
+    assert_eq!(after_default(100, 0, restrict(POOR, Restricted::Cash)), delivered);
+    assert_eq!(after_default(100, 100, restrict(POOR, Restricted::Units)), delivered);
+}
+
+#[test]
+fn a_provincial_account_sells_only_in_its_own_auction() {
+    let world = || market().after([to_trading(OWN, Quantity(100)), open_day(today())]);
+    let ordinary = Trade { seller: OWN, ..trade(1) };
+    let in_auction = Trade { seller: OWN, ..bid(1) };
+    let of_buyer = announce(AuctionNotice { side: AuctionSide::Buy, applicant: BUYER, ..notice() });
+    let terms = RepoTerms { seller: OWN, ..repo::terms() };
+    let repo_offer = repo::propose_for(terms, HOUR_MS);
+    let cases = [
+        (world(), submit(1, &[ordinary]), "chunk.trades[0].seller_account"),
+        (world(), settle(ordinary), "trade.seller_account"),
+        (world().after([of_buyer]), settle(in_auction), "trade.seller_account"),
+        (world(), repo_offer.clone(), "account_id"),
+        (world().after([repo_offer]), repo::accept(1, BUYER), "repo_id"),
+    ];
+    for (world, command, field) in cases {
+        assert_newly_rejected(world, OFFICER, command, (Reason::AccountKind, field));
+    }
+    let [_, new] = under_both_versions(world());
+    new.after([of_hubei(|_| {}), settle(in_auction)]);
+}
+
+fn restricted(world: World, account: AccountId) -> World {
+    world.after([restrict(account, Restricted::Units)])
+}
+
+fn with_pledge_offer() -> World {
+    let mut world = firms();
+    ok_as(&mut world, PLEDGOR, offered(offer()));
+    world
+}
+
+fn with_substitute_offer() -> World {
+    let mut world = firms();
+    ok_as(&mut world, PLEDGOR, pledge::substitute(3, pledge::other_tonnes(990)));
+    world
+}
+
+#[test]
+fn a_restriction_blocks_each_step_of_a_pledge_that_was_offered_before_it() {
+    let expected = (Reason::AccountRestricted, "pledge_id");
+    let accept = Command::Pledge(PledgeCommand::Accept { pledge: NEW_PLEDGE, version: 1 });
+    assert_newly_rejected(
+        restricted(with_pledge_offer(), SELLER),
+        PLEDGEE,
+        accept.clone(),
+        expected,
+    );
+
+    let mut accepted = with_pledge_offer();
+    ok_as(&mut accepted, PLEDGEE, accept);
+    let filing_reference = "filing 3".to_owned();
+    let activation = PledgeCommand::Activate { pledge: NEW_PLEDGE, version: 2, filing_reference };
+    assert_newly_rejected(
+        restricted(accepted, SELLER),
+        OFFICER,
+        Command::Pledge(activation),
+        expected,
+    );
+
+    let world = restricted(with_substitute_offer(), SELLER);
+    assert_newly_rejected(world, PLEDGEE, pledge::take_others(4), expected);
+}
+
+#[test]
+fn a_restriction_blocks_an_offered_lock_but_not_an_accepted_lock() {
+    let offered = || locks::holder().after([locks::offer(POOR, FUND, 100)]);
+    let expected = (Reason::AccountRestricted, "lock_id");
+    assert_newly_rejected(restricted(offered(), POOR), OFFICER, locks::accept(FUND), expected);
+
+    let [_, mut new] =
+        under_both_versions(restricted(offered().after([locks::accept(FUND)]), POOR));
+    new.ok(locks::take(FUND, 100, BUYER));
+}
+
+#[test]
+fn a_cash_restriction_blocks_the_opening_of_a_repo_with_interest() {
+    let world = firms().after([repo_offer(SELLER, BUYER), restrict(SELLER, Restricted::Cash)]);
+    let expected = (Reason::AccountRestricted, "repo_id");
+    assert_newly_rejected(world, "firm/2", repo::accept(2, BUYER), expected);
+}
+
+#[test]
+fn an_officer_declines_an_offer_that_shields_allowances_from_a_recall() {
+    let decline = Command::Pledge(PledgeCommand::Decline { pledge: NEW_PLEDGE, version: 1 });
+    let cases =
+        [(with_pledge_offer(), decline), (with_substitute_offer(), pledge::leave_others(4))];
+    for (world, decline) in cases {
+        let [mut old, mut new] = under_both_versions(world);
+        assert_eq!(old.refused(decline.clone()).reason, Reason::NotCounterparty);
+        assert_eq!(new.refused_as("firm/2", decline.clone()).reason, Reason::NotCounterparty);
+        new.ok(decline);
+        let freed = holding(&new, SELLER, cea());
+        assert_eq!(freed, holding(&firms(), SELLER, cea()));
+        new.ok(recall(SELLER, cea(), freed.registered.0));
+    }
+}
+
+#[test]
+fn a_loaded_ledger_knows_its_provincial_accounts() {
+    let mut world = market().after([open_day(today())]);
+    while world.ledger.rules_version() <= PROOFS {
+        activate(&mut world);
+    }
+    let rejection = Checked::new(world).refused(submit(1, &[Trade { seller: OWN, ..trade(1) }]));
+    assert_eq!(rejection.reason, Reason::AccountKind);
+}
