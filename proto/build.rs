@@ -18,6 +18,7 @@ const PROTOS: &[&str] = &[
     "registry/v1/compliance.proto",
     "registry/v1/consent.proto",
     "registry/v1/control.proto",
+    "registry/v1/correction.proto",
     "registry/v1/event.proto",
     "registry/v1/inclusive.proto",
     "registry/v1/instrument.proto",

@@ -167,11 +167,23 @@ impl OperatorClient {
         recovery_city: &str,
         rules_version: u32,
     ) -> Result<BootstrapReply, ClientError> {
+        let recovery_city = recovery_city.to_owned();
+        self.bootstrap_as(BootstrapRequest { recovery_city, rules_version, strict_controls: false })
+            .await
+    }
+
+    /// Forms the cluster with all options of the request.
+    ///
+    /// # Errors
+    /// As [`OperatorClient::bootstrap`].
+    pub async fn bootstrap_as(
+        &self,
+        request: BootstrapRequest,
+    ) -> Result<BootstrapReply, ClientError> {
         let call = Call::once("bootstrap");
         self.connector
             .call(call, Route::Leader, |attempt| {
-                let recovery_city = recovery_city.to_owned();
-                let message = attempt.message(BootstrapRequest { recovery_city, rules_version });
+                let message = attempt.message(request.clone());
                 async move {
                     let mut client = ClusterServiceClient::new(attempt.channel);
                     client.bootstrap(message).await.map_err(told_at_once)

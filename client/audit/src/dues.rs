@@ -137,6 +137,7 @@ impl Dues {
             account_id: *account_id,
             bank_id: u32::try_from(*bank).unwrap_or(u32::MAX),
             claim_yuan: format_fen(*fen),
+            ..ReserveClaim::default()
         });
         same_page("claims of the reserve on the node", expected, found, is_last)
     }

@@ -149,6 +149,7 @@ fn value(pledge: &Pledge, books: &Books) -> wire::PledgeValue {
         _ => u32::try_from((lent + value_fen - 1) / value_fen).unwrap_or(0),
     };
     wire::PledgeValue {
+        max_secured_yuan: String::new(),
         price_yuan: format_fen(known.last_close_fen),
         price_date: known.last_close_date.map(|date| date.to_string()).unwrap_or_default(),
         value_yuan: format_fen(i64::try_from(value_fen).unwrap_or(i64::MAX)),

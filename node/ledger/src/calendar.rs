@@ -56,6 +56,12 @@ pub(crate) fn day_after(date: Date) -> Date {
     beijing_date(beijing_day_end(date)).unwrap_or(date)
 }
 
+/// The date `days` later. Beyond the last date that exists, it is that last date.
+pub(crate) fn days_after(date: Date, days: i64) -> Date {
+    let later = beijing_midnight(date).0.saturating_add(days.saturating_mul(DAY_MS));
+    beijing_date(LedgerTime(later)).unwrap_or_else(|| Date::last_of_year(2199))
+}
+
 /// First millisecond of a date in Beijing.
 #[must_use]
 pub fn beijing_midnight(date: Date) -> LedgerTime {

@@ -5,6 +5,7 @@ use crate::cash::BankReference;
 use crate::cluster::ClusterCommand;
 use crate::compliance::{CarryOverCommand, ComplianceCommand, OffsetCommand, ProvinceCode};
 use crate::control::Approval;
+use crate::controls::ControlsCommand;
 use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
 use crate::freeze::FreezeCommand;
 use crate::holder::HolderCommand;
@@ -338,6 +339,8 @@ pub enum Command {
     PayOut { bank: BankId, from_reserve: bool, amount: Fen, document: String },
     /// About checkpoints, certificates and participants' signatures.
     Proof(ProofCommand),
+    /// A correction, or an order of two officers; needs a checker.
+    Controls(ControlsCommand),
 }
 
 impl Command {
@@ -372,6 +375,7 @@ impl Command {
                 | Self::SetPreviousClose { .. }
                 | Self::SetEarlierTotals(_)
                 | Self::PayOut { .. }
+                | Self::Controls(_)
         ) || matches!(self, Self::CarryOver(command) if command.needs_checker())
             || matches!(self, Self::Compliance(command) if command.needs_checker())
             || matches!(self, Self::Proof(command) if command.needs_checker())
@@ -499,7 +503,7 @@ impl Ledger {
                 self.set_usable_until(*instrument, *usable_until)
             }
             Command::ReportBalance { bank, as_of, balance } => {
-                self.report_balance(*bank, *as_of, *balance)
+                self.report_balance(&entry.actor, *bank, *as_of, *balance)
             }
             Command::Compliance(command) => self.carry_out_compliance(command),
             Command::Inclusive(command) => self.carry_out_inclusive(command),
@@ -510,6 +514,7 @@ impl Ledger {
             Command::CarryOver(command) => self.carry_out_carry_over(command),
             Command::Lock(command) => self.carry_out_lock(command),
             Command::Proof(command) => self.carry_out_proof(entry, command),
+            Command::Controls(command) => self.carry_out_controls(entry, command),
             Command::AnnounceAuction { notice, province } => {
                 self.announce_auction(notice, *province)
             }

@@ -182,6 +182,7 @@ impl Ledger {
                 "this command needs no second person; send it directly",
             ));
         }
+        self.require_two_persons(&proposal.maker, &entry.actor, command)?;
         self.check_deciders(&proposal.maker, &entry.actor, command)?;
         Ok((proposal, command))
     }

@@ -114,6 +114,7 @@ impl Ledger {
         self.require_issued_here(instrument, "instrument")?;
         positive_quantity(quantity, FIELD)?;
         text::check_line(document, "document")?;
+        self.check_new_issuance(account, instrument, document)?;
         known.issued = known.issued.checked_add(quantity).ok_or_else(|| overflow(FIELD))?;
         known.held = known.held.checked_add(quantity).ok_or_else(|| overflow(FIELD))?;
         holding.registered =
@@ -121,6 +122,7 @@ impl Ledger {
 
         self.put(record::Instrument(instrument), known);
         self.set_holding(account, instrument, holding);
+        self.note_issuance(account, instrument, document);
         let position = Position::Registered;
         self.record(
             EventKind::Issued { document: document.to_owned() },

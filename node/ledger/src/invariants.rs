@@ -223,7 +223,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// What is pledged is what open pledges hold, what is frozen is what
+    /// What is pledged is what open pledges and securities hold, what is frozen is what
     /// freezes hold, and a pledge's stays are the freezes that name it.
     fn check_encumbered(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
         let mut pledged: BTreeMap<_, i128> = BTreeMap::new();
@@ -255,6 +255,15 @@ impl Ledger {
             })?;
             for (instrument, quantity) in pledge.held() {
                 let sum = pledged.entry((pledge.pledgor.0, instrument)).or_default();
+                *sum = sum.saturating_add(quantity.0.into());
+            }
+        }
+        for ((account, bank), security) in self.securities.iter() {
+            ensure(self.claims.contains_key(&(*account, *bank)), || {
+                format!("account {} has security at bank {} without a debt", account.0, bank.0)
+            })?;
+            for (instrument, quantity) in &security.allowances {
+                let sum = pledged.entry((account.0, *instrument)).or_default();
                 *sum = sum.saturating_add(quantity.0.into());
             }
         }

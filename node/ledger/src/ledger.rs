@@ -6,11 +6,12 @@ use std::sync::Arc;
 use crate::account::Account;
 use crate::balances::Balances;
 use crate::bank::Banks;
-use crate::cash::{OpenWithdrawals, Payments};
+use crate::cash::{OpenWithdrawals, Payments, Security};
 use crate::cluster::{Restoration, Topology};
 use crate::code_index::CodeIndex;
-use crate::compliance::{Book, CarryOverLimit, Compliance};
+use crate::compliance::{Book, CarryOverLimit, Compliance, Sector};
 use crate::control::Counters;
+use crate::controls::PersonOf;
 use crate::entry::{Entry, Genesis};
 use crate::freeze::Freezes;
 use crate::holder::{Holders, Reorganisation};
@@ -26,14 +27,16 @@ use crate::publication::EarlierTotals;
 use crate::receipt::{Answer, Receipt};
 use crate::records::{Days, Digests, Recorded, record};
 use crate::rejection::{Reason, Rejection};
-use crate::repo::Repos;
+use crate::repo::{RepoPayment, Repos};
 use crate::request_index::RequestKey;
 use crate::requests::Answers;
 use crate::segmented::Segmented;
 use crate::settlement::auction::AuctionNotice;
 use crate::text;
 use crate::totals::PositionTotals;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Quantity};
+use crate::types::{
+    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity,
+};
 
 /// Accounts whose balances are fetched together before they are worked on: few enough to stay in
 /// the nearest cache.
@@ -97,6 +100,17 @@ pub struct Ledger {
     pub(crate) signing_keys: Recorded<SigningKeys>,
     /// By role: the day from which it must sign.
     pub(crate) demands: Recorded<BTreeMap<u32, Date>>,
+    // `records/kinds.rs` describes the following tables.
+    pub(crate) opening_balances: Recorded<BTreeMap<u32, Vec<(BankId, Fen)>>>,
+    pub(crate) reporters: Recorded<BTreeMap<BankId, String>>,
+    pub(crate) repo_payments: Recorded<BTreeMap<(u32, u32), RepoPayment>>,
+    pub(crate) securities: Recorded<BTreeMap<(AccountId, BankId), Security>>,
+    pub(crate) pledge_ceilings: Recorded<BTreeMap<PledgeId, Fen>>,
+    pub(crate) margin_prices: Recorded<BTreeMap<InstrumentCode, (Date, Price)>>,
+    pub(crate) reversals: Recorded<BTreeMap<u64, u64>>,
+    pub(crate) issuances: Recorded<BTreeMap<[u8; 32], u64>>,
+    pub(crate) sectors: Recorded<BTreeMap<AccountId, Vec<Sector>>>,
+    pub(crate) persons: Recorded<BTreeMap<[u8; 32], PersonOf>>,
 
     /// Index: who has the account of a legal entity.
     pub(crate) by_uscc: CodeIndex,
@@ -144,7 +158,9 @@ impl Ledger {
                 }
                 // By the rules before the command, which may change them.
                 let asked = request.map(|(key, of)| (key, &*of.id, self.fingerprint_of(of)));
-                let outcome = self.carry_out_signed(entry);
+                let outcome = self
+                    .check_procedure(&entry.actor, &entry.command)
+                    .and_then(|()| self.carry_out_signed(entry));
                 let answer = self.answer(entry, outcome);
                 // Before the genesis there is no registry that could remember:
                 // the same request succeeds once there is one.

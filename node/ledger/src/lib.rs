@@ -35,6 +35,7 @@ mod command;
 mod compliance;
 mod consent;
 mod control;
+mod controls;
 mod day_store;
 mod dense_set;
 mod digest;
@@ -84,7 +85,7 @@ pub use candles::Candle;
 pub use cash::{
     BANK_REFERENCE_LIMIT, BankReference, BookedAs, ControlAccounts, OPEN_WITHDRAWALS_LIMIT,
     OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine, ReportedBalance,
-    WithdrawalFilter,
+    Security, WithdrawalFilter,
 };
 pub use cluster::{
     ClusterChange, ClusterCommand, ClusterMember, CutOff, Layout, NodeDescription, OneCity,
@@ -107,6 +108,9 @@ pub use control::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
 };
+pub use controls::{
+    ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
+};
 pub use day_store::{DayStore, PutAway, StoredRecords};
 pub use digest::{Digest, record_hash};
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
@@ -128,8 +132,9 @@ pub use market_receipt::MarketReceipt;
 pub use opening::OPENING_ACCOUNTS_LIMIT;
 pub use overview::{AccountOverview, HoldingValue};
 pub use parameters::{
-    CarryOverTerms, Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent, PriceLimits,
-    Scope, Scoped, Setting, Source, Sources, SurrenderTerms, Value, Vintages, Weights, YearDays,
+    CarryOverTerms, Controls, Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent,
+    PriceLimits, Scope, Scoped, Setting, Source, Sources, SurrenderTerms, Value, Vintages, Weights,
+    YearDays,
 };
 pub use pledge::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
@@ -153,8 +158,8 @@ pub use repo::{
 };
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
-    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FIRST_RULES, MARKET_RULES, PROOFS, REAL_MARKET,
-    RULES_KNOWN,
+    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS, FIRST_RULES, MARKET_RULES, PROOFS,
+    REAL_MARKET, RULES_KNOWN,
 };
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
@@ -162,6 +167,7 @@ pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, OBJECTIONS_LIMIT,
     TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
 };
+pub use settlement::shorten::TOPUP_NOTICE_MS;
 pub use settlement::trade_requests::{TradeRequest, TradeRequests};
 pub use totals::{HoldersPage, InstrumentTotals};
 pub use types::{

@@ -61,6 +61,7 @@ impl Ledger {
         }
         for (id, deposited) in checked.deposited {
             postings.push(from_outside(id, deposited));
+            self.note_opening_balances();
             self.change(record::Bank(id), |bank| {
                 bank.deposited = bank.deposited.checked_add(deposited).unwrap_or_default();
             });

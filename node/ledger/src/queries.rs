@@ -55,6 +55,11 @@ impl Ledger {
                 control_accounts: bank.own.control_accounts,
                 proceeds: bank.proceeds,
                 reported: bank.own.reported,
+                expected_as_reported: bank
+                    .own
+                    .reported
+                    .map(|it| self.bank_balance_on(id, it.as_of)),
+                reported_by: self.reporters.get(&id).cloned(),
             })
             .collect()
     }

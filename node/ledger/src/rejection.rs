@@ -426,4 +426,19 @@ reasons! {
     SignatureNeeded = 286, "SIGNATURE_NEEDED";
     /// The signature is of something else.
     SignatureWrong = 287, "SIGNATURE_WRONG";
+
+    /// Under `strict`, one officer may not do this alone.
+    SecondOfficerNeeded = 290, "SECOND_OFFICER_NEEDED";
+    /// Under `strict`, only the bank books its receipts and reports its balance.
+    BankMustConfirm = 291, "BANK_MUST_CONFIRM";
+    /// The reserve does not cover this price or this amount.
+    CoverLimit = 292, "COVER_LIMIT";
+    /// The document was already used for the same entry.
+    DocumentUsed = 293, "DOCUMENT_USED";
+    /// The event is not a deposit, fee or issuance with these figures.
+    NotReversible = 294, "NOT_REVERSIBLE";
+    /// The event has already been reversed.
+    AlreadyReversed = 295, "ALREADY_REVERSED";
+    /// The parameter's value contradicts another parameter or the calendar.
+    Implausible = 296, "IMPLAUSIBLE";
 }

@@ -142,6 +142,23 @@ pub(crate) const AUTHORITIES_SELL_BY_AUCTION: u32 = 12;
 /// shield allowances from a recall.
 pub(crate) const OFFICERS_DECLINE_OFFERS: u32 = 12;
 
+/// Since version 12, the parameter `controls` exists, together with the stricter procedures that it
+/// switches on and the commands that correct mistakes.
+pub const FINANCIAL_CONTROLS: u32 = 12;
+
+/// Since version 12, a bank's report is compared with the books at the end of the report's date.
+pub(crate) const BALANCES_HAVE_DATES: u32 = 12;
+
+/// Since version 12, the payments of repo legs appear in the banks' payment instructions.
+pub(crate) const REPOS_ARE_INSTRUCTED: u32 = 12;
+
+/// Since version 12, corrected emissions and declined applications do not make a punctual firm
+/// late, and allowances that were bought today can be surrendered.
+pub(crate) const FIRMS_STAY_PUNCTUAL: u32 = 12;
+
+/// Since version 12, dates that contradict each other or the calendar are rejected as parameters.
+pub(crate) const PARAMETERS_ARE_PLAUSIBLE: u32 = 12;
+
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.
     #[must_use]

@@ -78,6 +78,13 @@ fn check(
     Ok(())
 }
 
+/// The form in which references are compared: without spaces, in half-width characters, and in
+/// capitals. Statements, screens and people write one reference differently.
+pub(crate) fn comparable(written: &str) -> String {
+    let letters = written.chars().filter(|letter| !is_space(*letter));
+    letters.map(|letter| narrow(letter).to_ascii_uppercase()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

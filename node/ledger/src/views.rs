@@ -42,6 +42,10 @@ pub struct BankView {
     pub proceeds: Fen,
     /// What the bank itself said last.
     pub reported: Option<ReportedBalance>,
+    /// What the bank had to hold at the end of that report's date.
+    pub expected_as_reported: Option<Fen>,
+    /// Who gave that report. It is unknown for a report before version 12 of the rules.
+    pub reported_by: Option<String>,
 }
 
 impl BankView {
@@ -55,11 +59,11 @@ impl BankView {
         others.and_then(|others| self.balance.checked_sub(others)).unwrap_or_default()
     }
 
-    /// What the bank reported less what it must hold; `None` before a report.
+    /// What the bank reported less what it had to hold on that date; `None` before a report.
     #[must_use]
     pub fn difference(&self) -> Option<Fen> {
         // Neither is negative.
-        self.reported.and_then(|reported| reported.balance.checked_sub(self.balance))
+        self.reported?.balance.checked_sub(self.expected_as_reported?)
     }
 }
 

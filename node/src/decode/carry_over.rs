@@ -42,15 +42,19 @@ pub(crate) fn limits(order: &CarryOverLimits) -> Decoded {
     }))
 }
 
+pub(super) fn sector(sector: i32, field: &str) -> Result<Sector, Rejection> {
+    match proto::Sector::try_from(sector) {
+        Ok(proto::Sector::Power) => Ok(Sector::Power),
+        Ok(proto::Sector::Steel) => Ok(Sector::Steel),
+        Ok(proto::Sector::Cement) => Ok(Sector::Cement),
+        Ok(proto::Sector::Aluminium) => Ok(Sector::Aluminium),
+        Ok(proto::Sector::Unspecified) => fields::missing(field),
+        Err(_) => fields::unknown_value(field, sector),
+    }
+}
+
 fn figures(message: &proto::CarryOverFigures) -> Result<CarryOverFigures, Rejection> {
-    let sector = match proto::Sector::try_from(message.sector) {
-        Ok(proto::Sector::Power) => Sector::Power,
-        Ok(proto::Sector::Steel) => Sector::Steel,
-        Ok(proto::Sector::Cement) => Sector::Cement,
-        Ok(proto::Sector::Aluminium) => Sector::Aluminium,
-        Ok(proto::Sector::Unspecified) => return fields::missing("sector"),
-        Err(_) => return fields::unknown_value("sector", message.sector),
-    };
+    let sector = sector(message.sector, "sector")?;
     Ok(CarryOverFigures {
         account: fields::account(message.account_id, "account_id")?,
         sector,

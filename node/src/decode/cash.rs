@@ -143,7 +143,7 @@ fn of_payment(reference: &str, booking: Command) -> Result<Command, Rejection> {
 }
 
 /// Money that moves: more than nothing.
-fn positive(text: &str) -> Result<Fen, Rejection> {
+pub(super) fn positive(text: &str) -> Result<Fen, Rejection> {
     const FIELD: &str = "amount_yuan";
     let amount = amount::parse_yuan(text, FIELD)?;
     if amount.0 <= 0 {

@@ -215,3 +215,17 @@ pub(crate) fn unknown_value<T>(field: &str, value: i32) -> Result<T, Rejection> 
 pub(crate) fn inside(path: &str, rejection: Rejection) -> Rejection {
     Rejection { field: format!("{path}.{}", rejection.field), ..rejection }
 }
+
+/// The command inside an order, whose field is `name`. A request id there would promise what
+/// nothing enforces: the same id sent directly would book again.
+pub(crate) fn ordered<C>(
+    name: &str,
+    request_id: &str,
+    command: Result<C, Rejection>,
+) -> Result<Box<C>, Rejection> {
+    if !request_id.is_empty() {
+        let message = "an order has no request id of its own; the proposal has one";
+        return Err(Rejection::new(Reason::Malformed, format!("{name}.request_id"), message));
+    }
+    command.map(Box::new).map_err(|refused| inside(name, refused))
+}

@@ -88,11 +88,6 @@ pub(crate) fn order(message: &FirmOrder) -> Decoded {
         Order::ClaimPayment(it) => ("claim_payment", &it.request_id, pledge::pay_claim(it)),
         Order::Lock(it) => ("lock", &it.request_id, lock::offer(it)),
     };
-    // It would promise what nothing keeps: the same id sent directly would book again.
-    if !request_id.is_empty() {
-        let message = "an order has no request id of its own; the proposal has one";
-        return Err(Rejection::new(Reason::Malformed, format!("{name}.request_id"), message));
-    }
-    let command = Box::new(command.map_err(|refused| fields::inside(name, refused))?);
+    let command = fields::ordered(name, request_id, command)?;
     Ok(Command::Holder(HolderCommand::Order { account, command }))
 }

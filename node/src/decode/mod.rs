@@ -8,6 +8,7 @@ pub(crate) mod cash;
 pub(crate) mod chunk;
 pub(crate) mod cluster;
 pub(crate) mod compliance;
+pub(crate) mod correction;
 pub(crate) mod fields;
 pub(crate) mod holder;
 pub(crate) mod inclusive;

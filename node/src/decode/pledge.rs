@@ -20,6 +20,10 @@ pub(crate) fn propose(message: &proto::ProposePledgeRequest) -> Decoded {
         quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
         from: fields::position(message.from, "from")?,
         terms: terms(wire).map_err(|refused| fields::inside("terms", refused))?,
+        ceiling: match message.max_secured_yuan.as_str() {
+            "" => None,
+            ceiling => Some(amount::parse_yuan(ceiling, "max_secured_yuan")?),
+        },
         time_to_live_ms: fields::time_to_live_ms(message.time_to_live_ms),
     };
     Ok(Command::Pledge(PledgeCommand::Propose(Box::new(offer))))

@@ -55,6 +55,8 @@ const LATER: &[Later] = &[
         since: 9,
     },
     Later { of: COMMAND, numbers: &[2], since: 11 },
+    Later { of: "registry.v1.ParameterName", numbers: &[35, 36, 37, 38, 39, 40], since: 12 },
+    Later { of: "registry.v1.ProposePledgeRequest", numbers: &[9], since: 12 },
 ];
 
 /// Commands say it in their own table.

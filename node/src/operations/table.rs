@@ -9,8 +9,8 @@ use super::request::request;
 use super::rows::{Operation, caller_of, controlled, decoded, operations, party, rpc, since};
 use super::{control, request as asked};
 use crate::decode::{
-    account, carry_over, cash, cluster, compliance, holder, inclusive, instrument, lock, offset,
-    parameter, pledge, proof, repo, settlement, trading,
+    account, carry_over, cash, cluster, compliance, correction, holder, inclusive, instrument,
+    lock, offset, parameter, pledge, proof, repo, settlement, trading,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
@@ -34,16 +34,19 @@ operations! {
     }
     CashService {
         13 OpenBank: cash::open_bank, by &[REGISTRY];
-        14 Deposit: cash::deposit, by &[REGISTRY];
+        // A bank books its receipts only under `strict`: see `services/cash.rs`.
+        14 Deposit: cash::deposit, by &[REGISTRY, BANK_OWN], of bank |asked| asked.bank_id;
         70 RequestWithdrawal: cash::withdraw, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;
         71 ConfirmWithdrawal: cash::confirm, by &[BANK_OWN], of bank |asked| asked.bank_id;
         72 RejectWithdrawal: cash::reject, by &[BANK_OWN], of bank |asked| asked.bank_id;
         73 ChargeFee: cash::charge_fee, by &[REGISTRY];
-        74 DepositToSuspense: cash::suspend, by &[REGISTRY];
+        74 DepositToSuspense: cash::suspend, by &[REGISTRY, BANK_OWN],
+            of bank |asked| asked.bank_id;
         75 AllocateSuspense: cash::allocate, by &[REGISTRY];
         76 ReturnSuspense: cash::give_back, by &[REGISTRY];
-        77 FundReserve: cash::fund_reserve, by &[REGISTRY];
+        77 FundReserve: cash::fund_reserve, by &[REGISTRY, BANK_OWN],
+            of bank |asked| asked.bank_id;
         78 RepayReserve: cash::repay_reserve, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;
         79 ReportBalance: cash::report_balance, by &[REGISTRY, BANK_OWN],
@@ -232,4 +235,13 @@ controlled! {
     61 SigningKeyRegistration: proof::registration, since 11;
     62 SigningKeyRevocation: proof::revocation, since 11;
     63 SignatureDemand: proof::demand, since 11;
+    70 OfficerOrder: correction::order, since 12;
+    71 Reversal: correction::reversal, about account |order| order.account_id, since 12;
+    72 ExcessReturn: correction::excess_return, since 12;
+    73 SecurityTaking: correction::security_taking,
+        about account |order| order.account_id, since 12;
+    74 TopupShortening: correction::topup_shortening, since 12;
+    75 MaxSecuredAmount: correction::max_secured_amount, since 12;
+    76 AccountSectors: correction::sectors, about account |order| order.account_id, since 12;
+    77 PersonRegistration: correction::person, since 12;
 }

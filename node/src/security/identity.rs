@@ -284,6 +284,11 @@ impl Caller {
         Self::any(extensions)
     }
 
+    /// Whether the caller sees live totals also under strict controls.
+    pub(crate) fn sees_live_totals(&self) -> bool {
+        matches!(self.principal.role, Role::Registry | Role::Auditor)
+    }
+
     /// Refuses an operator what is not about the cluster, and everybody else what is.
     pub(crate) fn require_control_of_cluster(
         &self,
@@ -411,7 +416,7 @@ impl Caller {
             .ok_or(AccessError::NoIdentity("the call did not pass the access table"))
     }
 
-    fn denied(&self, what: &str) -> AccessError {
+    pub(crate) fn denied(&self, what: &str) -> AccessError {
         AccessError::NotAuthorised {
             role: self.principal.role,
             rpc: self.rpc.to_owned(),

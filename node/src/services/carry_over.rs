@@ -61,7 +61,7 @@ impl CarryOverService for CarryOvers {
     }
 }
 
-async fn present(gateway: &Gateway, basis: Basis) -> Result<(Stamp, End), Status> {
+pub(super) async fn present(gateway: &Gateway, basis: Basis) -> Result<(Stamp, End), Status> {
     let end =
         |ledger: &registry_ledger::Ledger| Ok((ledger.journal().leaves(), ledger.ledger_time()));
     let (stamp, (event, now)) = gateway.look(basis, end).await?;

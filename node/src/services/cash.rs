@@ -1,17 +1,37 @@
 //! Settlement banks and the money at them.
 
+use registry_ledger::Ledger;
 use registry_proto::registry as proto;
 use registry_proto::registry::cash_service_server::CashService;
-use registry_proto::registry::{Bank, ListBanksReply, ListBanksRequest};
+use registry_proto::registry::{Bank, Consistency, ListBanksReply, ListBanksRequest};
+use registry_proto::storage::log_command::Command;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status};
 
 use crate::security::{Caller, Role, Scope};
 use crate::services::gateway::Gateway;
+use crate::services::parameter::today;
 use crate::services::writes::writes;
 use crate::services::{cash_flow, encode};
 
 pub(super) struct Cash(pub(super) Gateway);
+
+impl Cash {
+    /// Under `basic` only officers book receipts, so a registry that has not chosen `strict` gives
+    /// no bank the power to create money.
+    async fn require_may_book(&self, caller: Caller) -> Result<(), Status> {
+        if caller.principal.role != Role::Bank {
+            return Ok(());
+        }
+        let is_strict = |ledger: &Ledger| Ok(ledger.is_strict_on(today(ledger)));
+        match self.0.read(Consistency::Linearizable.into(), is_strict).await? {
+            (_, true) => Ok(()),
+            (_, false) => {
+                Err(caller.denied("book money while the parameter controls is basic").into())
+            }
+        }
+    }
+}
 
 #[tonic::async_trait]
 impl CashService for Cash {
@@ -19,19 +39,40 @@ impl CashService for Cash {
 
     writes! {
         open_bank: OpenBank(OpenBankRequest) -> OpenBankReply;
-        deposit: Deposit(DepositRequest) -> DepositReply;
         request_withdrawal: RequestWithdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
         confirm_withdrawal: ConfirmWithdrawal(ConfirmWithdrawalRequest) -> WithdrawalReply;
         reject_withdrawal: RejectWithdrawal(RejectWithdrawalRequest) -> WithdrawalReply;
         charge_fee: ChargeFee(ChargeFeeRequest) -> ChargeFeeReply;
-        deposit_to_suspense: DepositToSuspense(DepositToSuspenseRequest) -> PotsReply;
         allocate_suspense: AllocateSuspense(AllocateSuspenseRequest) -> AllocateSuspenseReply;
         return_suspense: ReturnSuspense(ReturnSuspenseRequest) -> PotsReply;
-        fund_reserve: FundReserve(FundReserveRequest) -> PotsReply;
         repay_reserve: RepayReserve(RepayReserveRequest) -> RepayReserveReply;
         charge_trading_fees: ChargeTradingFees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
         return_tonnes: ReturnTonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
         report_balance: ReportBalance(ReportBalanceRequest) -> ReportBalanceReply;
+    }
+
+    async fn deposit(
+        &self,
+        request: Request<proto::DepositRequest>,
+    ) -> Result<Response<proto::DepositReply>, Status> {
+        self.require_may_book(Caller::of_party(request.extensions())?).await?;
+        self.0.carry_out(request, Command::Deposit).await
+    }
+
+    async fn deposit_to_suspense(
+        &self,
+        request: Request<proto::DepositToSuspenseRequest>,
+    ) -> Result<Response<proto::PotsReply>, Status> {
+        self.require_may_book(Caller::of_party(request.extensions())?).await?;
+        self.0.carry_out(request, Command::DepositToSuspense).await
+    }
+
+    async fn fund_reserve(
+        &self,
+        request: Request<proto::FundReserveRequest>,
+    ) -> Result<Response<proto::PotsReply>, Status> {
+        self.require_may_book(Caller::of_party(request.extensions())?).await?;
+        self.0.carry_out(request, Command::FundReserve).await
     }
 
     async fn list_banks(

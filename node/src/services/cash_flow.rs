@@ -2,7 +2,9 @@
 
 use futures::StreamExt as _;
 use registry_ledger::amount::format_yuan;
-use registry_ledger::{AccountId, BankId, BankView, Ledger, PaymentInstructions, WithdrawalFilter};
+use registry_ledger::{
+    AccountId, BankId, BankView, Fen, Ledger, PaymentInstructions, WithdrawalFilter,
+};
 use registry_proto::registry as proto;
 use registry_proto::registry::Stamp;
 use tonic::codegen::BoxStream;
@@ -78,6 +80,7 @@ pub(super) async fn reconciliation(
                 claims.filter(|(_, bank, _)| wanted(*bank)).take(limit + 1).collect();
             let more = claims.len() > limit;
             claims.truncate(limit);
+            let claims: Vec<_> = claims.into_iter().map(|it| claim(ledger, it)).collect();
             Ok((banks.map(reconciled).collect::<Vec<_>>(), claims, more))
         })
         .await?;
@@ -85,17 +88,25 @@ pub(super) async fn reconciliation(
     Ok(Response::new(proto::GetReconciliationReply {
         stamp: Some(stamp),
         banks,
-        next_after_account_id: last.map_or(0, |(account, ..)| account.0.into()),
-        next_after_bank_id: last.map_or(0, |(_, bank, _)| bank.0.into()),
-        claims: claims
-            .into_iter()
-            .map(|(account, bank, claim)| proto::ReserveClaim {
-                account_id: account.0.into(),
-                bank_id: bank.0.into(),
-                claim_yuan: format_yuan(claim),
-            })
-            .collect(),
+        next_after_account_id: last.map_or(0, |claim| claim.account_id),
+        next_after_bank_id: last.map_or(0, |claim| claim.bank_id),
+        claims,
     }))
+}
+
+pub(super) fn claim(
+    ledger: &Ledger,
+    (account, bank, claim): (AccountId, BankId, Fen),
+) -> proto::ReserveClaim {
+    let security = ledger.security(account, bank);
+    let locked = security.iter().flat_map(|it| &it.allowances).map(|(_, locked)| locked.0);
+    proto::ReserveClaim {
+        account_id: account.0.into(),
+        bank_id: bank.0.into(),
+        claim_yuan: format_yuan(claim),
+        security_tco2e: locked.fold(0, i64::saturating_add),
+        repay_by_date: security.map(|it| it.repay_by.to_string()).unwrap_or_default(),
+    }
 }
 
 pub(super) async fn payment_instructions(
@@ -125,7 +136,7 @@ async fn added_up(
         let (stamp, day) = gateway.look(basis, asked).await?;
         let _turn = gateway.long_read().await;
         gateway.fetch_day(&message.date).await?;
-        let mut sides = Vec::new();
+        let mut sides = gateway.replica.ledger().read().await.ledger.repo_sides(day.date, day.bank);
         for after in (0..day.trades).step_by(TRADES_PER_LOOK) {
             let view = gateway.replica.ledger().read().await;
             sides.extend(view.ledger.payment_sides(day, after, TRADES_PER_LOOK as u64));
@@ -192,6 +203,8 @@ fn reconciled(bank: BankView) -> proto::Reconciliation {
         reported_as_of_date: reported.map(|said| said.as_of.to_string()).unwrap_or_default(),
         reported_at_ms: reported.map_or(0, |said| said.reported_at.0),
         difference_yuan: bank.difference().map(format_yuan).unwrap_or_default(),
+        expected_as_reported_yuan: bank.expected_as_reported.map(format_yuan).unwrap_or_default(),
+        reported_by: bank.reported_by.unwrap_or_default(),
         name: bank.name,
     }
 }
@@ -199,7 +212,7 @@ fn reconciled(bank: BankView) -> proto::Reconciliation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use registry_ledger::{Date, Fen, PaymentLine};
+    use registry_ledger::{Date, PaymentLine};
 
     #[test]
     fn payment_lines_go_into_messages_without_a_gap_and_totals_into_each() {

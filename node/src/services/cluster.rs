@@ -25,6 +25,7 @@ use crate::security::signed::sign;
 use crate::security::signing_keys;
 use crate::services::alarms::{self, Alarm};
 use crate::services::gateway::{Gateway, milliseconds, unexpected};
+use crate::services::parameter::today;
 use crate::services::{encode, encode_cluster, status};
 
 /// Format of what a node attests.
@@ -99,6 +100,7 @@ impl ClusterService for Cluster {
             cosigner_key: signing_keys::newest(&config.tls, KeyKind::Cosigner),
             log_key: signing_keys::newest(&config.tls, KeyKind::Log),
             lacks_log_index,
+            strict_controls: view.ledger.is_strict_on(today(&view.ledger)),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
             // 0 is what a node says that knows no such field.
             commit_age_ms: raft.commit_age.map_or(-1, |age| milliseconds(Some(age)).max(1)),
@@ -113,14 +115,20 @@ impl ClusterService for Cluster {
         let consensus = self.consensus()?;
         let actor = caller.principal.actor();
         tracing::info!(actor, "bootstrap asked");
-        let BootstrapRequest { recovery_city, rules_version } = request.get_ref();
-        let formed = consensus.bootstrap(actor, recovery_city, *rules_version).await;
+        let BootstrapRequest { recovery_city, rules_version, strict_controls } = request.get_ref();
+        let formed = consensus.bootstrap(actor.clone(), recovery_city, *rules_version).await;
         let log_index = formed.map_err(|error| status::bootstrap(&error))?;
+        if *strict_controls && let Err(error) = consensus.begin_with_strict_controls(&actor).await {
+            // The cluster exists, so the reply reports this instead of failing.
+            tracing::warn!(%error, "strict controls were not switched on");
+        }
+        let strict_controls = consensus.ledger().read().await.ledger.is_strict();
         Ok(Response::new(BootstrapReply {
             cluster_id: self.0.config.cluster_id.clone(),
             voter_sets: voter_sets(&consensus.status()),
             log_index,
             rules_version: consensus.rules().in_force,
+            strict_controls,
         }))
     }
 

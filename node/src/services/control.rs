@@ -23,7 +23,7 @@ use crate::services::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::writes::Reply as _;
 use crate::services::{
     auction, carry_over, encode, encode_cluster, encode_compliance, encode_pledge, holder,
-    inclusive, lock, parameter, publication, repo,
+    inclusive, lock, parameter, publication, repo, reversal,
 };
 
 /// Proposals of a page, at most and when the caller does not say.
@@ -65,8 +65,12 @@ impl ControlService for Control {
         if !content.is_empty() {
             require_own_matter(&caller, Matter::of(decoded.as_ref()))?;
         }
-        if let Some(Content::CarryOverLimits(order)) = decoded {
-            carry_over::check_holdings(&self.0, order).await?;
+        match decoded {
+            Some(Content::CarryOverLimits(order)) => {
+                carry_over::check_holdings(&self.0, order).await?
+            }
+            Some(Content::Reversal(order)) => reversal::check_original(&self.0, order).await?,
+            _ => {}
         }
         let approve = Approve { request: Some(message), content: content.into() };
         let (stamp, receipt) = self.0.write(&caller, Command::Approve(approve)).await?;

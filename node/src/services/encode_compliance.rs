@@ -128,6 +128,7 @@ pub(super) fn obligation(ledger: &Ledger, line: &Obligation) -> proto::Obligatio
         pending_allowances_tco2e: line.pending.allowances.0,
         pending_reductions_tco2e: line.pending.reductions.0,
         shortfall_tco2e: line.shortfall().0,
+        excess_tco2e: line.excess().0,
         deadline_date: terms.deadline.to_string(),
         deadline_passed: terms.is_late,
         first_vintage: terms.vintages.0.into(),

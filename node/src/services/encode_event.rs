@@ -53,6 +53,11 @@ events! {
             let proposed = encode_pledge::proposed(&pledge, *instrument, *quantity, terms, *expires_at);
             What::PledgeProposed(proposed)
         };
+        // One party must not learn who else has a held trade.
+        Ledger::TopupsShortened { date, deadline, document, parties: _ } => {
+            let (date, document) = (date.on_wire(), document.clone());
+            What::TopupsShortened(proto::TopupsShortened { date, deadline_ms: deadline.0, document })
+        };
         Ledger::SubstitutionOffered { pledge, substitution } => {
             What::SubstitutionOffered(encode_pledge::offered(pledge, substitution))
         };
@@ -77,6 +82,17 @@ events! {
         document: document
     };
     HoldingMoved {};
+    Reversed { reversed_event: event, document: document };
+    ExcessReturned { surrender_id: surrender, account_id: account, document: document };
+    CoverSecured {
+        date: date, trade_number: trade, account_id: account, bank_id: bank, repay_by_date: repay_by
+    };
+    SecurityReleased { account_id: account, bank_id: bank };
+    SecurityTaken { account_id: account, bank_id: bank, claim_yuan: claim, document: document };
+    PledgeCeilingSet { pledge: pledge, max_secured_yuan: ceiling, document: document };
+    MarginPricesSet { date: date, closes: prices };
+    SectorsSet { account_id: account, sectors: sectors, document: document };
+    PersonRegistered { person: person, identities: identities, document: document };
     BankOpened { bank_id: bank, name: name };
     Deposited {};
     InstrumentRegistered { instrument: instrument, reference_price_yuan: reference_price };

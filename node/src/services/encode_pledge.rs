@@ -43,6 +43,7 @@ pub(super) fn value(view: &PledgeView) -> proto::PledgeValue {
             price_date: view.pledge.terms.reference_date.to_string(),
             value_yuan: format_yuan(registry_ledger::Fen(price.0 * view.pledge.quantity.0)),
             loan_to_value_bp: view.loan_to_value_bp.unwrap_or(0),
+            max_secured_yuan: view.ceiling.map(format_yuan).unwrap_or_default(),
         };
     }
     proto::PledgeValue {
@@ -50,6 +51,7 @@ pub(super) fn value(view: &PledgeView) -> proto::PledgeValue {
         price_date: view.price_date.map(|date| date.to_string()).unwrap_or_default(),
         value_yuan: format_yuan(view.value),
         loan_to_value_bp: view.loan_to_value_bp.unwrap_or(0),
+        max_secured_yuan: view.ceiling.map(format_yuan).unwrap_or_default(),
     }
 }
 

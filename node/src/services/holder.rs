@@ -16,6 +16,7 @@ pub(super) fn account(ledger: &Ledger, view: &registry_ledger::AccountView) -> p
     proto::Account {
         restrictions: holder.restrictions.iter().map(restriction).collect(),
         limits: limited.map(limits),
+        sectors: ledger.sectors_of(view.id).iter().map(|sector| sector.on_wire()).collect(),
         used_today: limited.map(|_| limits(holder.used_on(ledger.today()))),
         closure: holder.closure.map(|closure| proto::Closure {
             closed_at_ms: closure.closed_at.0,

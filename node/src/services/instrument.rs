@@ -7,6 +7,7 @@ use tonic::{Request, Response, Status};
 use crate::security::Caller;
 use crate::services::encode;
 use crate::services::gateway::Gateway;
+use crate::services::publication::cut_off_day;
 use crate::services::writes::writes;
 
 pub(super) struct Instruments(pub(super) Gateway);
@@ -22,11 +23,19 @@ impl InstrumentService for Instruments {
         &self,
         request: Request<ListInstrumentsRequest>,
     ) -> Result<Response<ListInstrumentsReply>, Status> {
-        let _caller = Caller::of(request.extensions())?;
+        let caller = Caller::of(request.extensions())?;
         let (stamp, instruments) = self
             .0
             .read(request.get_ref().consistency, |ledger| {
-                Ok(ledger.instruments().iter().map(encode::instrument).collect())
+                let mut all = ledger.instruments();
+                if let Some(today) = cut_off_day(ledger, &caller) {
+                    for view in &mut all {
+                        let unpublished = ledger.unpublished_surrenders(view.code, today).0;
+                        view.retired.surrendered.0 -= unpublished;
+                        view.held.0 += unpublished;
+                    }
+                }
+                Ok(all.iter().map(encode::instrument).collect())
             })
             .await?;
         Ok(Response::new(ListInstrumentsReply { stamp: Some(stamp), instruments }))

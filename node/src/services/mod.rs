@@ -50,6 +50,7 @@ mod recovery;
 mod reflection;
 mod repo;
 pub(crate) mod requests;
+mod reversal;
 mod settle_trades;
 mod settlement;
 pub(crate) mod status;

@@ -2,7 +2,8 @@
 
 use registry_ledger::calendar::beijing_date;
 use registry_ledger::{
-    ComplianceYear, Date, Ledger, LedgerTime, ParameterName, ParameterRow, Rejection, Scope, Scoped,
+    ComplianceYear, Date, Ledger, LedgerTime, ParameterName, ParameterRow, REAL_MARKET, Rejection,
+    Scope, Scoped,
 };
 use registry_proto::registry::parameter_service_server::ParameterService;
 use registry_proto::registry::{ListParametersReply, ListParametersRequest, Parameter};
@@ -48,12 +49,15 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
         Scoped::ByInstrument => instrument,
         Scoped::ByYear | Scoped::AlwaysByYear => Scope::Year(year),
     };
-    let names = ParameterName::ALL.iter();
+    // Under the rules of a release, the list is as long as that release's callers expect.
+    let newest = ledger.rules_version().max(REAL_MARKET);
+    let names = ParameterName::ALL.iter().filter(|name| name.since() <= newest);
     Ok(ListParametersReply {
         stamp: None,
         date: date.on_wire(),
         in_force: names.map(|name| in_force(ledger, *name, scope(*name), date)).collect(),
         rows: ledger.parameter_rows().map(row).collect(),
+        holiday_dates: ledger.holidays().map(|date| date.to_string()).collect(),
     })
 }
 

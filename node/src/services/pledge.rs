@@ -213,6 +213,7 @@ async fn verify(
         }
         // With the value beside it the share would tell what was lent.
         value.loan_to_value_bp = 0;
+        value.max_secured_yuan.clear();
     }
     Ok(VerifyPledgeReply {
         stamp: Some(stamp),

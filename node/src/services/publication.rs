@@ -2,8 +2,8 @@
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{
-    AccountId, ComplianceGroup, EarlierTotals, Ledger, Obligation, ObligationStatus, ReportLine,
-    Volume, Volumes,
+    AccountId, ComplianceGroup, Date, EarlierTotals, Ledger, Obligation, ObligationStatus,
+    ReportLine, Volume, Volumes,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::publication_service_server::PublicationService;
@@ -97,10 +97,14 @@ impl PublicationService for Publications {
         &self,
         request: Request<proto::GetComplianceSummaryRequest>,
     ) -> Reply<proto::GetComplianceSummaryReply> {
-        let _caller = Caller::of(request.extensions())?;
+        let caller = Caller::of(request.extensions())?;
         let asked = request.into_inner();
         let read = self.0.read(asked.consistency, |ledger| {
-            Ok(ledger.compliance_summary(fields::year(asked.year, "year")?, today(ledger)))
+            let year = fields::year(asked.year, "year")?;
+            Ok(match cut_off_day(ledger, &caller) {
+                Some(today) => ledger.published_summary(year, today),
+                None => ledger.compliance_summary(year, today(ledger)),
+            })
         });
         let (stamp, summary) = read.await?;
         Ok(Response::new(proto::GetComplianceSummaryReply {
@@ -110,6 +114,11 @@ impl PublicationService for Publications {
             left_out_firm_count: summary.left_out,
         }))
     }
+}
+
+/// Today's date, if the caller gets totals as of a cut-off instead of live totals.
+pub(super) fn cut_off_day(ledger: &Ledger, caller: &Caller) -> Option<Date> {
+    Some(today(ledger)).filter(|today| !caller.sees_live_totals() && ledger.is_strict_on(*today))
 }
 
 fn line(code: &str, line: &ReportLine) -> proto::ReportLine {

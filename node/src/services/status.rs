@@ -237,6 +237,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::PeriodReversed
         | Reason::CursorMismatch
         | Reason::SignatureWrong
+        | Reason::Implausible
         | Reason::NotWholeFen => Code::InvalidArgument,
 
         Reason::UnknownAccount
@@ -280,6 +281,8 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::ProvinceTaken
         | Reason::EmissionsRecorded
         | Reason::PaymentBooked
+        | Reason::DocumentUsed
+        | Reason::AlreadyReversed
         | Reason::OffsetConflict
         | Reason::AuctionConflict
         | Reason::FeesCharged
@@ -341,6 +344,10 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::AccountClosed
         | Reason::AccountInUse
         | Reason::SecondPersonNeeded
+        | Reason::SecondOfficerNeeded
+        | Reason::BankMustConfirm
+        | Reason::CoverLimit
+        | Reason::NotReversible
         | Reason::WrongDeciders
         | Reason::OffsetNotEligible
         | Reason::NotIssuedHere

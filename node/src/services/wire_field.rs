@@ -7,8 +7,9 @@ use registry_ledger::{
     CarryOverLimit, ClusterChange, ComplianceYear, Date, EarlierTotals, Fen, FreezeId,
     FreezeTarget, Grams, InclusiveAccountId, InstructionKind, InstrumentCode, LedgerTime,
     OffsetItem, OffsetRefusal, ParameterName, PlatformId, PledgeId, PledgeRef, PledgeState, Price,
-    ProposalId, ProvinceCode, Quantity, RepoId, RepoShortage, RepoTerms, Restricted, SigningRole,
-    StatementFigures, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause, VoucherId,
+    ProposalId, ProvinceCode, Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Sector,
+    SigningRole, StatementFigures, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause,
+    VoucherId,
 };
 use registry_proto::registry as proto;
 
@@ -44,6 +45,7 @@ on_wire! {
     [u8; 32] => String: |key| registry_proof::PublicKey(*key).to_string();
     [u8; 64] => Bytes: |signature| Bytes::copy_from_slice(signature);
     Vec<u8> => Bytes: |bytes| bytes.clone().into();
+    Sector => String: |sector| sector.name().to_owned();
     SigningRole => String: |role| role.name().to_owned();
     PledgeState => String: |state| state.name().to_owned();
     StatementFigures => Option<proto::StatementFigures>: |of| Some(proof::figures(of));

@@ -16,8 +16,8 @@ use std::thread;
 use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
-    ACCOUNTS_LIVE, Changes, CorruptRecord, Date, FEWER_RECORDS_CHANGE, Ledger, Loader,
-    MARKET_RULES, PROOFS, REAL_MARKET, is_dense, record_hash,
+    ACCOUNTS_LIVE, Changes, CorruptRecord, Date, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS, Ledger,
+    Loader, MARKET_RULES, PROOFS, REAL_MARKET, is_dense, record_hash,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
@@ -33,9 +33,11 @@ use crate::env::simulation;
 
 const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
-/// Latest format of the store that this version writes and reads: it has the records and
-/// answers of version 10 of the rules. Programs without them would take them for damage.
-pub(crate) const MARK_FORMAT: u32 = 9;
+/// The latest format of the store that this release writes and reads. It has the records of version
+/// 12 of the rules, which an older release would report as corruption.
+pub(crate) const MARK_FORMAT: u32 = 10;
+/// The format under version 11 of the rules.
+const MARK_FORMAT_OF_PROOFS: u32 = 9;
 /// The same before version 11 of the rules is in force.
 const MARK_FORMAT_OF_FEWER_RECORDS: u32 = 8;
 /// The same up to version 9.
@@ -342,7 +344,8 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 /// The earliest format that has everything of a ledger: whoever reads that can read it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     match (ledger.rules_version(), ledger.has_payments()) {
-        (PROOFS.., _) => MARK_FORMAT,
+        (FINANCIAL_CONTROLS.., _) => MARK_FORMAT,
+        (PROOFS, _) => MARK_FORMAT_OF_PROOFS,
         (FEWER_RECORDS_CHANGE, _) => MARK_FORMAT_OF_FEWER_RECORDS,
         (REAL_MARKET, _) => MARK_FORMAT_OF_REAL_MARKET,
         (ACCOUNTS_LIVE, _) => MARK_FORMAT_WITH_HOLDERS,

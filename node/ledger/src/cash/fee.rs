@@ -68,6 +68,13 @@ impl Ledger {
         Ok(MarketReceipt::FeesCharged { fee, bank, balance }.into())
     }
 
+    /// Whether the account has trades for which it has not paid the trading fee.
+    pub(crate) fn owes_trading_fees(&self, account: AccountId) -> bool {
+        let charged = self.fees_charged.get(&account).copied();
+        let last = self.days.last_key_value().map(|(last, _)| *last);
+        last.is_some_and(|last| self.trading_fees(account, charged, last) != Some(Fen(0)))
+    }
+
     /// Each day's share of what the account bought and sold, rounded half up to the fen.
     fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
         let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));

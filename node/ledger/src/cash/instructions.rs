@@ -15,12 +15,12 @@ pub struct PaymentLine {
     pub net: Fen,
 }
 
-/// A bank's payments for the delivered trades of one day.
+/// A bank's payments for the delivered trades and the repo legs of one day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PaymentInstructions {
     pub date: Date,
     pub bank: BankId,
-    /// One for every account with a delivered trade at the bank, ascending.
+    /// One for every account with a delivered trade or a repo leg at the bank, ascending.
     pub lines: Vec<PaymentLine>,
     /// Sum of the lines that receive.
     pub received: Fen,
@@ -69,7 +69,9 @@ impl Ledger {
         bank: BankId,
     ) -> Result<PaymentInstructions, Rejection> {
         let day = self.payment_day(date, bank)?;
-        Ok(PaymentInstructions::of(day, self.payment_sides(day, 0, day.trades)))
+        let mut sides = self.payment_sides(day, 0, day.trades);
+        sides.extend(self.repo_sides(date, bank));
+        Ok(PaymentInstructions::of(day, sides))
     }
 
     /// The day whose payments are asked for.

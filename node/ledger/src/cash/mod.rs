@@ -1,12 +1,14 @@
 //! Money that is not moved by trades: withdrawals, fees, suspense, the
 //! settlement risk reserve, banks' reports and their payment instructions.
 
+mod dated_balances;
 mod fee;
 mod instructions;
 mod payment;
 mod records;
 mod report;
 mod reserve;
+mod security;
 mod suspense;
 mod withdrawal;
 
@@ -23,6 +25,8 @@ use crate::types::{AccountId, BankId, Date, Fen, LedgerTime};
 pub use instructions::{PaymentDay, PaymentInstructions, PaymentLine};
 pub use payment::{BANK_REFERENCE_LIMIT, BankReference, BookedAs, Payment};
 pub(crate) use payment::{PaymentKey, Payments};
+pub(crate) use security::Credit;
+pub use security::Security;
 pub(crate) use withdrawal::OpenWithdrawals;
 pub use withdrawal::{OPEN_WITHDRAWALS_LIMIT, WithdrawalFilter};
 
@@ -98,6 +102,7 @@ impl Ledger {
     }
 
     pub(crate) fn set_control_accounts(&mut self, bank: BankId, control_accounts: ControlAccounts) {
+        self.note_opening_balances();
         self.change(record::ControlAccounts(bank), |own| own.control_accounts = control_accounts);
     }
 
@@ -143,7 +148,8 @@ impl Ledger {
         plus(deposited, amount)
     }
 
-    fn set_deposited(&mut self, bank: BankId, deposited: Fen) {
+    pub(crate) fn set_deposited(&mut self, bank: BankId, deposited: Fen) {
+        self.note_opening_balances();
         self.change(record::Bank(bank), |bank| bank.deposited = deposited);
     }
 }

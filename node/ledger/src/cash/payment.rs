@@ -18,7 +18,7 @@ use crate::records::{Part, record};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::PAYMENTS_HAVE_REFERENCES;
 use crate::stored::{stored_enum, stored_struct};
-use crate::text::{self, is_space, narrow};
+use crate::text;
 use crate::types::{AccountId, BankId, Fen, LedgerTime};
 
 /// Longest reference, in bytes, as it is compared.
@@ -38,8 +38,7 @@ impl BankReference {
     /// # Errors
     /// `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER` of the field `bank_reference`.
     pub fn parse(written: &str) -> Result<Self, Rejection> {
-        let letters = written.chars().filter(|letter| !is_space(*letter));
-        let compared: String = letters.map(|letter| narrow(letter).to_ascii_uppercase()).collect();
+        let compared = text::comparable(written);
         text::check_line(&compared, FIELD)?;
         if compared.len() > BANK_REFERENCE_LIMIT {
             let message = format!(

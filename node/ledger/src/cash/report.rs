@@ -8,18 +8,20 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::BALANCES_HAVE_DATES;
 use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
     /// Keeps a bank's newest report. A report of the same day corrects it.
     pub(crate) fn report_balance(
         &mut self,
+        actor: &str,
         id: BankId,
         as_of: Date,
         balance: Fen,
     ) -> Result<Receipt, Rejection> {
         let bank = self.known_bank(id, "bank_id")?;
-        let expected = bank.balance();
+        let expected = self.bank_balance_on(id, as_of);
         if balance.0 < 0 {
             let message =
                 format!("balance_yuan is {}, it must not be less than 0", format_yuan(balance));
@@ -39,6 +41,9 @@ impl Ledger {
 
         let reported = ReportedBalance { as_of, balance, reported_at: self.now() };
         self.change(record::ControlAccounts(id), |own| own.reported = Some(reported));
+        if self.rules_version() >= BALANCES_HAVE_DATES {
+            self.put(record::Reporter(id), actor.to_owned());
+        }
         self.record(EventKind::BalanceReported { bank: id, as_of, balance }, Vec::new());
         Ok(Receipt::Reported { bank: id, expected, reported })
     }

@@ -4,8 +4,8 @@
 use std::ops::Bound;
 
 use super::{
-    AMOUNT, ControlAccounts, into_control_account, less_in, minus, more_in, out_of_control_account,
-    plus,
+    AMOUNT, ControlAccounts, Credit, into_control_account, less_in, minus, more_in,
+    out_of_control_account, plus,
 };
 use crate::amount::format_yuan;
 use crate::bank::from_outside;
@@ -77,6 +77,7 @@ impl Ledger {
         text::check_line(document, "document")?;
         let (account, bank) = (trade.buyer, trade.buyer_bank);
         let (control_accounts, shortfall) = self.reserve_for(&trade)?;
+        self.check_credit(date, &trade, Credit::ToBuyer(shortfall))?;
         let help = Help { credit: shortfall, ..Help::default() };
         let legs = self.legs_with(&trade, help).map_err(|short| cannot(&trade, short))?;
         let claim = plus(self.claim(account, bank), shortfall)?;
@@ -91,6 +92,7 @@ impl Ledger {
         ];
         let document = document.to_owned();
         self.record(EventKind::ReserveUsed { date, trade: number, claim, document }, postings);
+        self.secure_cover(date, &trade);
         Ok(Receipt::Covered { number, shortfall, claim })
     }
 
@@ -136,14 +138,17 @@ impl Ledger {
             into_control_account(bank, CashControl::Reserve, amount),
         ];
         self.record(EventKind::ReserveRepaid { claim }, postings);
+        if claim == Fen(0) {
+            self.release_security(account, bank);
+        }
         Ok(Receipt::Repaid { bank, balance, claim })
     }
 
-    fn claim(&self, account: AccountId, bank: BankId) -> Fen {
+    pub(super) fn claim(&self, account: AccountId, bank: BankId) -> Fen {
         self.claims.get(&(account, bank)).copied().unwrap_or_default()
     }
 
-    fn set_claim(&mut self, account: AccountId, bank: BankId, claim: Fen) {
+    pub(super) fn set_claim(&mut self, account: AccountId, bank: BankId, claim: Fen) {
         if claim == Fen(0) {
             self.remove(record::Claim(account, bank));
         } else {

@@ -35,6 +35,7 @@ impl Ledger {
         let gives = self.registered(own, instrument, quantity)?;
         let takes = self.known_balances(account, "account_id")?.holding(instrument);
         text::check_line(document, "document")?;
+        self.check_new_allocation(account, instrument, kind, document)?;
         if kind == AllocationKind::PreAllocation && self.rules_version() >= MARKET_RULES {
             self.check_pre_allocation(account, instrument, quantity)?;
         }
@@ -74,6 +75,7 @@ impl Ledger {
         self.check_outflow(Outflow::new(account, Purpose::Recall), "account_id")?;
         let holding = self.registered(account, instrument, quantity)?;
         text::check_line(document, "document")?;
+        self.check_new_allocation(account, instrument, AllocationKind::Recall, document)?;
         let after = Holding { registered: minus(holding.registered, quantity)?, ..holding };
 
         self.set_holding(account, instrument, after);
@@ -121,7 +123,7 @@ impl Ledger {
                     AllocationKind::TrueUp => sum,
                 }
             });
-        let share = self.pre_allocation_share(vintage);
+        let share = self.pre_allocation_share(vintage, self.sectors_of(account));
         let (all, limit) =
             (before.saturating_add(quantity.0.into()), share.of(last.verified.0.into()));
         if all <= limit {

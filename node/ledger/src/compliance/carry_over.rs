@@ -53,8 +53,9 @@ impl Ledger {
         }
         let net_sold = self.net_sold(account, vintage.year(), *sold_from, *sold_to);
         let carried = self.compliance.carried_into(account, to);
-        let (limit, all) =
-            (self.carry_over_limit(vintage, Sector::Power, net_sold), plus(carried, quantity)?);
+        let limit =
+            self.firms_limit(account, Sector::Power, vintage, net_sold, (*sold_from, *sold_to));
+        let all = plus(carried, quantity)?;
         if i128::from(all.0) > limit {
             let message = format!(
                 "account {} would have carried {} t over into {to}; it sold {net_sold} t net, so \
@@ -183,7 +184,7 @@ mod tests {
         let into = ComplianceYear::from_year(2025).unwrap();
         for (net_sold, expected) in rows {
             assert_eq!(
-                Ledger::new().carry_over_limit(into, Sector::Power, net_sold),
+                Ledger::new().carry_over_limit(into, &[Sector::Power], net_sold),
                 expected,
                 "{net_sold} t sold"
             );

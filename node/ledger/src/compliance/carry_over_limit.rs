@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::{
-    CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceYear, QUANTITY, plus,
+    CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceYear, QUANTITY, Sector, plus,
 };
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -129,7 +129,27 @@ impl Ledger {
                 return refuse(Reason::FiguresDiffer, "net_sold_tco2e", message);
             }
         }
-        Ok(held.min(saturated(self.carry_over_limit(vintage, sector, net_sold.0.into()))))
+        let days = (terms.sold_from, terms.cut_off);
+        Ok(held.min(saturated(self.firms_limit(account, sector, vintage, net_sold.0.into(), days))))
+    }
+
+    /// The limit before the holding bounds it. `sector` counts only if none is recorded.
+    pub(super) fn firms_limit(
+        &self,
+        account: AccountId,
+        sector: Sector,
+        vintage: ComplianceYear,
+        net_sold: i128,
+        (from, to): (Date, Date),
+    ) -> i128 {
+        let (recorded, named) = (self.sectors_of(account), [sector]);
+        let net_sold =
+            net_sold.saturating_sub(self.bought_by_repo(account, vintage.year(), from, to));
+        self.carry_over_limit(
+            vintage,
+            if recorded.is_empty() { &named } else { recorded },
+            net_sold,
+        )
     }
 
     /// Key emitters only, and none that missed a deadline of the years before.

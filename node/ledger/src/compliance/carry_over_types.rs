@@ -22,7 +22,7 @@ pub enum CarryOverCommand {
 }
 
 /// An emitter's industry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Sector {
     Power,
     Steel,
@@ -87,6 +87,18 @@ stored_struct!(CarryOverFigures: account, sector, held, net_sold, is_taken_over,
 stored_struct!(CarryOverLimit: figures, to, sold_from, cut_off, limit, document);
 stored_struct!(CarryOverApplication:
     number, account, from, to, quantity, state, applied_at, decided_at, reason);
+
+impl Sector {
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Power => "power",
+            Self::Steel => "steel",
+            Self::Cement => "cement",
+            Self::Aluminium => "aluminium",
+        }
+    }
+}
 
 impl CarryOverCommand {
     pub(crate) fn needs_checker(&self) -> bool {

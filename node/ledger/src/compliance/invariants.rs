@@ -130,7 +130,9 @@ impl Compliance {
         }
         for entry in self.surrenders.iter() {
             let line = years.entry((entry.year, entry.account)).or_default();
-            ensure(line.emissions != 0 && entry.quantity.0 > 0, || {
+            // An approved surrender may have been returned in full as an excess.
+            let least = i64::from(entry.state != SurrenderState::Approved);
+            ensure(line.emissions != 0 && entry.quantity.0 >= least, || {
                 format!("surrender {} has no obligation: {entry:?}", entry.number)
             })?;
             let means: Option<&mut Means> = match entry.state {

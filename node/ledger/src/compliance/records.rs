@@ -140,7 +140,7 @@ books! {
         (line.emissions, line.verified) = (entry.number, entry.verified);
     };
     Surrender: surrenders, |all, before, entry| {
-        before.into_iter().for_each(|before| all.uncount_waiting(before));
+        before.into_iter().for_each(|before| all.uncount_surrender(before));
         all.count_surrender(entry);
     };
     Cancellation: cancellations, |all, _, entry| {

@@ -6,6 +6,7 @@ use super::{ComplianceYear, EntryFilter, Obligation, ProvinceCode, SurrenderStat
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::FIRMS_STAY_PUNCTUAL;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// An obligation with what met it.
@@ -47,6 +48,9 @@ impl Ledger {
         if !terms.is_late {
             return false;
         }
+        if self.rules_version() >= FIRMS_STAY_PUNCTUAL {
+            return self.was_late(line, terms.deadline, today);
+        }
         let filter = EntryFilter { account: Some(line.account), province: None };
         let in_time = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(|it| {
             (it.account, it.year) == (line.account, line.year)
@@ -68,6 +72,8 @@ impl Ledger {
         let deadline = beijing_day_end(self.surrender_terms(year).deadline);
         let filter = EntryFilter { account: Some(account), province: None };
         let mut surrendered: BTreeMap<_, i64> = BTreeMap::new();
+        let is_punctual = self.rules_version() >= FIRMS_STAY_PUNCTUAL
+            && !self.has_missed(&obligation, self.today());
         let (mut in_time, mut last_approved_at) = (0_i64, None);
         for entry in self.surrenders_after(filter, 0, usize::MAX) {
             if (entry.account, entry.year, entry.state) != (account, year, SurrenderState::Approved)
@@ -76,7 +82,7 @@ impl Ledger {
             }
             let sum = surrendered.entry(entry.instrument).or_default();
             *sum = sum.saturating_add(entry.quantity.0);
-            if entry.applied_at < deadline {
+            if is_punctual || entry.applied_at < deadline {
                 in_time = in_time.saturating_add(entry.quantity.0);
             }
             last_approved_at = last_approved_at.max(entry.decided_at);

@@ -3,7 +3,7 @@
 
 use super::{
     Compliance, ComplianceReceipt, ComplianceYear, Means, ProvinceCode, QUANTITY, Surrender,
-    SurrenderState, YearLine, help, into_control_account, less_of, minus, more_of, plus,
+    SurrenderState, YearLine, help, into_control_account, less_of, minus, more_of, negative, plus,
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -12,9 +12,9 @@ use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::MARKET_RULES;
+use crate::rules::{FIRMS_STAY_PUNCTUAL, MARKET_RULES};
 use crate::text;
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::types::{AccountId, DayState, InstrumentCode, Quantity};
 
 impl Ledger {
     pub(super) fn apply_surrender(
@@ -26,10 +26,18 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let province = self.province_of_firm(account, "account_id")?;
         self.check_outflow(Outflow::new(account, Purpose::Surrender), "account_id")?;
-        let holding = self.registered(account, instrument, quantity)?;
+        let bought = self.needed_from_purchases(account, instrument, quantity);
+        let from_registered = minus(quantity, bought)?;
+        let holding = match from_registered {
+            Quantity(0) if bought.0 > 0 => {
+                self.known_balances(account, "account_id")?.holding(instrument)
+            }
+            _ => self.registered(account, instrument, from_registered)?,
+        };
         self.check_application(account, year, instrument, quantity, QUANTITY)?;
         let after = Holding {
-            registered: minus(holding.registered, quantity)?,
+            registered: minus(holding.registered, from_registered)?,
+            pending_in: minus(holding.pending_in, bought)?,
             pending_out: plus(holding.pending_out, quantity)?,
             ..holding
         };
@@ -38,12 +46,31 @@ impl Ledger {
         let number = surrender.number;
         self.set_holding(account, instrument, after);
         self.put(record::Surrender(number), surrender.clone());
-        let postings = vec![
-            less_of(account, instrument, Position::Registered, quantity),
-            more_of(account, instrument, Position::PendingOut, quantity),
-        ];
+        let sources = [(Position::Registered, from_registered), (Position::PendingIn, bought)];
+        let taken = sources.into_iter().filter(|(_, part)| part.0 > 0);
+        let postings = taken
+            .map(|(position, part)| less_of(account, instrument, position, part))
+            .chain([more_of(account, instrument, Position::PendingOut, quantity)])
+            .collect();
         self.record(EventKind::SurrenderApplied { surrender: number, province, year }, postings);
         Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
+    }
+
+    /// The part of a surrender that comes from today's purchases, because `registered` has too
+    /// little. It is zero while the day accepts trades: a declined surrender returns to
+    /// `registered`, from where the allowances could be resold on the day of their purchase.
+    fn needed_from_purchases(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Quantity {
+        let held = self.balances_at(account).map(|it| it.holding(instrument)).unwrap_or_default();
+        let missing = Quantity(quantity.0.saturating_sub(held.registered.0).max(0));
+        let last = self.days.last_key_value();
+        let is_closed = last.is_some_and(|(_, day)| day.underlying_state() != DayState::Open);
+        let may_use = is_closed && self.rules_version() >= FIRMS_STAY_PUNCTUAL;
+        if may_use && missing <= held.pending_in { missing } else { Quantity(0) }
     }
 
     pub(super) fn approve_surrender(
@@ -294,8 +321,16 @@ impl Compliance {
         }
     }
 
-    /// An application waits no more for whom it waited.
-    pub(super) fn uncount_waiting(&mut self, surrender: &Surrender) {
+    /// Removes an application from the indexes before its record is replaced.
+    pub(super) fn uncount_surrender(&mut self, surrender: &Surrender) {
+        if surrender.state == SurrenderState::Approved {
+            let (instrument, quantity) = (surrender.instrument, surrender.quantity);
+            let line = self.years.entry((surrender.year, surrender.account)).or_default();
+            less(&mut line.surrendered, instrument, quantity);
+            if surrender.offset().is_none() {
+                self.note_retired(instrument, GoodsControl::Surrendered, negative(quantity));
+            }
+        }
         if matches!(surrender.state, SurrenderState::Pending | SurrenderState::Confirming)
             && let Some(line) = self.years.get_mut(&(surrender.year, surrender.account))
         {

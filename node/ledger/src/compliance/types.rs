@@ -340,6 +340,13 @@ impl Obligation {
     pub fn shortfall(&self) -> Quantity {
         left_of(self.verified, self.surrendered.total())
     }
+
+    /// Tonnes that were surrendered beyond the emissions, which were later corrected downwards.
+    #[must_use]
+    pub fn excess(&self) -> Quantity {
+        let excess = self.surrendered.total().saturating_sub(self.verified.0.into());
+        Quantity(i64::try_from(excess.max(0)).unwrap_or(i64::MAX))
+    }
 }
 
 /// What is owed beyond what was given; never less than nothing.

@@ -1,7 +1,7 @@
 //! The end of an account: only when it has and owes nothing, and for ever.
 
 use super::Closure;
-use crate::compliance::EntryFilter;
+use crate::compliance::{ComplianceYear, EntryFilter};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
@@ -29,7 +29,8 @@ impl Ledger {
             }
         }
         text::check_line(document, "document")?;
-        if let Some(message) = self.what_keeps_open(account).or_else(|| self.waits_for(account)) {
+        let in_use = self.what_keeps_open(account).or_else(|| self.waits_for(account));
+        if let Some(message) = in_use.or_else(|| self.unbooked_debt(account)) {
             return Err(Rejection::new(Reason::AccountInUse, ACCOUNT, message));
         }
 
@@ -109,6 +110,23 @@ impl Ledger {
         }
         let (date, _) = self.waiting_parties().find(|(_, party)| *party == account)?;
         Some(format!("a trade of account {id} on {date} is not delivered yet"))
+    }
+
+    /// Under `strict`, a debt that exists but has not been entered yet, in words.
+    fn unbooked_debt(&self, account: AccountId) -> Option<String> {
+        if !self.is_strict() {
+            return None;
+        }
+        let id = account.0;
+        if self.owes_trading_fees(account) {
+            return Some(format!("account {id} has trading fees to pay; charge them first"));
+        }
+        // Only a firm that belongs to a province has emissions.
+        self.province_of(account)?;
+        let this_year = self.today().yyyymmdd() / 10_000;
+        let years = (this_year.saturating_sub(1)..=this_year).filter_map(ComplianceYear::from_year);
+        let year = years.into_iter().find(|year| self.obligation(account, *year, None).is_err())?;
+        Some(format!("the emissions of account {id} in {year} are not verified; record them first"))
     }
 
     /// Both sides of every trade that is accepted or held, with its day.

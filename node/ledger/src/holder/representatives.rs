@@ -49,15 +49,19 @@ fn is_cancellation(command: &Command) -> bool {
     matches!(command, Command::Compliance(ComplianceCommand::Cancel { .. }))
 }
 
+fn is_surrender(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Compliance(ComplianceCommand::ApplySurrender { .. })
+            | Command::Offset(OffsetCommand::Surrender { .. })
+    )
+}
+
 /// What officers may do on a firm's written request; everything else is the firm's alone.
 fn is_open_to_officers(command: &Command) -> bool {
     is_cancellation(command)
-        || matches!(
-            command,
-            Command::RequestWithdrawal { .. }
-                | Command::Compliance(ComplianceCommand::ApplySurrender { .. })
-                | Command::Offset(OffsetCommand::Surrender { .. })
-        )
+        || is_surrender(command)
+        || matches!(command, Command::RequestWithdrawal { .. })
 }
 
 impl Ledger {
@@ -81,6 +85,7 @@ impl Ledger {
                            a second officer to approve";
             return Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message));
         }
+        self.check_strict_second_person(&entry.actor, command, deed.account)?;
         let used = self.used_with(&deed)?;
 
         let receipt = self.dispatch(entry, command)?;
@@ -89,6 +94,27 @@ impl Ledger {
             self.change_holder(deed.account, |holder| holder.used = Some((today, used)));
         }
         Ok(receipt)
+    }
+
+    /// Under `strict`, one officer commits nothing of a firm. One representative commits only
+    /// within limits that the firm has set, except for a surrender, which the province approves.
+    fn check_strict_second_person(
+        &self,
+        actor: &str,
+        command: &Command,
+        account: AccountId,
+    ) -> Result<(), Rejection> {
+        let has_limits = self.holder(account).is_some_and(|holder| holder.limits.is_some());
+        let may_act_alone = is_of_firm(actor, account) && (has_limits || is_surrender(command));
+        if may_act_alone || !self.is_strict() {
+            return Ok(());
+        }
+        let message = format!(
+            "under strict controls one person cannot commit account {} to this; propose it as an \
+             order, for a second person to approve",
+            account.0
+        );
+        Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
     }
 
     /// Maker and checker have decided it: it counts against no limit.

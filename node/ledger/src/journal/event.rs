@@ -4,7 +4,7 @@ use crate::cluster::ClusterChange;
 use crate::codec::{CorruptRecord, Problem, Reader, Writer};
 use crate::compliance::{
     AllocationKind, CarryOverLimit, ComplianceYear, InstructionKind, OffsetItem, OffsetRefusal,
-    ProvinceCode, TransferCause,
+    ProvinceCode, Sector, TransferCause,
 };
 use crate::freeze::FreezeTarget;
 use crate::holder::{Allowance, Authority, Restricted};
@@ -1040,6 +1040,71 @@ stored_enum! {
             request_sha256: [u8; 32],
             key: [u8; 32],
             signature: Box<[u8; 64]>,
+        }
+        /// The postings are the opposite of those of an earlier deposit, fee or issuance.
+        Reversed = 170 {
+            event: u64,
+            document: String,
+        }
+        /// Allowances that were surrendered beyond the corrected emissions went back.
+        ExcessReturned = 171 {
+            surrender: u64,
+            /// The firm whose obligation it is.
+            account: AccountId,
+            document: String,
+        }
+        /// The allowances of a trade that the reserve paid for are locked as security.
+        CoverSecured = 172 {
+            date: Date,
+            trade: TradeNumber,
+            account: AccountId,
+            bank: BankId,
+            repay_by: Date,
+        }
+        /// A debt to the reserve is repaid, and its security is unlocked.
+        SecurityReleased = 173 {
+            account: AccountId,
+            bank: BankId,
+        }
+        /// The reserve's account took the security for an overdue debt.
+        SecurityTaken = 174 {
+            account: AccountId,
+            bank: BankId,
+            /// The remaining debt.
+            claim: Fen,
+            document: String,
+        }
+        /// A day's top-up window ends earlier.
+        TopupsShortened = 175 {
+            date: Date,
+            deadline: LedgerTime,
+            /// The parties of the held trades, in order.
+            parties: Vec<AccountId>,
+            document: String,
+        }
+        /// A pledge has a maximum secured amount.
+        PledgeCeilingSet = 176 {
+            pledge: PledgeRef,
+            ceiling: Fen,
+            /// The court's ruling. It is empty if the offer stated the amount.
+            document: String,
+        }
+        /// The average prices of a final day's delivered listed trades, for margin calls.
+        MarginPricesSet = 177 {
+            date: Date,
+            prices: Vec<(InstrumentCode, Price)>,
+        }
+        /// A firm's sectors were recorded.
+        SectorsSet = 178 {
+            account: AccountId,
+            sectors: Vec<Sector>,
+            document: String,
+        }
+        /// These identities, and no others, belong to one person.
+        PersonRegistered = 179 {
+            person: String,
+            identities: Vec<String>,
+            document: String,
         }
     }
 }

@@ -98,6 +98,7 @@ impl EventKind {
             | Self::ClaimPaid { pledge, .. }
             | Self::SubstitutionOffered { pledge, .. }
             | Self::Substituted { pledge, .. }
+            | Self::PledgeCeilingSet { pledge, .. }
             | Self::SubstitutionEnded { pledge } => pledge.subjects().to_vec(),
             Self::PledgedSold { pledge, date, .. } => {
                 let mut subjects = pledge.subjects().to_vec();
@@ -224,6 +225,17 @@ impl EventKind {
             Self::ConsentSet { account, bank, .. } => {
                 vec![Subject::Account(account), Subject::Bank(bank)]
             }
+            Self::Reversed { .. } | Self::PersonRegistered { .. } => Vec::new(),
+            Self::ExcessReturned { account, .. } | Self::SectorsSet { account, .. } => {
+                vec![Subject::Account(account)]
+            }
+            Self::CoverSecured { account, .. }
+            | Self::SecurityReleased { account, .. }
+            | Self::SecurityTaken { account, .. } => vec![Subject::Account(account)],
+            Self::TopupsShortened { date, ref parties, .. } => {
+                parties.iter().copied().map(Subject::Account).chain([Subject::Day(date)]).collect()
+            }
+            Self::MarginPricesSet { date, .. } => vec![Subject::Day(date)],
             // Who asked for a certificate is not the holder's to know.
             Self::PledgeCertified { .. }
             | Self::ComplianceCertified { .. }

@@ -87,7 +87,11 @@ impl Ledger {
         let Outflow { account, purpose, asset } = outflow;
         let rules_version = self.rules_version();
         let row = purpose.row().iter();
-        let mut in_force = row.filter(|cell| cell.stage == stage && cell.since <= rules_version);
+        let mut in_force = row.filter(|cell| {
+            cell.stage == stage
+                && cell.since <= rules_version
+                && (!cell.only_strict || self.is_strict())
+        });
         in_force.find_map(|cell| match cell.claim {
             Claim::Freeze => self.is_frozen(account).then_some(Blocker::Freeze),
             Claim::Restriction(scopes) => {
@@ -147,6 +151,10 @@ impl Blocker {
                     bank.0
                 );
                 Rejection::new(Reason::OwedForTrades, "amount_yuan", message)
+            }
+            Self::ReserveDebt if outflow.purpose != Purpose::Withdrawal => {
+                let message = format!("account {} must repay the reserve first", account.0);
+                Rejection::new(Reason::ReserveOwed, field, message)
             }
             Self::ReserveDebt => {
                 let message = format!(

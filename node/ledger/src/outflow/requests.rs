@@ -7,6 +7,7 @@ use super::table::Stage;
 use super::{Outflow, Purpose};
 use crate::command::Command;
 use crate::compliance::{CarryOverCommand, ComplianceCommand, OffsetCommand, TransferCause};
+use crate::controls::ControlsCommand;
 use crate::freeze::FreezeCommand;
 use crate::holder::{HolderCommand, is_of_firm};
 use crate::ledger::Ledger;
@@ -82,9 +83,17 @@ impl Ledger {
             Command::Freeze(FreezeCommand::Execute { .. }) => {
                 checked_by_rule(&[Purpose::CourtOrder])
             }
+            Command::Controls(ControlsCommand::Reverse { .. }) => {
+                checked_by_rule(&[Purpose::Reversal])
+            }
+            Command::Controls(ControlsCommand::TakeSecurity { .. }) => {
+                checked_by_rule(&[Purpose::SecurityTaking])
+            }
 
             // The command inside these is checked when it is executed.
-            Command::Approve(_) | Command::Holder(HolderCommand::Order { .. }) => Ok(()),
+            Command::Approve(_)
+            | Command::Holder(HolderCommand::Order { .. })
+            | Command::Controls(ControlsCommand::Order(_)) => Ok(()),
 
             // Offsets and persons' grams are not holdings of an account.
             Command::Offset(
@@ -143,6 +152,13 @@ impl Ledger {
             | Command::SetEarlierTotals(_)
             | Command::SetConsent { .. }
             | Command::PayOut { .. }
+            | Command::Controls(
+                ControlsCommand::ReturnExcess { .. }
+                | ControlsCommand::ShortenTopups { .. }
+                | ControlsCommand::SetPledgeCeiling { .. }
+                | ControlsCommand::SetSectors { .. }
+                | ControlsCommand::RegisterPerson { .. },
+            )
             | Command::Proof(_) => Ok(()),
         }
     }

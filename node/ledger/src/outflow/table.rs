@@ -7,8 +7,8 @@
 use self::Claim::{Freeze, ProvincialAccount, ReserveDebt, Restriction, UndeliveredTrades};
 use crate::holder::Restricted::{self, Cash, Trading, Units};
 use crate::rules::{
-    ACCOUNTS_LIVE, AUTHORITIES_SELL_BY_AUCTION, FIRST_RULES, FREEZE_BINDS_PROVINCES, REAL_MARKET,
-    RESTRICTIONS_BIND_EVERY_STEP, TRADES_BIND_EVERY_PAYMENT,
+    ACCOUNTS_LIVE, AUTHORITIES_SELL_BY_AUCTION, FINANCIAL_CONTROLS, FIRST_RULES,
+    FREEZE_BINDS_PROVINCES, REAL_MARKET, RESTRICTIONS_BIND_EVERY_STEP, TRADES_BIND_EVERY_PAYMENT,
 };
 
 /// Something about an account that can block an outflow.
@@ -42,14 +42,16 @@ pub(super) struct Cell {
     pub(super) stage: Stage,
     /// The first version of the rules under which the claim blocks the purpose.
     pub(super) since: u32,
+    /// Whether the claim blocks the purpose only under `strict`.
+    pub(super) only_strict: bool,
 }
 
 const fn on_request(claim: Claim, since: u32) -> Cell {
-    Cell { claim, stage: Stage::Request, since }
+    Cell { claim, stage: Stage::Request, since, only_strict: false }
 }
 
 const fn on_execution(claim: Claim, since: u32) -> Cell {
-    Cell { claim, stage: Stage::Execution, since }
+    Cell { claim, stage: Stage::Execution, since, only_strict: false }
 }
 
 /// Restrictions have blocked requests since they were introduced.
@@ -61,6 +63,7 @@ const FREEZE: Cell = on_execution(Freeze, FIRST_RULES);
 const TRADES: Cell = on_request(UndeliveredTrades, REAL_MARKET);
 const TRADES_ON_EXECUTION: Cell = on_execution(UndeliveredTrades, TRADES_BIND_EVERY_PAYMENT);
 const UNITS_ON_EXECUTION: Cell = on_execution(Restriction(&[Units]), RESTRICTIONS_BIND_EVERY_STEP);
+const DEBT: Cell = Cell { only_strict: true, ..on_request(ReserveDebt, FINANCIAL_CONTROLS) };
 const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION);
 
 /// Defines each purpose together with its row, so that no purpose exists without a row.
@@ -113,38 +116,42 @@ purposes! {
     /// The reserve's account lends allowances to a seller in default.
     CoverFromReserve: [on_execution(Freeze, REAL_MARKET), UNITS_ON_EXECUTION];
     ReserveRepayment: [FREEZE, TRADES_ON_EXECUTION];
-    RepoOffer: [PROVINCE, restriction(&[Trading, Units])];
+    RepoOffer: [PROVINCE, restriction(&[Trading, Units]), DEBT];
     /// The return price is above the opening price, so the seller also promises money.
-    RepoOfferWithInterest: [PROVINCE, restriction(&[Trading, Units, Cash])];
-    RepoSale: [restriction(&[Trading, Units]), TRADES, PROVINCE, FREEZE];
+    RepoOfferWithInterest: [PROVINCE, restriction(&[Trading, Units, Cash]), DEBT];
+    RepoSale: [restriction(&[Trading, Units]), TRADES, PROVINCE, FREEZE, DEBT];
     RepoSaleWithInterest: [
         restriction(&[Trading, Units]),
         TRADES,
         PROVINCE,
         on_request(Restriction(&[Cash]), RESTRICTIONS_BIND_EVERY_STEP),
         FREEZE,
+        DEBT,
     ];
-    RepoPurchase: [TRADES, restriction(&[Trading, Cash]), FREEZE];
+    RepoPurchase: [TRADES, restriction(&[Trading, Cash]), FREEZE, DEBT];
     /// Checked for both parties.
     RepoReturn: [FREEZE, TRADES_ON_EXECUTION];
     /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
-    PledgeOffer: [TRADES, restriction(&[Units]), FREEZE];
+    PledgeOffer: [TRADES, restriction(&[Units]), FREEZE, DEBT];
     /// A step that makes an offer binding: the bank's acceptance, or the activation.
     PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION];
-    PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE];
-    LockOffer: [restriction(&[Units]), FREEZE];
+    PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE, DEBT];
+    LockOffer: [restriction(&[Units]), FREEZE, DEBT];
     LockAcceptance: [FREEZE, UNITS_ON_EXECUTION];
     /// The lock is the clearing house's security, so a later restriction does not block it.
     LockTaking: [FREEZE];
     Surrender: [FREEZE];
     SurrenderApproval: [];
-    Help: [restriction(&[Units]), FREEZE];
-    Cancellation: [restriction(&[Units]), FREEZE];
+    Help: [restriction(&[Units]), FREEZE, DEBT];
+    Cancellation: [restriction(&[Units]), FREEZE, DEBT];
     CarryOver: [FREEZE];
     /// A province allocates allowances, or entrusts their surrender to the registry.
     Allocation: [on_execution(Freeze, FREEZE_BINDS_PROVINCES)];
     /// A merger, a division or a succession.
-    Reorganisation: [restriction(&[Units]), FREEZE];
+    Reorganisation: [restriction(&[Units]), FREEZE, DEBT];
+    SecurityTaking: [on_execution(Freeze, FINANCIAL_CONTROLS)];
+    /// Money that was never paid in must not pay for trades, so they do not block its reversal.
+    Reversal: [on_execution(Freeze, FINANCIAL_CONTROLS)];
     Recall: [];
     CourtOrder: [];
 }

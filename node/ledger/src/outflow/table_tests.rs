@@ -66,6 +66,10 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
         Purpose::CarryOver => ["Carrying over", "结转"],
         Purpose::Allocation => ["Allocating, or entrusting a surrender", "分配配额，或委托清缴"],
         Purpose::Reorganisation => ["Merger, division or succession", "合并、分立或承继"],
+        Purpose::SecurityTaking => {
+            ["Taking the security for a debt to the reserve", "处置欠准备金的担保配额"]
+        }
+        Purpose::Reversal => ["Reversing a deposit or an issuance", "冲正入金或配额发放"],
         Purpose::Recall => ["Recalling allowances", "收回配额"],
         Purpose::CourtOrder => ["Executing a court order", "执行法院裁定"],
     }
@@ -83,7 +87,10 @@ fn table(language: usize) -> String {
     for purpose in Purpose::ALL {
         let cells = COLUMNS.map(|column| {
             let cell = purpose.row().iter().find(|cell| includes(cell.claim, column));
-            cell.map_or("–".to_owned(), |cell| cell.since.to_string())
+            cell.map_or("–".to_owned(), |cell| match cell.only_strict {
+                true => "`strict`".to_owned(),
+                false => cell.since.to_string(),
+            })
         });
         lines.push(format!("| {} | {} |", names(*purpose)[language], cells.join(" | ")));
     }

@@ -4,6 +4,7 @@
 //! the log again finds the row that was in force. `terms` has what the rules ask of them.
 
 mod lists;
+mod plausible;
 mod table;
 mod terms;
 mod value;
@@ -26,7 +27,7 @@ pub use lists::{Source, Sources, Weights};
 pub use table::{ParameterName, Scope, Scoped};
 pub use terms::{CarryOverTerms, PriceLimits, SurrenderTerms};
 pub(crate) use terms::{CoverTerms, TradingTerms};
-pub use value::{Hours, Percent, Value, Vintages, YearDays};
+pub use value::{Controls, Hours, Percent, Value, Vintages, YearDays};
 
 /// Rows of all parameters together, so that one answer can list them.
 pub const PARAMETER_ROWS_LIMIT: usize = 2_000;
@@ -58,6 +59,8 @@ pub(crate) struct Parameters {
     rows: BTreeMap<u64, ParameterRow>,
     /// Index: of rows that begin on one day, the latest.
     by_day: BTreeMap<(ParameterName, Scope, Date), u64>,
+    /// Index: whether `controls` has a row. Without one, no rule has to look it up.
+    has_controls: bool,
 }
 
 impl Setting {
@@ -113,7 +116,8 @@ impl Ledger {
         }
         self.check_reserve_account(setting)?;
         text::check_line(document, "document")?;
-        let valid_from = self.beginning(setting.name, valid_from)?;
+        let valid_from = self.beginning(setting, valid_from)?;
+        self.check_plausible(setting, valid_from)?;
         if self.parameters.rows.len() >= PARAMETER_ROWS_LIMIT {
             let message =
                 format!("parameters have {PARAMETER_ROWS_LIMIT} rows, no more are allowed");
@@ -157,11 +161,14 @@ impl Ledger {
     }
 
     /// The day on which a new row begins: none that was decided by the rows before it.
-    fn beginning(&self, name: ParameterName, asked: Option<Date>) -> Result<Date, Rejection> {
-        let today = self.today();
+    fn beginning(&self, setting: &Setting, asked: Option<Date>) -> Result<Date, Rejection> {
+        let (name, today) = (setting.name, self.today());
+        // Two officers must not be able to switch the controls off, act, and switch them on again
+        // before anybody has read the day's exceptions report.
+        let relaxes = setting.value == Value::Controls(Controls::Basic) && self.is_strict();
         let first_free = match name.dated() {
             Dated::ByTradeDate => self.days.last_key_value().map(|(last, _)| day_after(*last)),
-            Dated::ByToday => Some(today),
+            Dated::ByToday => Some(if relaxes { day_after(today) } else { today }),
         };
         match (asked, first_free) {
             (Some(asked), Some(first)) if asked < first => {
@@ -196,7 +203,7 @@ impl Ledger {
         scope: Scope,
         on: Date,
     ) -> Option<&ParameterRow> {
-        let Parameters { rows, by_day } = &*self.parameters;
+        let Parameters { rows, by_day, .. } = &*self.parameters;
         let of = |scope| {
             let ((found, of, _), number) = by_day.range(..=(name, scope, on)).next_back()?;
             rows.get(number).filter(|_| (*found, *of) == (name, scope))
@@ -235,6 +242,7 @@ impl Table<record::Parameter> for Parameters {
 
     fn put(&mut self, record::Parameter(number): record::Parameter, row: ParameterRow) {
         self.by_day.insert((row.setting.name, row.setting.scope, row.valid_from), number);
+        self.has_controls |= row.setting.name == ParameterName::Controls;
         self.rows.insert(number, row);
     }
 

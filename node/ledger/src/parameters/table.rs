@@ -7,9 +7,9 @@
 use std::fmt;
 
 use super::lists::{Source, Sources, Weights};
-use super::value::{Form, Hours, Percent, Value, Vintages, YearDays};
+use super::value::{Controls, Form, Hours, Percent, Value, Vintages, YearDays};
 use crate::compliance::ComplianceYear;
-use crate::rules::{ACCOUNTS_LIVE, MARKET_RULES, REAL_MARKET};
+use crate::rules::{ACCOUNTS_LIVE, FINANCIAL_CONTROLS, MARKET_RULES, REAL_MARKET};
 use crate::stored::stored_numbers;
 use crate::types::{Date, InstrumentCode, Quantity};
 
@@ -195,6 +195,21 @@ parameters! {
         }));
     /// Fewest firms whose tonnes are published as a sum.
     34 MinimumGroup "minimum-group": Form::Whole(3, 10_000), Never, ByToday, |_| Value::Whole(10);
+    /// Whether the stricter procedures of `docs/controls.md` apply.
+    35 Controls "controls": Form::Controls, Never, ByToday, |_| Value::Controls(Controls::Basic);
+    /// Under `strict`, the most that one account may owe the reserve, in yuan.
+    36 CoverLimit "cover-limit": Form::Whole(0, u32::MAX), Never, ByToday,
+        |_| Value::Whole(10_000_000);
+    /// Under `strict`, the days after which the security for a debt to the reserve can be taken.
+    37 RepaymentDays "repayment-days": Form::Whole(1, 365), Never, ByToday, |_| Value::Whole(5);
+    /// Under `strict`, the least delivered listed volume of a day that can trigger margin calls.
+    38 MarginVolume "margin-volume": Form::Tonnes(1), ByInstrument, ByToday,
+        |_| Value::Tonnes(Quantity(1_000));
+    /// The days that a firm has to apply after its emissions rose or an application was declined.
+    39 GraceDays "grace-days": Form::Whole(1, 365), Never, ByToday, |_| Value::Whole(30);
+    /// `pre-allocation-share` for steel, cement and aluminium.
+    40 PreAllocationShareIndustry "pre-allocation-share-industry": Form::Percent(0, 10_000),
+        ByYear, ByToday, |year| percent(if year <= 2025 { 7_000 } else { 5_000 });
 }
 
 impl ParameterName {
@@ -204,7 +219,8 @@ impl ParameterName {
         match self as u8 {
             ..=14 => MARKET_RULES,
             15 | 16 => ACCOUNTS_LIVE,
-            _ => REAL_MARKET,
+            17..=34 => REAL_MARKET,
+            _ => FINANCIAL_CONTROLS,
         }
     }
 

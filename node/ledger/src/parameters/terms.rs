@@ -1,14 +1,14 @@
 //! What the rules ask of the parameters, each in its own type.
 
 use super::ParameterName as Name;
-use super::{Hours, Percent, Scope, Source, Sources, Value, Vintages, Weights, YearDays};
+use super::{Controls, Hours, Percent, Scope, Source, Sources, Value, Vintages, Weights, YearDays};
 use crate::calendar::is_weekend;
 use crate::compliance::{ComplianceYear, Sector};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::MARKET_RULES;
 use crate::settlement::price::limits;
-use crate::types::{AccountId, AccountKind, Date, InstrumentCode, Price, Quantity};
+use crate::types::{AccountId, AccountKind, Date, Fen, InstrumentCode, Price, Quantity};
 
 /// Lowest and highest price of each method on a day; none where it is beyond what a price can be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,7 +91,7 @@ impl Ledger {
         weights: Weights -> Weights;
     }
 
-    fn date(&self, name: Name, scope: Scope, on: Date) -> Date {
+    pub(super) fn date(&self, name: Name, scope: Scope, on: Date) -> Date {
         if let Value::Day(date) = self.parameter(name, scope, on) { date } else { on }
     }
 
@@ -129,6 +129,22 @@ impl Ledger {
         self.holidays.contains(&date) || closed.is_some_and(|closed| closed.contains(date))
     }
 
+    /// The dates that `SetHolidays` entered, in order.
+    pub fn holidays(&self) -> impl Iterator<Item = Date> {
+        self.holidays.iter().copied()
+    }
+
+    /// Whether any holiday or any row of `closed-days` has been entered for a year.
+    #[must_use]
+    pub fn has_calendar(&self, year: u32) -> bool {
+        let has_row = |of: ComplianceYear| {
+            self.parameter_row(Name::ClosedDays, Scope::Year(of), Date::last_of_year(of.year()))
+                .is_some()
+        };
+        self.holidays().any(|date| date.yyyymmdd() / 10_000 == year)
+            || ComplianceYear::from_year(year).is_some_and(has_row)
+    }
+
     pub(crate) fn is_trading_day(&self, date: Date) -> bool {
         !is_weekend(date) && !self.is_holiday(date)
     }
@@ -153,24 +169,77 @@ impl Ledger {
         SurrenderTerms { deadline, is_late, vintages, ccer_share }
     }
 
-    pub(crate) fn pre_allocation_share(&self, vintage: ComplianceYear) -> Percent {
-        self.percent(Name::PreAllocationShare, Scope::Year(vintage), self.today())
+    /// A firm's emissions are not recorded by sector, so a firm in several sectors has the highest
+    /// of their shares. A firm without recorded sectors has the share of the power sector.
+    pub(crate) fn pre_allocation_share(
+        &self,
+        vintage: ComplianceYear,
+        sectors: &[Sector],
+    ) -> Percent {
+        let share = |sector: &Sector| {
+            let name = match sector {
+                Sector::Power => Name::PreAllocationShare,
+                Sector::Steel | Sector::Cement | Sector::Aluminium => {
+                    Name::PreAllocationShareIndustry
+                }
+            };
+            self.percent(name, Scope::Year(vintage), self.today())
+        };
+        sectors.iter().map(share).max().unwrap_or_else(|| share(&Sector::Power))
     }
 
-    /// Most that an account carries over into a vintage, rounded down.
+    /// The most that a firm carries over into a vintage: the sum of its sectors' bases, plus a
+    /// share of its net sales, rounded down.
     pub(crate) fn carry_over_limit(
         &self,
         into: ComplianceYear,
-        sector: Sector,
+        sectors: &[Sector],
         net_sold: i128,
     ) -> i128 {
         let (scope, today) = (Scope::Year(into), self.today());
         let of_sales = self.percent(Name::CarryOverShare, scope, today).of(net_sold.max(0));
-        let base = match sector {
-            Sector::Power => Name::CarryOverBase,
-            Sector::Steel | Sector::Cement | Sector::Aluminium => Name::CarryOverBaseIndustry,
-        };
-        of_sales.saturating_add(self.tonnes(base, scope, today).0.into())
+        sectors.iter().fold(of_sales, |limit, sector| {
+            let base = match sector {
+                Sector::Power => Name::CarryOverBase,
+                Sector::Steel | Sector::Cement | Sector::Aluminium => Name::CarryOverBaseIndustry,
+            };
+            limit.saturating_add(self.tonnes(base, scope, today).0.into())
+        })
+    }
+
+    /// Whether the stricter procedures apply today, by ledger time.
+    #[must_use]
+    pub fn is_strict(&self) -> bool {
+        self.parameters.has_controls && self.is_strict_on(self.today())
+    }
+
+    #[must_use]
+    pub fn is_strict_on(&self, date: Date) -> bool {
+        self.parameter(Name::Controls, Scope::All, date) == Value::Controls(Controls::Strict)
+    }
+
+    pub(crate) fn cover_limit(&self) -> Fen {
+        Fen(i64::from(self.whole(Name::CoverLimit, Scope::All, self.today())).saturating_mul(100))
+    }
+
+    pub(crate) fn repayment_days(&self) -> i64 {
+        self.whole(Name::RepaymentDays, Scope::All, self.today()).into()
+    }
+
+    pub(crate) fn margin_volume(&self, instrument: InstrumentCode) -> Quantity {
+        self.tonnes(Name::MarginVolume, Scope::Instrument(instrument), self.today())
+    }
+
+    pub(crate) fn grace_days(&self, on: Date) -> i64 {
+        self.whole(Name::GraceDays, Scope::All, on).into()
+    }
+
+    /// The account that holds the reserve's allowances today.
+    pub(crate) fn open_reserve_account(&self) -> Result<AccountId, Rejection> {
+        self.cover_terms(self.today()).reserve_account.ok_or_else(|| {
+            let message = "the reserve has no open account; two officers set reserve-account";
+            Rejection::new(Reason::SwitchedOff, "", message)
+        })
     }
 
     #[must_use]

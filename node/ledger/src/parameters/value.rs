@@ -37,6 +37,22 @@ pub struct Hours(Spans);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct YearDays(Spans);
 
+/// Which procedures apply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Controls {
+    Basic,
+    Strict,
+}
+
+impl Controls {
+    fn word(self) -> &'static str {
+        match self {
+            Self::Basic => "basic",
+            Self::Strict => "strict",
+        }
+    }
+}
+
 /// The value of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
@@ -50,6 +66,7 @@ pub enum Value {
     Whole(u32),
     Sources(Sources),
     Weights(Weights),
+    Controls(Controls),
 }
 
 /// Which values a parameter takes.
@@ -69,6 +86,7 @@ pub(super) enum Form {
     /// Some of these two.
     Sources([Source; 2]),
     Weights,
+    Controls,
 }
 
 impl Percent {
@@ -150,6 +168,17 @@ impl Stored for Hours {
 }
 
 impl YearDays {
+    /// Whether a range begins or ends on 29 February.
+    pub(super) fn names_leap_day(&self) -> bool {
+        self.0.iter().any(|(from, to)| [*from, *to].contains(&229))
+    }
+
+    /// The days as dates of a year, in order.
+    pub(super) fn dates(&self, year: ComplianceYear) -> impl Iterator<Item = Date> {
+        let days = self.0.iter().flat_map(|(from, to)| u32::from(*from)..=u32::from(*to));
+        days.filter_map(move |day| Date::from_ymd(year.year().into(), day / 100, day % 100))
+    }
+
     pub(crate) fn contains(&self, date: Date) -> bool {
         let day = date.yyyymmdd() % 10_000;
         self.0.iter().any(|(from, to)| (u32::from(*from)..=u32::from(*to)).contains(&day))
@@ -188,6 +217,10 @@ impl Form {
             }
             Self::Sources(allowed) => Sources::parse(text, allowed).map(Value::Sources),
             Self::Weights => Weights::parse(text).map(Value::Weights),
+            Self::Controls => {
+                let mut both = [Controls::Basic, Controls::Strict].into_iter();
+                both.find(|controls| controls.word() == text).map(Value::Controls)
+            }
         }
     }
 
@@ -213,6 +246,7 @@ impl Form {
             Self::Days => {
                 format!("{name} is days of the year, in order, such as 01-01..01-03,04-06, or none")
             }
+            Self::Controls => format!("{name} is basic or strict"),
             Self::Switch => format!("{name} is on or off"),
             Self::Whole(least, most) => format!("{name} is a whole number from {least} to {most}"),
             Self::Sources([first, second]) => format!(
@@ -279,6 +313,7 @@ impl fmt::Display for Value {
             Self::Whole(number) => number.fmt(f),
             Self::Sources(sources) => sources.fmt(f),
             Self::Weights(weights) => weights.fmt(f),
+            Self::Controls(controls) => f.write_str(controls.word()),
         }
     }
 }

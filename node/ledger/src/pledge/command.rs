@@ -138,6 +138,8 @@ pub struct PledgeOffer {
     pub from: FreePosition,
     /// The contract.
     pub terms: PledgeTerms,
+    /// The maximum secured amount, which is at least the principal.
+    pub ceiling: Option<Fen>,
     /// How long the pledgee may accept it, ms, 1 to 30 days.
     pub time_to_live_ms: i64,
 }

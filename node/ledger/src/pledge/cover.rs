@@ -26,6 +26,8 @@ pub struct PledgeView {
     /// Principal to value in hundredths of a per cent, rounded up; none without
     /// a value, or when it is too large for a number.
     pub loan_to_value_bp: Option<u32>,
+    /// The maximum secured amount, if the pledge has one.
+    pub ceiling: Option<Fen>,
 }
 
 impl Ledger {
@@ -51,6 +53,7 @@ impl Ledger {
             // Beyond the largest number it is shown as that.
             value: Fen(i64::try_from(value).unwrap_or(i64::MAX)),
             loan_to_value_bp,
+            ceiling: self.pledge_ceiling(pledge.id),
         })
     }
 }

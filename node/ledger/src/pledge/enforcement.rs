@@ -38,6 +38,7 @@ impl Ledger {
             let message = format!("claim_yuan is {}, it must be at least 0.01", format_yuan(claim));
             return Err(Rejection::new(Reason::NotPositive, "claim_yuan", message));
         }
+        self.check_claim(pledge, claim)?;
         let over = cure_over(pledge);
         if self.now() < over {
             let message = format!("pledge {} can be cured until {} ms", id.0, over.0);

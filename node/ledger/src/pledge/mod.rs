@@ -4,12 +4,14 @@
 //! what lies there is the sum of the pledges that hold it.
 
 mod amend;
+mod ceiling;
 mod check;
 mod command;
 mod cover;
 mod enforcement;
 mod goods;
 mod life;
+mod margin_price;
 mod offer;
 mod payment;
 mod records;

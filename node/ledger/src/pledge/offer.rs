@@ -10,7 +10,7 @@ use crate::pledge::check::{FIELD, require_pledgee};
 use crate::pledge::command::PledgeOffer;
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::goods::Goods;
-use crate::pledge::state::{Pledge, PledgeState, PledgeTerms};
+use crate::pledge::state::{Pledge, PledgeRef, PledgeState, PledgeTerms};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -61,6 +61,7 @@ impl Ledger {
         self.known_instrument(instrument, "instrument")?;
         positive_quantity(quantity, "quantity_tco2e")?;
         self.check_terms(offer).map_err(|rejection| rejection.inside("terms"))?;
+        self.check_offered_ceiling(offer)?;
         span::check(offer.time_to_live_ms, OFFER_LIFE_LIMIT_MS, "time_to_live_ms")?;
         let goods = Goods { account: pledgor, instrument, quantity };
         let after = self.pledgeable(goods, from, "pledgor_account");
@@ -116,6 +117,11 @@ impl Ledger {
             },
             postings,
         );
+        if let Some(ceiling) = offer.ceiling {
+            self.put(record::PledgeCeiling(id), ceiling);
+            let (pledge, document) = (PledgeRef { id, pledgor, pledgee }, String::new());
+            self.record(EventKind::PledgeCeilingSet { pledge, ceiling, document }, Vec::new());
+        }
         self.pledge_receipt(id)
     }
 

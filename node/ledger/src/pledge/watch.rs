@@ -36,10 +36,8 @@ impl Ledger {
     /// Looks at one pledge that has changed, at the last settled close.
     pub(super) fn watch_pledge_now(&mut self, id: PledgeId) {
         let Some(pledge) = self.pledge(id) else { return };
-        if let Some(known) = self.instruments.get(&pledge.instrument).copied()
-            && let Some(date) = known.last_close_date
-        {
-            self.watch_pledge(id, known.last_close, date);
+        if let Some((date, price)) = self.watched_price(pledge.instrument) {
+            self.watch_pledge(id, price, date);
         }
     }
 

@@ -22,11 +22,12 @@ use super::table::{Kept, Key, Marked, Opens, Record, Recorded, Table};
 use crate::account;
 use crate::balances;
 use crate::bank::Banks;
-use crate::cash::{OpenWithdrawals, PaymentKey, Payments};
+use crate::cash::{self, OpenWithdrawals, PaymentKey, Payments};
 use crate::cluster::{self, Restoration};
 use crate::codec::{Problem, Reader, Writer};
 use crate::compliance::{self, Book, Compliance};
 use crate::control::Counters;
+use crate::controls::PersonOf;
 use crate::entry;
 use crate::freeze::Freezes;
 use crate::holder::{self, Holders};
@@ -41,14 +42,14 @@ use crate::proof::{Certificates, Policies, SigningKeys};
 use crate::proposals::Proposals;
 use crate::publication;
 use crate::records::FORMAT;
-use crate::repo::{RepoId, Repos};
+use crate::repo::{self, RepoId, Repos};
 use crate::requests::Answers;
 use crate::segmented::Segmented;
 use crate::settlement::auction::AuctionNotice;
 use crate::stored::Stored;
 use crate::types::{
-    AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, ProposalId,
-    Quantity,
+    AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Price,
+    ProposalId, Quantity,
 };
 
 records! {
@@ -140,6 +141,28 @@ records! {
     54 SigningKey(key: [u8; 32]) in signing_keys: SigningKeys;
     /// The day from which a role must sign.
     55 Demand(role: u32) in demands: BTreeMap<u32, Date>;
+    /// The banks' balances at the start of a day on which one changed, by days since 1970.
+    56 OpeningBalances(day: u32) in opening_balances: BTreeMap<u32, Vec<(BankId, Fen)>>;
+    /// Who gave a bank's latest balance report.
+    57 Reporter(bank: BankId) in reporters: BTreeMap<BankId, String>;
+    /// The money of a repo leg, by the count of the settlement day that instructs it.
+    58 RepoPayment(day: u32, number: u32)
+        in repo_payments: BTreeMap<(u32, u32), repo::RepoPayment>;
+    /// What secures an account's debt to the reserve at a bank.
+    59 Security(account: AccountId, bank: BankId)
+        in securities: BTreeMap<(AccountId, BankId), cash::Security>;
+    /// A pledge's maximum secured amount.
+    60 PledgeCeiling(id: PledgeId) in pledge_ceilings: BTreeMap<PledgeId, Fen>;
+    /// The latest price for margin calls under `strict`, with its day.
+    61 MarginPrice(instrument: InstrumentCode)
+        in margin_prices: BTreeMap<InstrumentCode, (Date, Price)>;
+    /// The event that reversed an event.
+    62 Reversal(event: u64) in reversals: BTreeMap<u64, u64>;
+    /// The event of an issuance, by the hash of its account, instrument and document.
+    63 Issuance(key: [u8; 32]) in issuances: BTreeMap<[u8; 32], u64>;
+    64 Sectors(account: AccountId) in sectors: BTreeMap<AccountId, Vec<compliance::Sector>>;
+    /// The person who holds an identity, by the identity's hash.
+    65 Person(key: [u8; 32]) in persons: BTreeMap<[u8; 32], PersonOf>;
 }
 
 macro_rules! changed_by_hand {

@@ -5,7 +5,7 @@ use super::{
     RepoId, RepoShortage, RepoState, RepoTerms,
 };
 use crate::account::{overflow, positive_quantity};
-use crate::amount::format_yuan;
+use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -77,6 +77,7 @@ impl Ledger {
             }
             amount.ok_or_else(|| overflow(field))?;
         }
+        self.check_repo_prices(terms)?;
         span::check(terms.grace_ms, REPO_GRACE_LIMIT_MS, "grace_ms")?;
         self.check_return_date(terms)?;
         let days = day_number(terms.return_date).saturating_sub(beijing_day_number(self.now()));
@@ -87,6 +88,29 @@ impl Ledger {
             return Err(Rejection::new(Reason::OutOfRange, "return_date", message));
         }
         Ok(())
+    }
+
+    /// Under `strict`, both prices keep to the block band around the last close. Otherwise a repo
+    /// that is never returned would be a gift outside the exchange.
+    fn check_repo_prices(&self, terms: &RepoTerms) -> Result<(), Rejection> {
+        if !self.is_strict() {
+            return Ok(());
+        }
+        let close = self.known_instrument(terms.instrument, "instrument")?.last_close;
+        let limits = self.price_limits(terms.instrument, self.today(), close).block;
+        let (lowest, highest) = limits.unwrap_or((close, close));
+        let prices = [
+            (terms.opening_price, "opening_price_yuan"),
+            (terms.return_price, "return_price_yuan"),
+        ];
+        let outside = prices.into_iter().find(|(price, _)| !(lowest..=highest).contains(price));
+        let Some((_, field)) = outside else { return Ok(()) };
+        let message = format!(
+            "under strict controls the prices of a repo must be from {} to {} yuan",
+            format_price(lowest),
+            format_price(highest)
+        );
+        Err(Rejection::new(Reason::PriceLimit, field, message))
     }
 
     /// The return date is today or later, its time is not over, and what comes back can still
@@ -141,6 +165,7 @@ impl Ledger {
         self.check_return_date(&repo.terms)?;
         self.check_return_ahead(&repo)?;
         self.require_repos_on()?;
+        self.check_repo_prices(&repo.terms)?;
         let leg = repo.terms.opening_leg();
         let moved = self.repo_leg(&leg).map_err(|short| self.repo_shortage(&repo, true, short))?;
 

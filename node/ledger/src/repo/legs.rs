@@ -1,7 +1,7 @@
 //! A leg of a repo, delivered versus payment: tonnes one way, money the other,
 //! both or neither.
 
-use super::{RepoShortage, RepoTerms};
+use super::{RepoPayment, RepoShortage, RepoTerms};
 use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Blocker, Outflow, Purpose};
@@ -166,7 +166,13 @@ impl Ledger {
                 holder.set_cash(bank, cash);
             }
         }
+        self.note_repo_payment(RepoPayment {
+            payer: (leg.taker, leg.taker_bank),
+            payee: (leg.giver, leg.giver_bank),
+            amount: leg.amount,
+        });
         if let Some((paying, receiving)) = moved.interbank {
+            self.note_opening_balances();
             for (bank, interbank) in [(leg.taker_bank, paying), (leg.giver_bank, receiving)] {
                 self.change(record::Bank(bank), |bank| bank.interbank = interbank);
             }

@@ -3,16 +3,19 @@
 
 mod contract;
 mod legs;
+mod payments;
 mod records;
 mod returning;
 mod state;
 mod types;
 
+use crate::calendar::{beijing_day_end, beijing_midnight};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::types::AccountId;
+use crate::types::{AccountId, Date};
 
+pub(crate) use payments::RepoPayment;
 pub(crate) use state::Repos;
 pub use types::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
 
@@ -58,6 +61,31 @@ pub enum RepoCommand {
 }
 
 impl Ledger {
+    /// Under `strict`, the tonnes of vintages before `vintage` that an account received by repo and
+    /// had not returned at the end of `to`. A failed repo counts only if it opened from `from` on.
+    pub(crate) fn bought_by_repo(
+        &self,
+        account: AccountId,
+        vintage: u16,
+        from: Date,
+        to: Date,
+    ) -> i128 {
+        if !self.is_strict() {
+            return 0;
+        }
+        let (begin, end) = (beijing_midnight(from), beijing_day_end(to));
+        let own = self.repos.of_account(account).iter().filter_map(|id| self.repos.get(*id));
+        let bought = own.filter(|repo| {
+            let opened_at = repo.opened_at.filter(|at| *at < end);
+            let is_kept = repo.state == RepoState::Failed && opened_at >= Some(begin);
+            repo.terms.buyer == account
+                && repo.terms.instrument.vintage().is_some_and(|of| of < vintage)
+                && opened_at.is_some()
+                && (is_kept || repo.closed_at.is_none_or(|at| at >= end))
+        });
+        bought.fold(0, |sum, repo| sum.saturating_add(repo.terms.quantity.0.into()))
+    }
+
     pub(crate) fn carry_out_repo(&mut self, command: &RepoCommand) -> Result<Receipt, Rejection> {
         match command {
             RepoCommand::Propose { terms, time_to_live_ms } => {

@@ -2,7 +2,7 @@
 //! lacks, from the sources and in the order that the parameters say, and has a claim on it.
 //! A trade fails only when they cannot cover all of it.
 
-use crate::cash::{ControlAccounts, into_control_account, out_of_control_account};
+use crate::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
 use crate::compliance::{less_of, more_of};
 use crate::journal::{CashControl, EventKind, Position};
 use crate::ledger::Ledger;
@@ -97,6 +97,10 @@ impl Ledger {
             [(Source::Registered, own), (Source::Reserve, in_reserve)],
         )
         .ok_or(Uncovered::Fails)?;
+        let credits = [(lent, Credit::ToSeller(Quantity(lent))), (fen, Credit::ToBuyer(Fen(fen)))];
+        for (_, credit) in credits.into_iter().filter(|(needed, _)| *needed > 0) {
+            self.check_credit(date, trade, credit).map_err(|_| Uncovered::Fails)?;
+        }
         let controls = self.control_accounts(trade.buyer_bank);
         let [_, fees] = drawn(
             fen,
@@ -197,10 +201,7 @@ impl Ledger {
             );
             return Err(Rejection::new(Reason::ClaimExceeded, "quantity_tco2e", message));
         };
-        let Some(lender) = self.cover_terms(self.today()).reserve_account else {
-            let message = "the reserve has no open account; two officers set reserve-account";
-            return Err(Rejection::new(Reason::SwitchedOff, "", message));
-        };
+        let lender = self.open_reserve_account()?;
 
         self.set_owed_tonnes(account, instrument, owed);
         let postings = vec![

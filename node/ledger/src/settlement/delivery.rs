@@ -248,6 +248,7 @@ impl Ledger {
             self.note_pending_in(trade.buyer);
         }
         if let Some((paying, receiving)) = legs.interbank {
+            self.note_opening_balances();
             for (bank, interbank) in [(trade.buyer_bank, paying), (trade.seller_bank, receiving)] {
                 self.change(record::Bank(bank), |bank| bank.interbank = interbank);
             }

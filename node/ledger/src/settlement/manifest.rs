@@ -46,7 +46,9 @@ impl Ledger {
             EventKind::DayClosed { date, trade_count, quantity, amount, trades_sha256, closes },
             Vec::new(),
         );
-        self.watch_pledges(date, &settled);
+        if !self.is_strict() {
+            self.watch_pledges(date, &settled);
+        }
         self.day_receipt(date)
     }
 }

@@ -18,6 +18,7 @@ pub(crate) mod places;
 pub(crate) mod places_so_far;
 mod previous_close;
 pub(crate) mod price;
+pub(crate) mod shorten;
 pub(crate) mod statement;
 pub(crate) mod suspend;
 pub(crate) mod trade;

@@ -88,6 +88,12 @@ impl Ledger {
         Ok(())
     }
 
+    /// Whether opening this date would leave an earlier trading day unsettled permanently.
+    pub(crate) fn skips_a_day(&self, date: Date) -> bool {
+        let last = self.days.last_key_value().map(|(last, _)| *last);
+        last.and_then(|last| self.openable_day(last, date)).is_some_and(|first| first < date)
+    }
+
     /// The first of some past days that can still be opened: a trading day later than the
     /// last settlement day.
     pub(crate) fn openable_day(&self, from: Date, to: Date) -> Option<Date> {

@@ -128,6 +128,7 @@ impl Ledger {
 
         self.change(record::Day(date), |day| day.state = DayState::Final);
         self.record(EventKind::DayFinal { date }, Vec::new());
+        self.watch_pledges_at_margin_prices(date);
         self.day_receipt(date)
     }
 }

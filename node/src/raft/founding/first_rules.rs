@@ -12,7 +12,8 @@ use registry_core::ids::new_request_id;
 use registry_ledger::{FIRST_RULES, Receipt};
 use registry_proto::registry::controlled_command::Command as Controlled;
 use registry_proto::registry::{
-    ApproveRequest, ControlledCommand, ProposeRequest, RulesActivation,
+    ApproveRequest, ControlledCommand, ParameterChange, ParameterName, ProposeRequest,
+    RulesActivation,
 };
 use registry_proto::storage::Approve;
 use registry_proto::storage::log_command::Command;
@@ -34,13 +35,38 @@ impl Consensus {
         operator: &str,
         through: u32,
     ) -> anyhow::Result<()> {
+        let activations = (FIRST_RULES + 1..=through).map(|rules_version| {
+            Controlled::RulesActivation(RulesActivation {
+                rules_version,
+                document: DOCUMENT.to_owned(),
+            })
+        });
+        self.decide_at_bootstrap(operator, activations.collect()).await
+    }
+
+    /// Sets the parameter `controls` of a new registry to `strict`.
+    pub(crate) async fn begin_with_strict_controls(&self, operator: &str) -> anyhow::Result<()> {
+        let is_restored = self.ledger().read().await.ledger.restoration().is_some();
+        anyhow::ensure!(!is_restored, "a restored registry keeps its parameters");
+        let change = ParameterChange {
+            name: ParameterName::Controls.into(),
+            value: "strict".to_owned(),
+            document: DOCUMENT.to_owned(),
+            ..Default::default()
+        };
+        self.decide_at_bootstrap(operator, vec![Controlled::ParameterChange(change)]).await
+    }
+
+    /// Proposes the commands in this node's name, and approves them in order in the operator's.
+    async fn decide_at_bootstrap(
+        &self,
+        operator: &str,
+        commands: Vec<Controlled>,
+    ) -> anyhow::Result<()> {
         let own = self.inner.config.node.id;
         let (maker, checker) = (format!("{FOUNDING}/node/{own}"), format!("{FOUNDING}/{operator}"));
-        let proposing = (FIRST_RULES + 1..=through).map(async |rules_version| {
-            let document = DOCUMENT.to_owned();
-            let activation =
-                Controlled::RulesActivation(RulesActivation { rules_version, document });
-            let content = ControlledCommand { command: Some(activation) }.encode_to_vec();
+        let proposing = commands.into_iter().map(async |command| {
+            let content = ControlledCommand { command: Some(command) }.encode_to_vec();
             let request_id = new_request_id()?;
             let propose =
                 ProposeRequest { request_id, content: content.clone().into(), time_to_live_ms: 0 };

@@ -97,6 +97,8 @@ codes! {
     ArchiveBehind "ARCHIVE_BEHIND" "backup-behind";
     /// A settlement day is not final although its date is over.
     DayLate "DAY_LATE" "day-late";
+    /// The closed days of the coming year have not been entered.
+    CalendarMissing "CALENDAR_MISSING" "calendar-missing";
     /// The exchange's clearing of a settlement day is not the registry's.
     DayDisputed "DAY_DISPUTED" "day-late";
     /// The registry of CCER has not answered for long.

@@ -3,6 +3,7 @@
 //! Each alarm has a code of [`Code`] and a sentence. The codes are what monitoring goes by:
 //! `deploy/prometheus` has a rule for each.
 
+mod calendar;
 mod code;
 mod days;
 mod members;
@@ -19,6 +20,7 @@ use registry_proto::registry as proto;
 use crate::config::Config;
 use crate::raft::{RaftStatus, Replica, now_ms};
 use crate::security::Certificates;
+use crate::services::parameter::today;
 use crate::services::quota::Quotas;
 
 /// One thing that is wrong.
@@ -51,9 +53,10 @@ pub(super) async fn of(
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
     // Whoever writes does not wait while disks are looked at.
-    let (last_day, instruction) = {
+    let (last_day, instruction, calendar) = {
         let ledger = &replica.ledger().read().await.ledger;
-        (ledger.last_day(), ledger.open_instructions(0).next().cloned())
+        let calendar = calendar::of(ledger, today(ledger));
+        (ledger.last_day(), ledger.open_instructions(0).next().cloned(), calendar)
     };
     let directory = replica.directory();
     let mut alarms = members::of_epochs(directory);
@@ -73,6 +76,7 @@ pub(super) async fn of(
         alarms.extend(proofs::of(consensus).await);
         alarms.extend(node::of_copies(consensus.copies()));
         alarms.extend(last_day.iter().flat_map(days::of));
+        alarms.extend(calendar);
         alarms.extend(instruction.and_then(|oldest| offsets::of(&oldest, LedgerTime(now_ms()))));
     }
     alarms

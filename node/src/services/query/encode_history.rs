@@ -1,10 +1,11 @@
 //! Histories, balances and overviews to proto.
 
+use crate::services::cash_flow::claim;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::history::{About, AccountBalances, AccountEntry, TradeStep};
 use registry_ledger::journal::{Event, EventKind, Posting};
 use registry_ledger::{
-    AccountOverview, BankId, Candle, Fen, HoldingValue, InstrumentTotals, LedgerTime,
+    AccountOverview, BankId, Candle, Fen, HoldingValue, InstrumentTotals, Ledger, LedgerTime,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::posting::Line;
@@ -98,20 +99,18 @@ pub(super) fn step(step: &TradeStep) -> proto::TradeStep {
 }
 
 /// An overview without proposals; to a bank only the money there.
-pub(super) fn overview(found: &AccountOverview, bank: Option<BankId>) -> proto::GetOverviewReply {
+pub(super) fn overview(
+    ledger: &Ledger,
+    found: &AccountOverview,
+    bank: Option<BankId>,
+) -> proto::GetOverviewReply {
     let there = |of: BankId| bank.is_none_or(|bank| of == bank);
     let mut account = encode::account(&found.account);
     let withdrawals = found.withdrawals.iter().filter(|open| there(open.bank));
     let claims = found.claims.iter().filter(|(of, _)| there(*of));
     let mut reply = proto::GetOverviewReply {
         withdrawals: withdrawals.map(encode::withdrawal).collect(),
-        claims: claims
-            .map(|(of, claim)| proto::ReserveClaim {
-                account_id: account.account_id,
-                bank_id: of.0.into(),
-                claim_yuan: format_yuan(*claim),
-            })
-            .collect(),
+        claims: claims.map(|(of, owed)| claim(ledger, (found.account.id, *of, *owed))).collect(),
         ..Default::default()
     };
     if bank.is_some() {
@@ -175,7 +174,16 @@ pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
         pots: pots.collect(),
         last_close_yuan: format_price(totals.last_close),
         last_close_date: totals.last_close_date.map(|date| date.to_string()).unwrap_or_default(),
+        as_of_cut_off: false,
     }
+}
+
+/// The positions have only their total.
+pub(super) fn published_totals(published: &InstrumentTotals) -> proto::InstrumentTotals {
+    let instrument = published.code.to_string();
+    let positions =
+        proto::Holding { instrument, total_tco2e: published.held.0, ..Default::default() };
+    proto::InstrumentTotals { positions: Some(positions), as_of_cut_off: true, ..totals(published) }
 }
 
 pub(super) fn candle(candle: &Candle) -> proto::Candle {

@@ -28,6 +28,7 @@ use crate::services::find_accounts::is_customer;
 use crate::services::gateway::{Gateway, page_size};
 use crate::services::holder;
 use crate::services::price::known_instrument;
+use crate::services::publication::cut_off_day;
 use crate::services::reading::Basis;
 use crate::services::{encode, status};
 
@@ -72,7 +73,7 @@ impl QueryService for Queries {
                 let asked = asked(ledger, account, bank)?;
                 let found = ledger.overview(asked.account);
                 let found = found.ok_or_else(|| unknown_account(asked.account))?;
-                let mut reply = encode_history::overview(&found, asked.bank);
+                let mut reply = encode_history::overview(ledger, &found, asked.bank);
                 encumbered::add(ledger, asked.account, asked.bank, &mut reply);
                 if asked.bank.is_none() {
                     reply.account = Some(holder::account(ledger, &found.account));
@@ -161,10 +162,18 @@ impl QueryService for Queries {
         &self,
         request: Request<ListInstrumentTotalsRequest>,
     ) -> Result<Response<ListInstrumentTotalsReply>, Status> {
-        let _caller = Caller::of(request.extensions())?;
-        let totals = |ledger: &Ledger| Ok(ledger.instrument_totals());
-        let (stamp, totals) = self.0.read(request.get_ref().consistency, totals).await?;
-        let totals = totals.iter().map(encode_history::totals).collect();
+        let caller = Caller::of(request.extensions())?;
+        let read = self.0.read(request.get_ref().consistency, |ledger| {
+            let cut_off = cut_off_day(ledger, &caller);
+            let shown = |live| match cut_off {
+                Some(today) => {
+                    encode_history::published_totals(&ledger.published_totals(live, today))
+                }
+                None => encode_history::totals(&live),
+            };
+            Ok(ledger.instrument_totals().into_iter().map(shown).collect())
+        });
+        let (stamp, totals) = read.await?;
         Ok(Response::new(ListInstrumentTotalsReply { stamp: Some(stamp), totals }))
     }
 

@@ -1,0 +1,33 @@
+//! What each bank had to hold at the end of an earlier day, so that a bank's report is compared
+//! with the books of its own date.
+
+use crate::calendar::{beijing_day_number, day_number};
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::rules::BALANCES_HAVE_DATES;
+use crate::types::{BankId, Date, Fen};
+
+impl Ledger {
+    /// Stores all banks' balances before the first change of the day. Every rule that changes a
+    /// bank's balance calls this first.
+    pub(crate) fn note_opening_balances(&mut self) {
+        let today = u32::try_from(beijing_day_number(self.now())).unwrap_or(u32::MAX);
+        let is_noted = self.opening_balances.last_key_value().is_some_and(|(day, _)| *day == today);
+        if !is_noted && self.rules_version() >= BALANCES_HAVE_DATES {
+            let balances = self.banks.iter().map(|(id, bank)| (id, bank.balance())).collect();
+            self.put(record::OpeningBalances(today), balances);
+        }
+    }
+
+    /// What a bank had to hold at the end of a date in Beijing. For a date before version 12 of
+    /// the rules, this is the balance at which that version began.
+    pub(crate) fn bank_balance_on(&self, bank: BankId, date: Date) -> Fen {
+        let next_day = u32::try_from(day_number(date).saturating_add(1)).unwrap_or(u32::MAX);
+        let balance = match self.opening_balances.range(next_day..).next() {
+            Some((_, balances)) => balances.iter().find(|(id, _)| *id == bank).map(|(_, it)| *it),
+            None => self.banks.get(bank).map(|known| known.balance()),
+        };
+        // A bank that was admitted later held nothing.
+        balance.unwrap_or_default()
+    }
+}

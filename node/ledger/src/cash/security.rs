@@ -1,0 +1,189 @@
+//! Under `strict`, cover from the reserve is bounded and secured. The allowances that the reserve
+//! paid for stay in the buyer's `pledged` position until the debt is repaid.
+
+use super::minus;
+use crate::amount::{format_price, format_yuan};
+use crate::calendar::days_after;
+use crate::compliance::{less_of, more_of};
+use crate::journal::{EventKind, Position, Posting};
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::stored::stored_struct;
+use crate::text;
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade};
+
+/// The allowances that secure one account's debt to the reserve at one bank.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Security {
+    /// The last day to repay. After it, two officers can take the allowances.
+    pub repay_by: Date,
+    /// In order of instrument, without zero quantities.
+    pub allowances: Vec<(InstrumentCode, Quantity)>,
+}
+
+stored_struct!(Security: repay_by, allowances);
+
+/// What the reserve would give for a trade.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Credit {
+    ToBuyer(Fen),
+    ToSeller(Quantity),
+}
+
+impl Ledger {
+    /// The security for an account's debt at a bank.
+    #[must_use]
+    pub fn security(&self, account: AccountId, bank: BankId) -> Option<&Security> {
+        self.securities.get(&(account, bank))
+    }
+
+    /// Rejects credit at a price outside the block band, or above the debtor's limit.
+    pub(crate) fn check_credit(
+        &self,
+        date: Date,
+        trade: &Trade,
+        credit: Credit,
+    ) -> Result<(), Rejection> {
+        const FIELD: &str = "trade_number";
+        if !self.is_strict() {
+            return Ok(());
+        }
+        let line = self.known_day(date)?.prices.get(&trade.instrument);
+        let close = line.map_or(Price(0), |line| line.previous_close);
+        let (lowest, highest) =
+            self.price_limits(trade.instrument, date, close).block.unwrap_or((close, close));
+        let (debtor, value, is_in_band) = match credit {
+            Credit::ToBuyer(amount) => (trade.buyer, amount.0.into(), trade.price <= highest),
+            Credit::ToSeller(lent) => (trade.seller, value_of(lent, close), trade.price >= lowest),
+        };
+        if !is_in_band {
+            let message = format!(
+                "the reserve covers only prices from {} to {} yuan, and trade {} is at {} yuan",
+                format_price(lowest),
+                format_price(highest),
+                trade.number.0,
+                format_price(trade.price)
+            );
+            return Err(Rejection::new(Reason::CoverLimit, FIELD, message));
+        }
+        let limit = self.cover_limit();
+        if self.debt_to_reserve(debtor).saturating_add(value) > limit.0.into() {
+            let message = format!(
+                "account {} would owe the reserve more than the limit of {} yuan",
+                debtor.0,
+                format_yuan(limit)
+            );
+            return Err(Rejection::new(Reason::CoverLimit, FIELD, message));
+        }
+        Ok(())
+    }
+
+    /// The money owed at all banks plus the allowances owed at their last close, in fen.
+    fn debt_to_reserve(&self, account: AccountId) -> i128 {
+        let claims = self.claims_after(account, BankId(0)).take_while(|(of, ..)| *of == account);
+        let lent =
+            self.tonnes_owed_by(account).map(|(code, owed)| value_of(owed, self.close_of(code)));
+        claims.map(|(.., claim)| claim.0.into()).chain(lent).fold(0, i128::saturating_add)
+    }
+
+    fn close_of(&self, instrument: InstrumentCode) -> Price {
+        self.instruments.get(&instrument).map_or(Price(0), |known| known.last_close)
+    }
+
+    /// Locks the allowances of a trade that the reserve has just paid for.
+    pub(super) fn secure_cover(&mut self, date: Date, trade: &Trade) {
+        if !self.is_strict() {
+            return;
+        }
+        let Trade { buyer: account, buyer_bank: bank, instrument, quantity, .. } = *trade;
+        let mut security = self.security(account, bank).cloned().unwrap_or_else(|| Security {
+            repay_by: days_after(self.today(), self.repayment_days()),
+            allowances: Vec::new(),
+        });
+        let at = security.allowances.partition_point(|(code, _)| *code < instrument);
+        match security.allowances.get_mut(at).filter(|(code, _)| *code == instrument) {
+            // The sum is at most what was issued.
+            Some((_, locked)) => locked.0 = locked.0.saturating_add(quantity.0),
+            None => security.allowances.insert(at, (instrument, quantity)),
+        }
+
+        let repay_by = security.repay_by;
+        self.put(record::Security(account, bank), security);
+        let postings = vec![
+            less_of(account, instrument, Position::PendingIn, quantity),
+            more_of(account, instrument, Position::Pledged, quantity),
+        ];
+        let what = EventKind::CoverSecured { date, trade: trade.number, account, bank, repay_by };
+        self.post_and_record(what, postings);
+    }
+
+    /// Unlocks the security of a debt that has been repaid in full.
+    pub(super) fn release_security(&mut self, account: AccountId, bank: BankId) {
+        let Some(security) = self.security(account, bank) else { return };
+        let unlock = |(code, quantity): &(_, _)| unlocked(account, *code, *quantity);
+        let postings = security.allowances.iter().flat_map(unlock).collect();
+        self.remove(record::Security(account, bank));
+        self.post_and_record(EventKind::SecurityReleased { account, bank }, postings);
+    }
+
+    /// Moves as much security as pays the debt at the last close to the reserve's account, which
+    /// can then sell it. The rest is unlocked.
+    pub(crate) fn take_security(
+        &mut self,
+        account: AccountId,
+        bank: BankId,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        const ACCOUNT: &str = "account_id";
+        text::check_line(document, "document")?;
+        let Some(security) = self.security(account, bank) else {
+            let message = format!("account {} has no secured debt at bank {}", account.0, bank.0);
+            return Err(Rejection::new(Reason::UnknownClaim, ACCOUNT, message));
+        };
+        if self.today() <= security.repay_by {
+            let message =
+                format!("account {} can repay the reserve until {}", account.0, security.repay_by);
+            return Err(Rejection::new(Reason::CurePeriodOpen, ACCOUNT, message));
+        }
+        self.check_outflow(Outflow::new(account, Purpose::SecurityTaking), ACCOUNT)?;
+        let reserve = self.open_reserve_account()?;
+        let (mut claim, mut postings) = (self.claim(account, bank), Vec::new());
+        for (instrument, Quantity(locked)) in security.allowances.iter().copied() {
+            let price = self.close_of(instrument).0.max(1);
+            let needed = claim.0.unsigned_abs().div_ceil(price.unsigned_abs());
+            let taken = locked.min(i64::try_from(needed).unwrap_or(locked));
+            claim = minus(claim, Fen(taken.saturating_mul(price).min(claim.0)))?;
+            if taken > 0 {
+                postings.push(less_of(account, instrument, Position::Pledged, Quantity(taken)));
+                postings.push(more_of(reserve, instrument, Position::Registered, Quantity(taken)));
+            }
+            if taken < locked {
+                postings.extend(unlocked(
+                    account,
+                    instrument,
+                    Quantity(locked.saturating_sub(taken)),
+                ));
+            }
+        }
+
+        self.remove(record::Security(account, bank));
+        self.set_claim(account, bank, claim);
+        let what = EventKind::SecurityTaken { account, bank, claim, document: document.to_owned() };
+        Ok(self.record_decision(what, postings))
+    }
+}
+
+/// Unlocked allowances are pending until the next day opens, like any purchase.
+fn unlocked(account: AccountId, instrument: InstrumentCode, quantity: Quantity) -> [Posting; 2] {
+    [
+        less_of(account, instrument, Position::Pledged, quantity),
+        more_of(account, instrument, Position::PendingIn, quantity),
+    ]
+}
+
+fn value_of(quantity: Quantity, price: Price) -> i128 {
+    i128::from(quantity.0).saturating_mul(price.0.into())
+}

@@ -1,0 +1,60 @@
+//! Allowances that were surrendered beyond the corrected emissions go back to their holder.
+
+use super::{
+    QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of, negative, plus,
+};
+use crate::account::positive_quantity;
+use crate::journal::{EventKind, GoodsControl, Position};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::Quantity;
+
+impl Ledger {
+    /// The surrender keeps its number and counts with the remaining quantity, which can be zero.
+    pub(crate) fn return_excess(
+        &mut self,
+        number: u64,
+        quantity: Quantity,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        const FIELD: &str = "surrender_id";
+        let is_returnable =
+            |it: &&Surrender| it.state == SurrenderState::Approved && it.offset().is_none();
+        let Some(surrender) = self.compliance.surrenders.get(number).filter(is_returnable) else {
+            let message = format!("there is no approved surrender {number} of units kept here");
+            return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
+        };
+        let (holder, instrument) = (surrender.holder(), surrender.instrument);
+        self.known_balances(holder, FIELD)?;
+        positive_quantity(quantity, QUANTITY)?;
+        text::check_line(document, "document")?;
+        let excess = self.obligation(surrender.account, surrender.year, None)?.excess();
+        let most = excess.min(surrender.quantity);
+        if quantity > most {
+            let message = format!(
+                "at most {} t of surrender {number} exceed the verified emissions, and {} t were \
+                 requested",
+                most.0, quantity.0
+            );
+            return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
+        }
+        let reduced =
+            Surrender { quantity: minus(surrender.quantity, quantity)?, ..surrender.clone() };
+        let mut known = *self.known_instrument(instrument, FIELD)?;
+        known.held = plus(known.held, quantity)?;
+
+        let account = reduced.account;
+        self.put(record::Surrender(number), reduced);
+        self.put(record::Instrument(instrument), known);
+        let postings = vec![
+            more_of(holder, instrument, Position::Registered, quantity),
+            into_control_account(instrument, GoodsControl::Surrendered, negative(quantity)),
+        ];
+        let document = document.to_owned();
+        let what = EventKind::ExcessReturned { surrender: number, account, document };
+        Ok(self.record_decision(what, postings))
+    }
+}

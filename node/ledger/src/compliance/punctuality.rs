@@ -1,0 +1,97 @@
+//! Whether a firm was late, judged only by what the firm could do in time.
+//!
+//! Two things that a firm cannot control give it `grace-days` more days:
+//! - An increase of its emissions. Only the increase is due later.
+//! - A declined application. It counts for those days, in which the firm can apply again.
+//!
+//! For example, a firm surrenders 500,000 t in time, and its emissions are corrected to 500,001 t
+//! on 10 January. With 30 days of grace, it stays punctual if it applies for 1 t by 9 February.
+
+use super::{EntryFilter, Obligation, Surrender, SurrenderState};
+use crate::calendar::{beijing_date, beijing_day_end, days_after};
+use crate::ledger::Ledger;
+use crate::types::{Date, LedgerTime};
+
+/// An application as it counts for punctuality.
+struct Application {
+    quantity: i64,
+    applied_at: LedgerTime,
+    /// When it was declined, and the last day on which the firm may replace it.
+    declined: Option<(LedgerTime, Date)>,
+}
+
+impl Ledger {
+    /// Whether the firm had applied for too little at the end of any due date before `today`.
+    pub(super) fn was_late(&self, line: &Obligation, deadline: Date, today: Date) -> bool {
+        let (dues, applications) = (self.dues(line, deadline), self.applications(line));
+        let ends_of_grace = applications.iter().filter_map(|it| Some(it.declined?.1));
+        let mut dates = dues.iter().map(|(due, _)| *due).chain(ends_of_grace);
+        dates.any(|date| {
+            let due = dues.iter().filter(|(due, _)| *due <= date).map(|(_, tonnes)| *tonnes).max();
+            date < today && applied_by(&applications, date) < due.unwrap_or(0)
+        })
+    }
+
+    /// For each entry of emissions: its due date, and the tonnes that no later entry has removed.
+    fn dues(&self, line: &Obligation, deadline: Date) -> Vec<(Date, i64)> {
+        let filter = EntryFilter { account: Some(line.account), province: None };
+        let entries = self.emissions_after(filter, 0, usize::MAX).into_iter().rev();
+        let mut lowest = i64::MAX;
+        let dues = entries.filter(|entry| entry.year == line.year).map(|entry| {
+            lowest = lowest.min(entry.verified.0);
+            let recorded_on = self.date_of(entry.recorded_at);
+            // Under `basic`, a first entry after the deadline is how earlier arrears are loaded.
+            let has_grace = entry.corrects.is_some() || self.is_strict_on(recorded_on);
+            let due = if has_grace { self.end_of_grace(recorded_on) } else { deadline };
+            (due.max(deadline), lowest)
+        });
+        dues.collect()
+    }
+
+    fn applications(&self, line: &Obligation) -> Vec<Application> {
+        let filter = EntryFilter { account: Some(line.account), province: None };
+        // A helper may have declined without ever setting allowances aside.
+        let counts = |it: &&Surrender| {
+            (it.account, it.year) == (line.account, line.year)
+                && it.state != SurrenderState::Asked
+                && !(it.state == SurrenderState::Declined && it.helper().is_some())
+        };
+        let own = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(counts);
+        let application = |it: &Surrender| {
+            let declined_at = it.decided_at.filter(|_| it.state == SurrenderState::Declined);
+            Application {
+                quantity: it.quantity.0,
+                applied_at: it.applied_at,
+                declined: declined_at.map(|at| (at, self.end_of_grace(self.date_of(at)))),
+            }
+        };
+        own.map(application).collect()
+    }
+
+    fn date_of(&self, time: LedgerTime) -> Date {
+        beijing_date(time).unwrap_or_else(|| self.today())
+    }
+
+    fn end_of_grace(&self, from: Date) -> Date {
+        days_after(from, self.grace_days(from))
+    }
+}
+
+/// The tonnes applied for at the end of a day, or just before a decline whose grace continues after
+/// that day, whichever is more. An application and its replacement thus never count together.
+fn applied_by(applications: &[Application], date: Date) -> i64 {
+    let end = LedgerTime(beijing_day_end(date).0.saturating_sub(1));
+    let at = |moment: LedgerTime, is_before_declines: bool| {
+        let counts = |it: &&Application| match it.declined {
+            None => it.applied_at <= moment,
+            Some((declined_at, _)) if is_before_declines => {
+                (it.applied_at..=declined_at).contains(&moment)
+            }
+            Some((declined_at, _)) => (it.applied_at..declined_at).contains(&moment),
+        };
+        applications.iter().filter(counts).fold(0_i64, |sum, it| sum.saturating_add(it.quantity))
+    };
+    let declines = applications.iter().filter_map(|it| it.declined);
+    let in_grace = declines.filter(|(declined_at, until)| *declined_at <= end && date < *until);
+    in_grace.map(|(declined_at, _)| at(declined_at, true)).fold(at(end, false), i64::max)
+}

@@ -1,0 +1,41 @@
+//! A firm's sectors, on which its pre-allocation share and its carry-over base depend.
+
+use super::Sector;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::{AccountId, AccountKind};
+
+impl Ledger {
+    /// The recorded sectors in their fixed order. The list is empty if none are recorded.
+    #[must_use]
+    pub fn sectors_of(&self, account: AccountId) -> &[Sector] {
+        self.sectors.get(&account).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn set_sectors(
+        &mut self,
+        account: AccountId,
+        sectors: &[Sector],
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        if self.known_account(account, "account_id")?.kind != AccountKind::Emitter {
+            let message = format!("account {} is no emitter's", account.0);
+            return Err(Rejection::new(Reason::AccountKind, "account_id", message));
+        }
+        if sectors.is_empty() {
+            return Err(Rejection::new(Reason::FieldMissing, "sectors", "sectors is missing"));
+        }
+        text::check_line(document, "document")?;
+
+        let mut sectors = sectors.to_vec();
+        sectors.sort_unstable();
+        sectors.dedup();
+        self.put(record::Sectors(account), sectors.clone());
+        let what = EventKind::SectorsSet { account, sectors, document: document.to_owned() };
+        Ok(self.record_decision(what, Vec::new()))
+    }
+}

@@ -1,0 +1,91 @@
+//! Financial controls: the stricter procedures that the parameter `controls` switches on, and the
+//! corrections that two officers can make. `docs/controls.md` explains them to an auditor.
+
+mod persons;
+mod procedure;
+mod references;
+mod reversal;
+
+use crate::command::Command;
+use crate::compliance::Sector;
+use crate::entry::Entry;
+use crate::journal::{EventKind, Posting};
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::receipt::Receipt;
+use crate::rejection::Rejection;
+use crate::rules::FINANCIAL_CONTROLS;
+use crate::types::{AccountId, BankId, Date, Fen, LedgerTime, PledgeId, Quantity};
+
+pub use persons::IDENTITIES_PER_PERSON_LIMIT;
+pub(crate) use persons::PersonOf;
+pub use procedure::SOLO_TOPUP_WINDOW_LIMIT_MS;
+pub use reversal::Reversible;
+
+/// A command of the financial controls. Each one needs a checker.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ControlsCommand {
+    /// Two officers decide a command that one officer may not give under `strict`.
+    Order(Box<Command>),
+    /// Posts the opposite of an earlier event.
+    Reverse {
+        event: u64,
+        /// What that event posted. The ledger stores no events, so the node that proposes the
+        /// approval compares this with its journal.
+        original: Reversible,
+        document: String,
+    },
+    /// Returns allowances that a firm surrendered beyond its corrected emissions.
+    ReturnExcess { surrender: u64, quantity: Quantity, document: String },
+    /// Takes a debtor's security for its overdue debt to the reserve.
+    TakeSecurity { account: AccountId, bank: BankId, document: String },
+    /// Moves a day's top-up deadline forward.
+    ShortenTopups { date: Date, deadline: LedgerTime, document: String },
+    /// Sets the maximum secured amount of a pledge that states none, as a court has ruled.
+    SetPledgeCeiling { pledge: PledgeId, ceiling: Fen, document: String },
+    /// Replaces the sectors of a firm.
+    SetSectors { account: AccountId, sectors: Vec<Sector>, document: String },
+    /// Replaces the list of identities that belong to one person.
+    RegisterPerson { person: String, identities: Vec<String>, document: String },
+}
+
+impl Ledger {
+    pub(crate) fn carry_out_controls(
+        &mut self,
+        entry: &Entry,
+        command: &ControlsCommand,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(FINANCIAL_CONTROLS)?;
+        match command {
+            ControlsCommand::Order(command) => self.execute_officers_order(entry, command),
+            ControlsCommand::Reverse { event, original, document } => {
+                self.reverse(*event, *original, document)
+            }
+            ControlsCommand::ReturnExcess { surrender, quantity, document } => {
+                self.return_excess(*surrender, *quantity, document)
+            }
+            ControlsCommand::TakeSecurity { account, bank, document } => {
+                self.take_security(*account, *bank, document)
+            }
+            ControlsCommand::ShortenTopups { date, deadline, document } => {
+                self.shorten_topups(*date, *deadline, document)
+            }
+            ControlsCommand::SetPledgeCeiling { pledge, ceiling, document } => {
+                self.set_pledge_ceiling(*pledge, *ceiling, document)
+            }
+            ControlsCommand::SetSectors { account, sectors, document } => {
+                self.set_sectors(*account, sectors, document)
+            }
+            ControlsCommand::RegisterPerson { person, identities, document } => {
+                self.register_person(person, identities, document)
+            }
+        }
+    }
+
+    /// Applies the postings of allowances, records the event, and returns a receipt that names it.
+    pub(crate) fn record_decision(&mut self, what: EventKind, postings: Vec<Posting>) -> Receipt {
+        let event = self.next_event();
+        self.post_and_record(what, postings);
+        MarketReceipt::Recorded { event }.into()
+    }
+}

@@ -1,0 +1,105 @@
+//! Which identities belong to one person, so that nobody approves their own proposal with a second
+//! TLS certificate.
+
+use sha2::{Digest as _, Sha256};
+
+use super::ControlsCommand;
+use crate::command::Command;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::stored::stored_struct;
+use crate::text;
+
+/// The most identities that one person can have.
+pub const IDENTITIES_PER_PERSON_LIMIT: usize = 20;
+const IDENTITIES: &str = "identities";
+
+/// An identity such as `registry/officer-1`, and the person who holds it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PersonOf {
+    identity: String,
+    person: String,
+}
+
+stored_struct!(PersonOf: identity, person);
+
+fn key_of(identity: &str) -> [u8; 32] {
+    Sha256::digest(identity).into()
+}
+
+impl Ledger {
+    /// An empty list removes the person.
+    pub(super) fn register_person(
+        &mut self,
+        person: &str,
+        identities: &[String],
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        text::check_line(person, "person")?;
+        if identities.len() > IDENTITIES_PER_PERSON_LIMIT {
+            let message = format!("a person has at most {IDENTITIES_PER_PERSON_LIMIT} identities");
+            return Err(Rejection::new(Reason::TooLong, IDENTITIES, message));
+        }
+        for identity in identities {
+            text::check_line(identity, IDENTITIES)?;
+            if !identity.contains('/') {
+                let message = format!(
+                    "{identity} is not an identity; write the role and the name, such as \
+                     registry/officer-1"
+                );
+                return Err(Rejection::new(Reason::Malformed, IDENTITIES, message));
+            }
+            if let Some(other) = self.person_of(identity).filter(|other| *other != person) {
+                let message = format!(
+                    "{identity} is registered for {other}; remove it from that person first"
+                );
+                return Err(Rejection::new(Reason::KeyUsed, IDENTITIES, message));
+            }
+        }
+        text::check_line(document, "document")?;
+
+        let former = self.persons.iter().filter(|(_, known)| known.person == person);
+        for key in former.map(|(key, _)| *key).collect::<Vec<_>>() {
+            self.remove(record::Person(key));
+        }
+        for identity in identities {
+            let known = PersonOf { identity: identity.clone(), person: person.to_owned() };
+            self.put(record::Person(key_of(identity)), known);
+        }
+        let what = EventKind::PersonRegistered {
+            person: person.to_owned(),
+            identities: identities.to_vec(),
+            document: document.to_owned(),
+        };
+        Ok(self.record_decision(what, Vec::new()))
+    }
+
+    fn person_of(&self, identity: &str) -> Option<&str> {
+        self.persons.get(&key_of(identity)).map(|known| &*known.person)
+    }
+
+    /// Rejects a maker and a checker who are one person, or who would be after this command.
+    /// Two deciders therefore always remain who can undo a wrong registration.
+    pub(crate) fn require_two_persons(
+        &self,
+        maker: &str,
+        checker: &str,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        let is_one = self.person_of(maker).is_some_and(|it| self.person_of(checker) == Some(it));
+        let would_be_one = matches!(
+            command,
+            Command::Controls(ControlsCommand::RegisterPerson { identities, .. })
+                if [maker, checker].iter().all(|decider| identities.iter().any(|it| it == decider))
+        );
+        if !is_one && !would_be_one {
+            return Ok(());
+        }
+        let message =
+            format!("{maker} and {checker} belong to one person; another person must approve this");
+        Err(Rejection::new(Reason::SelfApproval, "proposal_id", message))
+    }
+}

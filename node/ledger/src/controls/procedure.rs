@@ -1,0 +1,183 @@
+//! Which commands one person may not give under `strict`.
+//!
+//! No match here has a wildcard. A new command therefore does not compile until somebody has
+//! decided whether one person may give it. `docs/market/one-person.md` lists the worst loss of each.
+
+use crate::command::Command;
+use crate::compliance::{CarryOverCommand, ComplianceCommand};
+use crate::entry::Entry;
+use crate::holder::is_officer;
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::receipt::Receipt;
+use crate::rejection::{Reason, Rejection};
+use crate::types::BankId;
+
+/// The longest top-up window with which one officer opens a day under `strict`: 24 hours.
+pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = 24 * 3_600 * 1_000;
+
+/// What `strict` adds to a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Procedure {
+    Unchanged,
+    /// An officer needs a second officer.
+    SecondOfficer,
+    /// Money arrives from outside. Only the bank books it, under its reference.
+    Receipt(BankId),
+    /// Only the bank states its balance.
+    Report(BankId),
+}
+
+impl Ledger {
+    /// Rejects a directly given command that needs another person under `strict`.
+    pub(crate) fn check_procedure(&self, actor: &str, command: &Command) -> Result<(), Rejection> {
+        let procedure = self.procedure(command);
+        if procedure == Procedure::Unchanged || !self.is_strict() {
+            return Ok(());
+        }
+        match procedure {
+            Procedure::SecondOfficer if is_officer(actor) => {
+                let message = "under strict controls one officer cannot do this alone; propose it \
+                               as an order, for a second officer to approve";
+                Err(Rejection::new(Reason::SecondOfficerNeeded, "", message))
+            }
+            Procedure::Receipt(BankId(bank)) | Procedure::Report(BankId(bank))
+                if actor != format!("bank/{bank}") =>
+            {
+                let message = format!(
+                    "under strict controls only bank {bank} books the money that it receives and \
+                     reports its balance; ask the bank to do it"
+                );
+                Err(Rejection::new(Reason::BankMustConfirm, "bank_id", message))
+            }
+            Procedure::Receipt(_) if !matches!(command, Command::Payment { .. }) => {
+                let message = "under strict controls every payment needs the bank's reference";
+                Err(Rejection::new(Reason::FieldMissing, "bank_reference", message))
+            }
+            Procedure::Unchanged
+            | Procedure::SecondOfficer
+            | Procedure::Receipt(_)
+            | Procedure::Report(_) => Ok(()),
+        }
+    }
+
+    /// Executes a command that two officers have decided. The receipt names its first event.
+    pub(super) fn execute_officers_order(
+        &mut self,
+        entry: &Entry,
+        command: &Command,
+    ) -> Result<Receipt, Rejection> {
+        // The calendar may have changed since the proposal, so every opening is accepted.
+        let is_opening = matches!(command, Command::OpenDay { .. });
+        if !is_opening && self.procedure(command) != Procedure::SecondOfficer {
+            let message = "two officers cannot order this command; send it directly";
+            return Err(Rejection::new(Reason::Malformed, "order", message));
+        }
+        let event = self.next_event();
+        self.carry_out(entry, command)?;
+        Ok(MarketReceipt::Recorded { event }.into())
+    }
+
+    fn procedure(&self, command: &Command) -> Procedure {
+        match command {
+            Command::Payment { booking, .. } => self.procedure(booking),
+            Command::Deposit { bank, .. }
+            | Command::DepositToSuspense { bank, .. }
+            | Command::FundReserve { bank, .. } => Procedure::Receipt(*bank),
+            Command::ReportBalance { bank, .. } => Procedure::Report(*bank),
+            Command::OpenDay { date, topup_window_ms }
+                if *topup_window_ms > SOLO_TOPUP_WINDOW_LIMIT_MS || self.skips_a_day(*date) =>
+            {
+                Procedure::SecondOfficer
+            }
+            Command::OpenBank { .. }
+            | Command::RegisterInstrument { .. }
+            | Command::SetUsableUntil { .. }
+            | Command::SetHolidays(_)
+            | Command::ChargeFee { .. }
+            | Command::AllocateSuspense { .. }
+            | Command::ReturnSuspense { .. }
+            | Command::CarryOver(CarryOverCommand::Decline { .. })
+            | Command::Compliance(
+                ComplianceCommand::AssignProvince { .. } | ComplianceCommand::RecordEmissions { .. },
+            ) => Procedure::SecondOfficer,
+
+            // These commands always need a checker, or they belong to maker-checker itself.
+            Command::ChangeAccount { .. }
+            | Command::LoadAccounts { .. }
+            | Command::Issue { .. }
+            | Command::SuspendDay(_)
+            | Command::ResumeDay(_)
+            | Command::UseReserve { .. }
+            | Command::Freeze(_)
+            | Command::SetParameter { .. }
+            | Command::Holder(_)
+            | Command::SetPreviousClose { .. }
+            | Command::SetEarlierTotals(_)
+            | Command::PayOut { .. }
+            | Command::Controls(_)
+            | Command::CarryOver(
+                CarryOverCommand::FixLimits { .. } | CarryOverCommand::Process { .. },
+            )
+            | Command::Compliance(
+                ComplianceCommand::Allocate { .. }
+                | ComplianceCommand::Recall { .. }
+                | ComplianceCommand::CorrectEmissions { .. }
+                | ComplianceCommand::EntrustSurrender { .. }
+                | ComplianceCommand::CarryOver { .. }
+                | ComplianceCommand::Transfer { .. },
+            )
+            | Command::Propose { .. }
+            | Command::Approve(_)
+            | Command::Decline { .. }
+            | Command::WithdrawProposal(_)
+            // `holder/representatives.rs` decides when these commands need a second person.
+            | Command::RequestWithdrawal { .. }
+            | Command::Pledge(_)
+            | Command::Repo(_)
+            | Command::Lock(_)
+            | Command::Offset(_)
+            | Command::Compliance(
+                ComplianceCommand::ApplySurrender { .. }
+                | ComplianceCommand::Cancel { .. }
+                | ComplianceCommand::GiveHelp { .. },
+            )
+            // These commands are a counterparty's confirmation, or their amounts follow from rules.
+            | Command::Genesis(_)
+            | Command::OpenAccount { .. }
+            | Command::MoveHolding { .. }
+            | Command::OpenDay { .. }
+            | Command::SubmitTrades(_)
+            | Command::SubmitManifest { .. }
+            | Command::ClearDay(_)
+            | Command::ConfirmClearing { .. }
+            | Command::AmendTrade { .. }
+            | Command::DeliverTrades { .. }
+            | Command::RetryHeld { .. }
+            | Command::FailHeld { .. }
+            | Command::IssueStatements(_)
+            | Command::RaiseObjection { .. }
+            | Command::ResolveObjection { .. }
+            | Command::FinalizeDay(_)
+            | Command::SettleTrade { .. }
+            | Command::ExpireDue
+            | Command::ConfirmWithdrawal { .. }
+            | Command::RejectWithdrawal { .. }
+            | Command::RepayReserve { .. }
+            | Command::ReturnTonnes { .. }
+            | Command::ChargeTradingFees { .. }
+            | Command::AnnounceAuction { .. }
+            | Command::SetConsent { .. }
+            | Command::Cluster(_)
+            | Command::Inclusive(_)
+            | Command::Proof(_)
+            | Command::CarryOver(CarryOverCommand::Apply { .. })
+            | Command::Compliance(
+                ComplianceCommand::ApproveSurrender { .. }
+                | ComplianceCommand::DeclineSurrender { .. }
+                | ComplianceCommand::AskHelp { .. }
+                | ComplianceCommand::DeclineHelp { .. },
+            ) => Procedure::Unchanged,
+        }
+    }
+}

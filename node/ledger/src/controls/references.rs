@@ -1,0 +1,90 @@
+//! Under `strict`, one document issues or allocates an instrument to an account only once.
+
+use sha2::{Digest as _, Sha256};
+
+use crate::compliance::{AllocationKind, EntryFilter};
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::FINANCIAL_CONTROLS;
+use crate::text::comparable;
+use crate::types::{AccountId, InstrumentCode};
+
+fn issuance_key(account: AccountId, instrument: InstrumentCode, document: &str) -> [u8; 32] {
+    let hasher = Sha256::new().chain_update(account.0.to_be_bytes());
+    hasher.chain_update(instrument.to_bytes()).chain_update(comparable(document)).finalize().into()
+}
+
+impl Ledger {
+    /// The latest event that issued this instrument to this account under this document, unless
+    /// it was reversed. Issuances before version 12 of the rules are not known.
+    #[must_use]
+    pub fn earlier_issuance(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        document: &str,
+    ) -> Option<u64> {
+        self.issuances.get(&issuance_key(account, instrument, document)).copied()
+    }
+
+    pub(crate) fn check_new_issuance(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        document: &str,
+    ) -> Result<(), Rejection> {
+        let earlier = self.earlier_issuance(account, instrument, document);
+        let Some(event) = earlier.filter(|_| self.is_strict()) else { return Ok(()) };
+        let message = format!(
+            "event {event} already issued {instrument} to account {} under this document; a \
+             further issuance needs its own document",
+            account.0
+        );
+        Err(Rejection::new(Reason::DocumentUsed, "document", message))
+    }
+
+    /// Remembers that the next event is this issuance.
+    pub(crate) fn note_issuance(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        document: &str,
+    ) {
+        if self.rules_version() >= FINANCIAL_CONTROLS {
+            let key = issuance_key(account, instrument, document);
+            self.put(record::Issuance(key), self.next_event());
+        }
+    }
+
+    /// Frees the document of an issuance that is reversed.
+    pub(super) fn forget_issuance(&mut self, event: u64) {
+        if let Some((&key, _)) = self.issuances.iter().find(|(_, issued)| **issued == event) {
+            self.remove(record::Issuance(key));
+        }
+    }
+
+    pub(crate) fn check_new_allocation(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        kind: AllocationKind,
+        document: &str,
+    ) -> Result<(), Rejection> {
+        if !self.is_strict() {
+            return Ok(());
+        }
+        let (filter, document) =
+            (EntryFilter { account: Some(account), province: None }, comparable(document));
+        let earlier = self.allocations_after(filter, 0, usize::MAX).into_iter().find(|it| {
+            (it.instrument, it.kind) == (instrument, kind) && comparable(&it.document) == document
+        });
+        let Some(earlier) = earlier else { return Ok(()) };
+        let message = format!(
+            "allocation {} already booked {instrument} for account {} under this document; a \
+             further entry needs its own document",
+            earlier.number, account.0
+        );
+        Err(Rejection::new(Reason::DocumentUsed, "document", message))
+    }
+}

@@ -1,0 +1,159 @@
+//! A mistake is corrected by a new event with the opposite postings. Both events stay in the journal.
+
+use crate::account::overflow;
+use crate::amount::format_yuan;
+use crate::bank::from_outside;
+use crate::cash::{
+    ControlAccounts, less_in, minus, more_in, out_of_control_account, plus, positive_amount,
+};
+use crate::compliance::less_of;
+use crate::instrument::from_issuance;
+use crate::journal::{CashControl, CashPosition, Event, EventKind, Position, Posting};
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
+use crate::receipt::{CashBalance, Receipt};
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+
+const EVENT: &str = "event";
+
+/// What an event that can be reversed has posted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reversible {
+    Deposit { account: AccountId, bank: BankId, amount: Fen },
+    Fee { account: AccountId, bank: BankId, amount: Fen },
+    Issuance { account: AccountId, instrument: InstrumentCode, quantity: Quantity },
+}
+
+impl Reversible {
+    /// Returns `None` for an event that cannot be reversed.
+    #[must_use]
+    pub fn of(event: &Event) -> Option<Self> {
+        match (&event.what, *event.postings.first()?) {
+            (EventKind::Deposited {}, Posting::Cash { account, bank, amount, .. }) => {
+                Some(Self::Deposit { account, bank, amount })
+            }
+            (
+                EventKind::FeeCharged { .. } | EventKind::TradingFeesCharged { .. },
+                Posting::Cash { account, bank, amount, .. },
+            ) => Some(Self::Fee { account, bank, amount: Fen(amount.0.checked_neg()?) }),
+            (EventKind::Issued { .. }, Posting::Goods { account, instrument, quantity, .. }) => {
+                Some(Self::Issuance { account, instrument, quantity })
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Ledger {
+    pub(super) fn reverse(
+        &mut self,
+        event: u64,
+        original: Reversible,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        text::check_line(document, "document")?;
+        if !(1..self.next_event()).contains(&event) {
+            let message = format!("the journal has no event {event}");
+            return Err(Rejection::new(Reason::NotReversible, EVENT, message));
+        }
+        if let Some(reversal) = self.reversals.get(&event) {
+            let message = format!("event {reversal} has already reversed event {event}");
+            return Err(Rejection::new(Reason::AlreadyReversed, EVENT, message));
+        }
+        let postings = match original {
+            Reversible::Deposit { account, bank, amount } => {
+                self.reverse_deposit(event, account, bank, amount)?
+            }
+            Reversible::Fee { account, bank, amount } => self.refund_fee(account, bank, amount)?,
+            Reversible::Issuance { account, instrument, quantity } => {
+                self.reverse_issuance(event, account, instrument, quantity)?
+            }
+        };
+
+        self.put(record::Reversal(event), self.next_event());
+        let what = EventKind::Reversed { event, document: document.to_owned() };
+        Ok(self.record_decision(what, postings))
+    }
+
+    /// Frees the bank's reference, so that the payment can be booked again correctly.
+    fn reverse_deposit(
+        &mut self,
+        event: u64,
+        account: AccountId,
+        bank: BankId,
+        amount: Fen,
+    ) -> Result<Vec<Posting>, Rejection> {
+        let before = self.available_cash(Purpose::Reversal, account, bank, amount)?;
+        let after = CashBalance { available: minus(before.available, amount)?, ..before };
+        let deposited = minus(self.known_bank(bank, "bank_id")?.books.deposited, amount)?;
+        if deposited.0 < 0 {
+            let message = format!("bank {} never received this amount", bank.0);
+            return Err(Rejection::new(Reason::NotReversible, EVENT, message));
+        }
+
+        self.set_deposited(bank, deposited);
+        self.set_cash(account, bank, after);
+        if let Some((&key, _)) = self.payments.iter().find(|(_, it)| it.event == event) {
+            self.remove(record::Payment(key));
+        }
+        Ok(vec![
+            less_in(account, bank, CashPosition::Available, amount),
+            from_outside(bank, Fen(amount.0.saturating_neg())),
+        ])
+    }
+
+    fn refund_fee(
+        &mut self,
+        account: AccountId,
+        bank: BankId,
+        amount: Fen,
+    ) -> Result<Vec<Posting>, Rejection> {
+        let before = self.known_balances(account, "account_id")?.cash(bank);
+        let controls = self.known_bank(bank, "bank_id")?.own.control_accounts;
+        positive_amount(amount)?;
+        if controls.fees < amount {
+            let message = format!(
+                "the fees at bank {} are {} yuan, and the refund needs {} yuan",
+                bank.0,
+                format_yuan(controls.fees),
+                format_yuan(amount)
+            );
+            return Err(Rejection::new(Reason::InsufficientCash, "amount_yuan", message));
+        }
+        let after = CashBalance { available: plus(before.available, amount)?, ..before };
+        let controls = ControlAccounts { fees: minus(controls.fees, amount)?, ..controls };
+
+        self.set_control_accounts(bank, controls);
+        self.set_cash(account, bank, after);
+        Ok(vec![
+            more_in(account, bank, CashPosition::Available, amount),
+            out_of_control_account(bank, CashControl::Fees, amount),
+        ])
+    }
+
+    /// The caller applies the returned postings to the account.
+    fn reverse_issuance(
+        &mut self,
+        event: u64,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Result<Vec<Posting>, Rejection> {
+        self.registered(account, instrument, quantity)?;
+        self.check_outflow(Outflow::new(account, Purpose::Reversal), "account_id")?;
+        let mut known = *self.known_instrument(instrument, "instrument")?;
+        let less =
+            |sum: Quantity| sum.checked_sub(quantity).ok_or_else(|| overflow("quantity_tco2e"));
+        (known.issued, known.held) = (less(known.issued)?, less(known.held)?);
+
+        self.put(record::Instrument(instrument), known);
+        self.forget_issuance(event);
+        Ok(vec![
+            less_of(account, instrument, Position::Registered, quantity),
+            from_issuance(instrument, Quantity(quantity.0.saturating_neg())),
+        ])
+    }
+}

@@ -1,0 +1,82 @@
+//! Rejects values that are well-formed but cannot be meant.
+
+use super::{ParameterName as Name, Scope, Setting, Value, YearDays};
+use crate::calendar::{days_after, is_weekend};
+use crate::compliance::ComplianceYear;
+use crate::ledger::Ledger;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::PARAMETERS_ARE_PLAUSIBLE;
+use crate::types::{AccountId, Date};
+
+impl Ledger {
+    pub(super) fn check_plausible(&self, setting: &Setting, from: Date) -> Result<(), Rejection> {
+        let year =
+            setting.scope.year().filter(|_| self.rules_version() >= PARAMETERS_ARE_PLAUSIBLE);
+        let problem = match (year, &setting.value) {
+            (Some(year), Value::Day(date)) => self.date_problem(setting.name, year, *date, from),
+            (Some(year), Value::Days(days)) => self.closed_days_problem(year, days, from),
+            _ => None,
+        };
+        problem.map_or(Ok(()), |message| Err(Rejection::new(Reason::Implausible, "value", message)))
+    }
+
+    fn date_problem(
+        &self,
+        name: Name,
+        year: ComplianceYear,
+        date: Date,
+        from: Date,
+    ) -> Option<String> {
+        let other = |name| self.date(name, Scope::Year(year), from);
+        let not_before = |earlier: Name| {
+            let limit = other(earlier);
+            (date < limit).then(|| format!("{name} cannot be before {earlier}, which is {limit}"))
+        };
+        if name == Name::SurrenderDeadline {
+            return self.deadline_problem(year, date, from);
+        }
+        if name == Name::CarryOverCutOff {
+            return not_before(Name::CarryOverSalesFrom);
+        }
+        if name == Name::CarryOverDeadline {
+            return not_before(Name::CarryOverCutOff);
+        }
+        let (later, limit) = (Name::CarryOverCutOff, other(Name::CarryOverCutOff));
+        (name == Name::CarryOverSalesFrom && date > limit)
+            .then(|| format!("{name} cannot be after {later}, which is {limit}"))
+    }
+
+    fn deadline_problem(&self, year: ComplianceYear, date: Date, from: Date) -> Option<String> {
+        if date <= Date::last_of_year(year.year()) {
+            return Some(format!(
+                "the emissions of {year} cannot be due before that year has ended"
+            ));
+        }
+        let is_retroactive = date < from && date < self.surrender_terms_on(year, from).deadline;
+        let has_firms = || !self.obligations_after(year, None, false, AccountId(0), 1).is_empty();
+        (is_retroactive && self.is_strict() && has_firms()).then(|| {
+            format!("under strict controls the deadline for {year} cannot move into the past")
+        })
+    }
+
+    /// A row decides only the days from its start on.
+    fn closed_days_problem(
+        &self,
+        year: ComplianceYear,
+        days: &YearDays,
+        from: Date,
+    ) -> Option<String> {
+        if days.names_leap_day() && Date::from_ymd(year.year().into(), 2, 29).is_none() {
+            return Some(format!("{year} has no 29 February"));
+        }
+        let last_opened = self.days.last_key_value().map(|(last, _)| *last);
+        let first_openable = last_opened.map_or(self.today(), |last| days_after(last, 1));
+        let ignored = days.dates(year).find(|date| {
+            (first_openable..from).contains(date) && !is_weekend(*date) && !self.is_holiday(*date)
+        })?;
+        Some(format!(
+            "{ignored} would stay a trading day, because the row begins on {from}; let the row \
+             begin on {ignored} or earlier"
+        ))
+    }
+}

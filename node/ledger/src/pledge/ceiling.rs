@@ -1,0 +1,94 @@
+//! The maximum secured amount of a pledge, which bounds the pledgee's claim.
+
+use crate::amount::format_yuan;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::pledge::check::{FIELD, require_state};
+use crate::pledge::command::PledgeOffer;
+use crate::pledge::state::{Pledge, PledgeState};
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::FINANCIAL_CONTROLS;
+use crate::text;
+use crate::types::{Fen, PledgeId};
+
+const CEILING: &str = "max_secured_yuan";
+/// The shortest cure period of a new pledge under `strict`: one day.
+const STRICT_CURE_PERIOD_MS: i64 = 24 * 3_600 * 1_000;
+
+impl Ledger {
+    /// The maximum secured amount, if the pledge has one.
+    #[must_use]
+    pub fn pledge_ceiling(&self, pledge: PledgeId) -> Option<Fen> {
+        self.pledge_ceilings.get(&pledge).copied()
+    }
+
+    pub(super) fn check_offered_ceiling(&self, offer: &PledgeOffer) -> Result<(), Rejection> {
+        if let Some(ceiling) = offer.ceiling {
+            self.require_rules(FINANCIAL_CONTROLS)?;
+            check_ceiling(ceiling, offer.terms.principal)?;
+        }
+        if !self.is_strict() {
+            return Ok(());
+        }
+        if offer.ceiling.is_none() {
+            let message = "under strict controls a pledge states its maximum secured amount";
+            return Err(Rejection::new(Reason::FieldMissing, CEILING, message));
+        }
+        if offer.terms.cure_period_ms < STRICT_CURE_PERIOD_MS {
+            let message = "under strict controls the cure period is at least one day";
+            return Err(Rejection::new(Reason::OutOfRange, "terms.cure_period_ms", message));
+        }
+        Ok(())
+    }
+
+    /// Without a stated maximum, `strict` bounds the claim by twice the principal.
+    pub(super) fn check_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
+        let twice = || self.is_strict().then_some(Fen(pledge.terms.principal.0.saturating_mul(2)));
+        match self.pledge_ceiling(pledge.id).or_else(twice) {
+            Some(ceiling) if claim > ceiling => {
+                let message = format!(
+                    "pledge {} secures at most {} yuan, and the claim is {} yuan",
+                    pledge.id.0,
+                    format_yuan(ceiling),
+                    format_yuan(claim)
+                );
+                Err(Rejection::new(Reason::ClaimExceeded, "claim_yuan", message))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn set_pledge_ceiling(
+        &mut self,
+        id: PledgeId,
+        ceiling: Fen,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        let pledge = self.known_pledge(id)?;
+        require_state(pledge, &[PledgeState::Active, PledgeState::MarginCall])?;
+        if self.pledge_ceiling(id).is_some() {
+            let message = format!("pledge {} already has a maximum secured amount", id.0);
+            return Err(Rejection::new(Reason::OutOfRange, FIELD, message));
+        }
+        check_ceiling(ceiling, pledge.terms.principal)?;
+        text::check_line(document, "document")?;
+
+        let (pledge, document) = (pledge.to_ref(), document.to_owned());
+        self.put(record::PledgeCeiling(id), ceiling);
+        Ok(self
+            .record_decision(EventKind::PledgeCeilingSet { pledge, ceiling, document }, Vec::new()))
+    }
+}
+
+fn check_ceiling(ceiling: Fen, principal: Fen) -> Result<(), Rejection> {
+    if ceiling >= principal {
+        return Ok(());
+    }
+    let message = format!(
+        "the maximum secured amount must be at least the principal of {} yuan",
+        format_yuan(principal)
+    );
+    Err(Rejection::new(Reason::OutOfRange, CEILING, message))
+}

@@ -1,0 +1,62 @@
+//! Under `strict`, margin calls use the average price of the listed trades that were delivered, and
+//! only if their volume reaches `margin-volume`. The published close also counts failed trades.
+
+use std::collections::BTreeMap;
+
+use super::cover::PRICE_LIFE_DAYS;
+use crate::calendar::days_after;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::settlement::day::Day;
+use crate::settlement::price::divide_half_up;
+use crate::types::{Date, InstrumentCode, Price, TradeKind, TradeStatus};
+
+impl Ledger {
+    /// Checks all pledges against the margin prices of a day that has become final.
+    pub(crate) fn watch_pledges_at_margin_prices(&mut self, date: Date) {
+        let Some(day) = self.days.get(&date).filter(|_| self.is_strict()) else { return };
+        let prices = delivered_volumes(day).into_iter().filter_map(|(code, (tonnes, fen))| {
+            let is_enough = tonnes >= self.margin_volume(code).0;
+            Some((code, Price(divide_half_up(fen.into(), tonnes.into()).filter(|_| is_enough)?)))
+        });
+        let prices: Vec<_> = prices.collect();
+        if prices.is_empty() {
+            return;
+        }
+        for (code, price) in &prices {
+            self.put(record::MarginPrice(*code), (date, *price));
+        }
+        self.record(EventKind::MarginPricesSet { date, prices: prices.clone() }, Vec::new());
+        self.watch_pledges(date, &prices);
+    }
+
+    /// The price against which a pledge is checked when it changes, with the price's day.
+    pub(super) fn watched_price(&self, instrument: InstrumentCode) -> Option<(Date, Price)> {
+        if self.is_strict() {
+            let is_fresh =
+                |(date, _): &(Date, _)| self.today() <= days_after(*date, PRICE_LIFE_DAYS);
+            return self.margin_prices.get(&instrument).copied().filter(is_fresh);
+        }
+        let known = self.instruments.get(&instrument)?;
+        Some((known.last_close_date?, known.last_close))
+    }
+}
+
+/// Tonnes and fen of each instrument's listed trades, without the failed ones.
+fn delivered_volumes(day: &Day) -> BTreeMap<InstrumentCode, (i64, i64)> {
+    let lines = day.prices.iter();
+    let mut volumes: BTreeMap<_, _> =
+        lines.map(|(code, line)| (*code, (line.listed_quantity.0, line.listed_amount.0))).collect();
+    if day.failed == 0 {
+        return volumes;
+    }
+    let failed =
+        day.trades.slots.iter().filter(|slot| matches!(slot.status, TradeStatus::Failed(_)));
+    for trade in failed.map(|slot| &slot.trade).filter(|trade| trade.kind == TradeKind::Listed) {
+        let (tonnes, fen) = volumes.entry(trade.instrument).or_default();
+        *tonnes = tonnes.saturating_sub(trade.quantity.0);
+        *fen = fen.saturating_sub(trade.amount().unwrap_or_default().0);
+    }
+    volumes
+}

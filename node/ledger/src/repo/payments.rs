@@ -1,0 +1,46 @@
+//! The payments of repo legs, for the banks' payment instructions.
+//!
+//! A leg can settle at any time, but the instructions of a delivered day must not change. A leg
+//! therefore belongs to the first settlement day whose trades have not been delivered yet.
+
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::rules::REPOS_ARE_INSTRUCTED;
+use crate::stored::stored_struct;
+use crate::types::{AccountId, BankId, Date, DayState, Fen};
+
+/// The money of one leg.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct RepoPayment {
+    pub(super) payer: (AccountId, BankId),
+    pub(super) payee: (AccountId, BankId),
+    pub(super) amount: Fen,
+}
+
+stored_struct!(RepoPayment: payer, payee, amount);
+
+impl Ledger {
+    pub(super) fn note_repo_payment(&mut self, payment: RepoPayment) {
+        if self.rules_version() < REPOS_ARE_INSTRUCTED {
+            return;
+        }
+        let is_delivered = self.days.last_key_value().is_none_or(|(_, day)| {
+            matches!(day.underlying_state(), DayState::Delivered | DayState::Final)
+        });
+        let day = self.days_opened().saturating_add(is_delivered.into());
+        let last = self.repo_payments.range((day, 0)..).next_back();
+        let number = last.map_or(0, |((_, number), _)| number.saturating_add(1));
+        self.put(record::RepoPayment(day, number), payment);
+    }
+
+    /// What accounts receive at a bank for the repo legs of a settlement day. Payments are negative.
+    #[must_use]
+    pub fn repo_sides(&self, date: Date, bank: BankId) -> Vec<(AccountId, Fen)> {
+        let day = u32::try_from(self.days.range(..=date).count()).unwrap_or(u32::MAX);
+        let payments = self.repo_payments.range((day, 0)..=(day, u32::MAX));
+        let sides = payments.flat_map(|(_, RepoPayment { payer, payee, amount })| {
+            [(*payer, Fen(amount.0.saturating_neg())), (*payee, *amount)]
+        });
+        sides.filter(|((_, at), _)| *at == bank).map(|((account, _), net)| (account, net)).collect()
+    }
+}

@@ -1,0 +1,41 @@
+//! Two officers shorten a day's top-up window, so that one held trade cannot stop the market.
+
+use std::collections::BTreeSet;
+
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::text;
+use crate::types::{Date, DayState, LedgerTime};
+
+/// The least time that the parties have left after the window is shortened: 30 minutes.
+pub const TOPUP_NOTICE_MS: i64 = 30 * 60 * 1_000;
+
+impl Ledger {
+    /// If the approval comes too late for `deadline`, the window ends after the notice period.
+    pub(crate) fn shorten_topups(
+        &mut self,
+        date: Date,
+        deadline: LedgerTime,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
+        text::check_line(document, "document")?;
+        let deadline = deadline.max(LedgerTime(self.now().0.saturating_add(TOPUP_NOTICE_MS)));
+        if day.topup_deadline.is_none_or(|current| current <= deadline) {
+            let message = format!(
+                "the top-up window of {date} already ends by that time, or within the notice \
+                 period of 30 minutes"
+            );
+            return Err(Rejection::new(Reason::OutOfRange, "deadline_ms", message));
+        }
+        let parties: BTreeSet<_> = self.waiting_parties().map(|(_, party)| party).collect();
+
+        self.change(record::Day(date), |day| day.topup_deadline = Some(deadline));
+        let (parties, document) = (parties.into_iter().collect(), document.to_owned());
+        self.record(EventKind::TopupsShortened { date, deadline, parties, document }, Vec::new());
+        self.day_receipt(date)
+    }
+}

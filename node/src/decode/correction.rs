@@ -1,0 +1,134 @@
+//! Decodes corrections and the orders of two officers.
+
+use registry_ledger::{
+    Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Reason, Rejection,
+    Reversible, amount,
+};
+use registry_proto::registry::officer_order::Order;
+use registry_proto::registry::{self as proto, ReversalKind};
+
+use super::{carry_over, cash, compliance, fields, instrument, pledge, settlement};
+
+type Decoded = Result<Command, Rejection>;
+
+pub(crate) fn order(message: &proto::OfficerOrder) -> Decoded {
+    let Some(order) = &message.order else { return fields::missing("order") };
+    let (name, request_id, command) = match order {
+        Order::BankOpening(it) => ("bank_opening", &it.request_id, cash::open_bank(it)),
+        Order::InstrumentRegistration(it) => {
+            ("instrument_registration", &it.request_id, instrument::register(it))
+        }
+        Order::LastUsableDay(it) => {
+            ("last_usable_day", &it.request_id, pledge::set_usable_until(it))
+        }
+        Order::Holidays(it) => ("holidays", &it.request_id, settlement::set_holidays(it)),
+        Order::DayOpening(it) => ("day_opening", &it.request_id, settlement::open_day(it)),
+        Order::Fee(it) => ("fee", &it.request_id, cash::charge_fee(it)),
+        Order::SuspenseAllocation(it) => {
+            ("suspense_allocation", &it.request_id, cash::allocate(it))
+        }
+        Order::SuspenseReturn(it) => ("suspense_return", &it.request_id, cash::give_back(it)),
+        Order::ProvinceAssignment(it) => {
+            ("province_assignment", &it.request_id, compliance::assign(it))
+        }
+        Order::Emissions(it) => ("emissions", &it.request_id, compliance::record(it)),
+        Order::CarryOverRefusal(it) => {
+            ("carry_over_refusal", &it.request_id, carry_over::decline(it))
+        }
+    };
+    Ok(Command::Controls(ControlsCommand::Order(fields::ordered(name, request_id, command)?)))
+}
+
+pub(crate) fn reversal(message: &proto::Reversal) -> Decoded {
+    let (event, original) = reversed(message)?;
+    let document = fields::line(&message.document, "document")?;
+    Ok(Command::Controls(ControlsCommand::Reverse { event, original, document }))
+}
+
+/// The event that a reversal names, and what the reversal says that event posted.
+pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), Rejection> {
+    let event = fields::number(message.event, "event")?;
+    let account = fields::account(message.account_id, "account_id")?;
+    let money = || {
+        Ok::<_, Rejection>((
+            fields::bank(message.bank_id, "bank_id")?,
+            cash::positive(&message.amount_yuan)?,
+        ))
+    };
+    let has_money = message.bank_id != 0 || !message.amount_yuan.is_empty();
+    if has_money && (message.quantity_tco2e != 0 || !message.instrument.is_empty()) {
+        let message = "a reversal is of money or of allowances, not of both";
+        return Err(Rejection::new(Reason::Malformed, "kind", message));
+    }
+    let original = match ReversalKind::try_from(message.kind) {
+        Ok(ReversalKind::Deposit) => {
+            money().map(|(bank, amount)| Reversible::Deposit { account, bank, amount })?
+        }
+        Ok(ReversalKind::Fee) => {
+            money().map(|(bank, amount)| Reversible::Fee { account, bank, amount })?
+        }
+        Ok(ReversalKind::Issuance) => Reversible::Issuance {
+            account,
+            instrument: fields::instrument(&message.instrument, "instrument")?,
+            quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
+        },
+        Ok(ReversalKind::Unspecified) => return fields::missing("kind"),
+        Err(_) => return fields::unknown_value("kind", message.kind),
+    };
+    Ok((event, original))
+}
+
+pub(crate) fn excess_return(message: &proto::ExcessReturn) -> Decoded {
+    Ok(Command::Controls(ControlsCommand::ReturnExcess {
+        surrender: fields::number(message.surrender_id, "surrender_id")?,
+        quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn security_taking(message: &proto::SecurityTaking) -> Decoded {
+    Ok(Command::Controls(ControlsCommand::TakeSecurity {
+        account: fields::account(message.account_id, "account_id")?,
+        bank: fields::bank(message.bank_id, "bank_id")?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn topup_shortening(message: &proto::TopupShortening) -> Decoded {
+    Ok(Command::Controls(ControlsCommand::ShortenTopups {
+        date: fields::date(&message.date, "date")?,
+        deadline: LedgerTime(message.deadline_ms),
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn max_secured_amount(message: &proto::MaxSecuredAmount) -> Decoded {
+    Ok(Command::Controls(ControlsCommand::SetPledgeCeiling {
+        pledge: PledgeId(fields::number(message.pledge_id, "pledge_id")?),
+        ceiling: amount::parse_yuan(&message.max_secured_yuan, "max_secured_yuan")?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn sectors(message: &proto::AccountSectors) -> Decoded {
+    let sectors = message.sectors.iter().map(|sector| carry_over::sector(*sector, "sectors"));
+    Ok(Command::Controls(ControlsCommand::SetSectors {
+        account: fields::account(message.account_id, "account_id")?,
+        sectors: sectors.collect::<Result<_, _>>()?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn person(message: &proto::PersonRegistration) -> Decoded {
+    const FIELD: &str = "identities";
+    let count = message.identities.len();
+    if count > IDENTITIES_PER_PERSON_LIMIT {
+        return fields::too_long(FIELD, count, IDENTITIES_PER_PERSON_LIMIT, "identities");
+    }
+    let identities = message.identities.iter().map(|identity| fields::line(identity, FIELD));
+    Ok(Command::Controls(ControlsCommand::RegisterPerson {
+        person: fields::line(&message.person, "person")?,
+        identities: identities.collect::<Result<_, _>>()?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
