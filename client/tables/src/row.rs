@@ -87,6 +87,12 @@ impl Row<'_> {
         &self.cells.text[begin..self.cells.ends[place]]
     }
 
+    /// The column's name in the file's header. Empty for a column that the file does not have.
+    #[must_use]
+    pub fn heading(&self, column: &str) -> &str {
+        self.place(column).map_or("", |place| self.head.heading(place))
+    }
+
     /// Columns are mostly asked for in their order, so the next one is looked at first.
     fn place(&self, column: &str) -> Option<usize> {
         let (columns, next) = (self.head.columns, self.cells.next.get());
