@@ -4,6 +4,7 @@
 mod accounts;
 mod audit;
 mod bad_input;
+mod bank_import;
 mod carry_over;
 mod cash;
 mod compliance;

@@ -98,6 +98,7 @@ pub(crate) fn unknown(request_id: &str, asked: &Asked) -> String {
                 .to_owned()
         }
         Task::Deliver => "repeat the command; nothing is delivered twice".to_owned(),
+        Task::Import => crate::commands::bank_import::RESUME_ADVICE.to_owned(),
         _ if request_id.is_empty() || asked.task.is_read() => {
             "look first whether it was done: `cluster status`".to_owned()
         }
@@ -332,7 +333,7 @@ fn about_accounts(reason: &str, asked: &Asked) -> Option<&'static str> {
 
 fn malformed(task: Task, refused: Refused) -> &'static str {
     match (task, refused) {
-        (Task::Read | Task::Prices | Task::Deliver, _) => "correct the named field",
+        (Task::Read | Task::Prices | Task::Deliver | Task::Import, _) => "correct the named field",
         (Task::Submit | Task::Load | Task::SettleDay, Refused::BeforeTheLog) => {
             "correct the file and repeat the command with the same --run"
         }

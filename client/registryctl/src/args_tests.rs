@@ -65,6 +65,7 @@ const LINES: &[&str] = &[
     "account move --account 1 --instrument CEA-2020 --from trading --quantity -5",
     "bank open --bank 102 --name ICBC",
     "bank list",
+    "bank import a.csv b.xml --bank 102 --skip R1 --accept-gap --dry-run",
     "cash deposit --account 1 --bank 102 --amount 12.50",
     "cash deposit --account 1 --bank 102 --amount -1 --request-id a.b_c:d-e",
     "cash withdraw --account 1 --bank 102 --amount 12.50",

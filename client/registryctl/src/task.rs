@@ -6,6 +6,7 @@ use crate::commands::auction::AuctionCommand;
 use crate::commands::backup::BackupCommand;
 use crate::commands::bank::{BankCommand, CashCommand};
 use crate::commands::bank_consent::ConsentCommand;
+use crate::commands::bank_import;
 use crate::commands::carry_over::CarryOverCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::compliance::ComplianceCommand;
@@ -47,6 +48,8 @@ pub(crate) enum Task {
     Load,
     /// `settle-day`: many writes, request ids made of `--run`.
     SettleDay,
+    /// `bank import`: many writes, each made idempotent by its bank reference.
+    Import,
 }
 
 impl Task {
@@ -105,6 +108,8 @@ impl Task {
                 | CashCommand::Instructions(_),
             )
             | Command::Instrument(InstrumentCommand::List) => Self::Read,
+            Command::Bank(BankCommand::Import(import)) if import.dry_run => Self::Read,
+            Command::Bank(BankCommand::Import(_)) => Self::Import,
             Command::Pledge(pledge) if pledge.is_read() => Self::Read,
             Command::Freeze(FreezeCommand::List(_)) => Self::Read,
             Command::Account(AccountCommand::Load(_)) | Command::LoadPopulation(_) => Self::Load,
@@ -165,7 +170,7 @@ impl Task {
 
     /// Whether the job consists of several writes, so that a failure can leave it half done.
     pub(crate) fn has_several_steps(self) -> bool {
-        matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay)
+        matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay | Self::Import)
     }
 
     /// Refuses flags that the job would ignore.
@@ -180,6 +185,7 @@ impl Task {
                  --run again"
             }
             Self::Deliver => "delivery needs no request id; nothing is delivered twice",
+            Self::Import => bank_import::NEEDS_NO_REQUEST_ID,
             Self::Read | Self::Prices => "this command sends no write",
         };
         Err(Usage(format!("--request-id cannot be used here: {why}")))

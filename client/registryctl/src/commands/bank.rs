@@ -5,6 +5,7 @@ use clap::{Args, Subcommand};
 use registry_client::ClientError;
 use registry_client::proto::{DepositRequest, ListBanksRequest, OpenBankRequest};
 
+use super::bank_import::Import;
 use super::cash_flow::{
     Answer, Fee, PayOut, Reconciliation, Reject, Report, ReserveCommand, ReturnTonnes,
     SuspenseCommand, Withdraw, Withdrawals, note_missing,
@@ -25,6 +26,18 @@ pub(crate) enum BankCommand {
     ///
     /// Registry and auditors also see what each bank must hold, and a bank sees its own.
     List,
+    /// Book the incoming payments of bank statements (bank, registry).
+    ///
+    /// A statement is a table (CSV or xlsx) or an ISO 20022 message (camt.053 or camt.054, version
+    /// 02 or 08). All files are checked before anything is booked.
+    ///
+    /// A payment that names one registry account becomes a deposit. Other payments go to suspense.
+    /// Each payment is booked once under the bank's reference, so you can repeat an import.
+    ///
+    /// Reversals, unexplained debits and payments without a reference are listed for review and are
+    /// not booked. The exit code is then 3. If the bank itself imports, the closing balance is also
+    /// reported.
+    Import(Import),
 }
 
 #[derive(Debug, Args)]
@@ -125,6 +138,7 @@ impl BankCommand {
         match self {
             Self::Open(open) => open.run(global).await,
             Self::List => list(global).await,
+            Self::Import(import) => import.run(global).await,
         }
     }
 }

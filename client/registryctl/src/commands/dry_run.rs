@@ -13,11 +13,14 @@ use crate::views::day;
 /// So many rows are shown as they are understood.
 pub(crate) const FIRST_ROWS: usize = 10;
 
+/// The first line of every dry run's output.
+pub(super) const HEADLINE: &str = "nothing was sent; this is how the file is understood";
+
 /// How a file is understood: what it adds up to, and its first rows.
 pub(crate) fn page(file: &str, notes: &[String], totals: Record, first: Vec<Record>) -> Page {
     let record = Record::default().with("file", file).and(totals);
     Page::default()
-        .with_headline("nothing was sent; this is how the file is understood".to_owned())
+        .with_headline(HEADLINE.to_owned())
         .one(record.with_detail("notes", notes))
         .many("first_rows", first)
 }

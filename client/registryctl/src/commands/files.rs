@@ -51,7 +51,12 @@ pub(crate) fn table<T>(
     path: &Path,
     read: impl FnOnce(File) -> Result<Table<T>, Fault>,
 ) -> Result<Rows<T>> {
-    let table = read(opened(path)?).map_err(|fault| misread(fault, path))?;
+    rows(path, read(opened(path)?))
+}
+
+/// Adds the file's name to a table that has been read, or to its fault, and prints its notes.
+pub(super) fn rows<T>(path: &Path, table: Result<Table<T>, Fault>) -> Result<Rows<T>> {
+    let table = table.map_err(|fault| misread(fault, path))?;
     let (file, notes) = (named(path, table.sheet.as_deref()), told(&table.notes, path));
     Ok(Rows { rows: table.rows, lines: table.lines, file, notes })
 }
@@ -74,14 +79,19 @@ fn named(path: &Path, sheet: Option<&str>) -> String {
 /// The error, with its place and what to do.
 fn misread(mut fault: Fault, path: &Path) -> Error {
     fault.place.file = Some(path.display().to_string());
-    let (file, heading) = (named(path, fault.place.sheet.as_deref()), &fault.place.heading);
-    let place = match fault.place.line {
+    let file = named(path, fault.place.sheet.as_deref());
+    let place = place(&file, fault.place.line, &fault.place.heading);
+    let advice = Advice(fault.remedy());
+    Error::new(fault).context(advice).context(place)
+}
+
+/// Names a file, one of its lines, or a cell if `heading` is not empty.
+pub(super) fn place(file: &str, line: Option<u64>, heading: &str) -> Place {
+    Place(match line {
         Some(line) if heading.is_empty() => format!("line {line} of {file}"),
         Some(line) => format!("line {line}, column {heading} of {file}"),
-        None => file,
-    };
-    let advice = Advice(fault.remedy());
-    Error::new(fault).context(advice).context(Place(place))
+        None => file.to_owned(),
+    })
 }
 
 pub(crate) fn trade_table(path: &Path) -> Result<Rows<DayTrade>> {

@@ -7,6 +7,7 @@ mod awaited;
 pub(crate) mod backup;
 pub(crate) mod bank;
 pub(crate) mod bank_consent;
+pub(crate) mod bank_import;
 pub(crate) mod books;
 pub(crate) mod bridge;
 pub(crate) mod can_stop;

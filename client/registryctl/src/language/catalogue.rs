@@ -9,13 +9,15 @@ use polib::po_file::{self, POParseError, POParseOptions};
 use super::system;
 use super::template::{ENDS, Template};
 
-/// Sentences: what clap shows, what this program says, the client library, the nodes.
+/// Sentences: what clap shows, what this program says, the client library, the nodes,
+/// and the help and messages of `bank import`.
 /// The last file has the sentences that only nodes of older releases send. It is edited by hand.
-pub(super) const SENTENCES: [(&str, &str); 5] = [
+pub(super) const SENTENCES: [(&str, &str); 6] = [
     ("help.po", include_str!("../../zh/help.po")),
     ("registryctl.po", include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
+    ("bank-import.po", include_str!("../../zh/bank-import.po")),
     ("older-nodes.po", include_str!("../../zh/older-nodes.po")),
 ];
 /// Titles of fields by their keys, and enumerated values by their names on the wire.

@@ -98,6 +98,11 @@ fn told() -> Vec<(&'static str, Found)> {
         found.retain(|_, source| !NOT_HEARD.iter().any(|part| source.contains(part)));
         told.push((name, found));
     }
+    let is_of_import =
+        |_: &String, source: &mut String| source.replace('_', " ").contains("bank import");
+    let of_import = told.iter_mut().flat_map(|(_, found)| found.extract_if(.., is_of_import));
+    let of_import = of_import.collect();
+    told.push(("bank-import.po", of_import));
     told
 }
 

@@ -1,0 +1,158 @@
+//! Checks that statements follow each other, and the bank's last reported balance, without a gap.
+//!
+//! Balances are compared rather than dates, because banks issue no statement for a quiet day.
+
+use anyhow::Error;
+use registry_client::amount::format_fen;
+use time::Date;
+
+use super::statement::{Balances, Position, Statement};
+
+/// A bank's balance on a day.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct DatedBalance {
+    pub(super) date: Date,
+    pub(super) fen: i64,
+}
+
+/// A sign that entries are missing before a statement.
+#[derive(Debug)]
+pub(super) struct Gap {
+    position: Position,
+    pub(super) cause: String,
+}
+
+impl Gap {
+    pub(super) fn into_error(self) -> Error {
+        self.position.refuse(
+            self.cause,
+            "add the missing statements to the command, even if they were imported before. If \
+             the difference is explained, add --accept-gap",
+        )
+    }
+}
+
+/// Sorts by period and sequence number. Statements without balances come last.
+pub(super) fn sort(statements: &mut [Statement]) {
+    let key = |statement: &Statement| {
+        let period = statement.balances.map(|balances| (balances.from, balances.to));
+        (period.is_none(), period, statement.sequence)
+    };
+    statements.sort_by_key(key);
+    // Tables of one day have no sequence numbers, so their balances decide the order.
+    for tied in statements.chunk_by_mut(|one, other| key(one) == key(other)) {
+        for start in 0..tied.len() {
+            let rest = &mut tied[start..];
+            let first = rest.iter().position(|next| !rest.iter().any(|of| precedes(of, next)));
+            rest[..=first.unwrap_or(0)].rotate_right(1);
+        }
+    }
+}
+
+/// Whether `next` opens with the balance that `previous` changed to.
+fn precedes(previous: &Statement, next: &Statement) -> bool {
+    previous.balances.zip(next.balances).is_some_and(|(previous, next)| {
+        previous.closing_fen == next.opening_fen && previous.closing_fen != previous.opening_fen
+    })
+}
+
+fn with_balances(statements: &[Statement]) -> impl Iterator<Item = (&Statement, Balances)> {
+    statements.iter().filter_map(|statement| Some((statement, statement.balances?)))
+}
+
+/// Whether the account had this balance at some moment of the day. A table that was exported at
+/// noon ends with such a balance.
+fn passes_through(statement: &Statement, balances: Balances, balance: DatedBalance) -> bool {
+    let day_of = |date: Date| date.clamp(balances.from, balances.to);
+    let before = statement.entries.iter().filter(|entry| day_of(entry.date) < balance.date);
+    let mut running = balances.opening_fen + before.map(|entry| entry.movement_fen()).sum::<i64>();
+    let mut of_day = statement.entries.iter().filter(|entry| day_of(entry.date) == balance.date);
+    running == balance.fen
+        || of_day.any(|entry| {
+            running += entry.movement_fen();
+            running == balance.fen
+        })
+}
+
+/// Finds the gaps between sorted statements. Periods may overlap.
+pub(super) fn gaps(statements: &[Statement]) -> Vec<Gap> {
+    let mut gaps = Vec::new();
+    let mut all = with_balances(statements);
+    let Some(mut latest) = all.next() else { return gaps };
+    for (next, balances) in all {
+        let (previous, previous_balances) = latest;
+        let opening = DatedBalance { date: balances.from, fen: balances.opening_fen };
+        let continues = opening.fen == previous_balances.closing_fen;
+        let overlaps = passes_through(previous, previous_balances, opening);
+        let cause = match (previous.sequence, next.sequence) {
+            _ if !continues && !overlaps => Some(format!(
+                "the statement from {} opens with {} yuan, but the previous statement closes \
+                 with {} yuan on {}",
+                balances.from,
+                format_fen(opening.fen),
+                format_fen(previous_balances.closing_fen),
+                previous_balances.to
+            )),
+            // The missing statement's entries may add up to zero.
+            (Some(before), Some(after)) if after.saturating_sub(before) > 1 => {
+                Some(format!("statements are missing between the numbers {before} and {after}"))
+            }
+            _ => None,
+        };
+        gaps.extend(cause.map(|cause| Gap { position: next.position.clone(), cause }));
+        if extends(latest, (next, balances)) {
+            latest = (next, balances);
+        }
+    }
+    gaps
+}
+
+/// Whether `next`, which does not begin before `previous`, ends after it.
+fn extends(previous: (&Statement, Balances), next: (&Statement, Balances)) -> bool {
+    let ((statement, before), (_, after)) = (previous, next);
+    let closing = DatedBalance { date: after.to, fen: after.closing_fen };
+    after.to > before.to
+        || (after.to == before.to
+            && (after.opening_fen == before.closing_fen
+                || !passes_through(statement, before, closing)))
+}
+
+/// The statement that ends last.
+fn latest(statements: &[Statement]) -> Option<(&Statement, Balances)> {
+    with_balances(statements).reduce(|last, next| if extends(last, next) { next } else { last })
+}
+
+/// Compares sorted statements with the balance that the registry has on record for the bank.
+pub(super) fn gap_after_report(
+    statements: &[Statement],
+    reported: Option<DatedBalance>,
+) -> Option<Gap> {
+    let reported = reported?;
+    // The first statement that reaches the reported day. Older statements cannot be compared.
+    let mut reaching = with_balances(statements).filter(|(_, of)| of.to >= reported.date);
+    let first = reaching.next()?;
+    let mut covering = reaching.take_while(|(_, balances)| balances.from <= reported.date);
+    let agrees = |(statement, balances)| passes_through(statement, balances, reported);
+    if agrees(first) || covering.any(agrees) {
+        return None;
+    }
+    let cause = format!(
+        "the statement from {} does not follow the last reported balance, {} yuan on {}",
+        first.1.from,
+        format_fen(reported.fen),
+        reported.date
+    );
+    Some(Gap { position: first.0.position.clone(), cause })
+}
+
+/// The newest closing balance, unless the registry has that balance or a later one. The registry
+/// does not accept a negative balance.
+pub(super) fn closing_to_report(
+    statements: &[Statement],
+    reported: Option<DatedBalance>,
+) -> Option<DatedBalance> {
+    let (_, balances) = latest(statements)?;
+    let closing = DatedBalance { date: balances.to, fen: balances.closing_fen };
+    let is_new = reported.is_none_or(|last| last.date <= closing.date && last != closing);
+    (is_new && !balances.is_partial && closing.fen >= 0).then_some(closing)
+}
