@@ -86,7 +86,7 @@ impl Booker {
                     return Ok(());
                 }
                 Err(e) if e.is_rejected_with("UNKNOWN_ACCOUNT") => SuspenseReason::UnknownAccount,
-                Err(e) if e.is_rejected_with("ACCOUNT_CLOSED") => SuspenseReason::ClosedAccount,
+                Err(e) if e.is_rejected_with("ACCOUNT_CLOSED") => SuspenseReason::AccountClosed,
                 Err(error) => return Err(error),
             };
             (item.outcome, item.account) = (Outcome::Suspense(reason), None);

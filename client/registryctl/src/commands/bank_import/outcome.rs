@@ -26,7 +26,7 @@ pub(super) enum SuspenseReason {
     NoAccount,
     AmbiguousAccount,
     UnknownAccount,
-    ClosedAccount,
+    AccountClosed,
 }
 
 /// Why an entry is not booked and needs a person.
@@ -82,7 +82,7 @@ impl SuspenseReason {
                 ("AMBIGUOUS_ACCOUNT", "the payment does not name exactly one registry account")
             }
             Self::UnknownAccount => ("UNKNOWN_ACCOUNT", "the named account was not found"),
-            Self::ClosedAccount => ("ACCOUNT_CLOSED", "the named account is closed"),
+            Self::AccountClosed => ("ACCOUNT_CLOSED", "the named account is closed"),
         };
         (code, text.to_owned())
     }
