@@ -77,6 +77,7 @@ mod leader_tests;
 mod market;
 #[cfg(test)]
 mod meant_tests;
+mod officer_order;
 mod operator;
 pub mod pki;
 mod platform;
@@ -131,6 +132,7 @@ pub use holder::Holder;
 pub use identity::Identity;
 pub use instructions::PaymentInstructions;
 pub use market::{BridgeClient, ClearingClient};
+pub use officer_order::{needs_second_officer, without_request_id};
 pub use operator::{NodeStatus, OperatorClient};
 pub use platform::{INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, credit_request};
 pub use province::ProvinceClient;

@@ -15,6 +15,7 @@ use registry_client::proto::{
 use super::{books, control};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::correction;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;
@@ -68,6 +69,13 @@ pub(crate) enum AccountCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     Close(life::Close),
+    /// Propose to record an emitter's sectors (registry).
+    ///
+    /// The pre-allocation share and the carry-over base depend on them.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Sectors(correction::Sectors),
     /// List mergers, divisions and successions (everybody).
     Reorganisations(life::Reorganisations),
     /// Find an account by a part of its holder's name, or by a credit code.
@@ -188,6 +196,7 @@ impl AccountCommand {
             Self::Lift(order) => control::propose(global, order.command(global).await?).await,
             Self::Limits(order) => control::propose(global, order.command(global).await?).await,
             Self::Close(order) => control::propose(global, order.command(global).await?).await,
+            Self::Sectors(order) => order.propose(global).await,
             Self::Reorganisations(list) => list.run(global).await,
             Self::Find(find) => find.run(global).await,
             Self::Get(get) => get.run(global).await,

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use registry_client::ClientError;
+use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{DepositRequest, ListBanksRequest, OpenBankRequest};
 
 use super::bank_import::Import;
@@ -14,6 +15,8 @@ use super::instructions::Instructions;
 use super::trading_fees::TradingFees;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::correction;
+use crate::commands::officer_order::propose_if_needed;
 use crate::output::{Page, Record};
 use crate::views::{account, stamp};
 
@@ -55,7 +58,9 @@ pub(crate) struct Open {
 /// Money of accounts.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CashCommand {
-    /// Book money that a bank has received for an account (registry).
+    /// Book money that a bank has received for an account (registry, bank).
+    ///
+    /// An officer books it under basic controls, and the bank itself under strict controls.
     ///
     /// The account can buy with it at once. Always give --bank-reference: it keeps everybody from
     /// booking the same payment again.
@@ -86,6 +91,14 @@ pub(crate) enum CashCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     Payout(PayOut),
+    /// Propose to reverse a wrong deposit or fee (registry).
+    ///
+    /// The reversal is a new entry, and both entries stay on the statement. The bank reference of
+    /// a reversed deposit can be booked again.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Reverse(correction::Reverse),
     /// Give back tonnes that the reserve delivered for a seller (registry, firm).
     ///
     /// They come from the registered position. `query overview` shows what an account owes.
@@ -154,6 +167,7 @@ impl CashCommand {
             Self::Fee(fee) => fee.charge(global).await,
             Self::ChargeTradingFees(fees) => fees.run(global).await,
             Self::Payout(payout) => payout.propose(global).await,
+            Self::Reverse(reverse) => reverse.propose(global).await,
             Self::ReturnTonnes(back) => back.run(global).await,
             Self::Suspense(command) => command.run(global).await,
             Self::Reserve(command) => command.run(global).await,
@@ -171,7 +185,13 @@ impl Open {
             bank_id: self.bank,
             name: self.name.clone(),
         };
-        let reply = global.registry()?.open_bank(request).await?;
+        let reply = global.registry()?.open_bank(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::BankOpening(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
         Ok(Page::default()
             .one(Record::default().with("bank_id", self.bank))
             .stamp(stamp(reply.stamp)))

@@ -6,6 +6,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
+use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{
     AllocateSuspenseRequest, ChargeFeeRequest, ConfirmWithdrawalRequest, DepositToSuspenseRequest,
     FundReserveRequest, GetReconciliationRequest, ListWithdrawalsRequest, Payout, PotsReply,
@@ -19,6 +20,8 @@ use super::control;
 use super::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::correction;
+use crate::commands::officer_order::propose_if_needed;
 use crate::date::Day;
 use crate::later;
 use crate::output::{self};
@@ -228,7 +231,7 @@ pub(super) fn note_missing(bank_reference: Option<&String>, global: &Global) {
 /// The settlement risk reserve (结算风险准备金).
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReserveCommand {
-    /// Put money into the reserve at a bank (registry).
+    /// Put money into the reserve at a bank (registry, bank).
     Fund(Fund),
     /// Pay back what the reserve has paid for an account (registry, firm).
     ///
@@ -241,6 +244,14 @@ pub(crate) enum ReserveCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     Use(Cover),
+    /// Propose to take the security for an overdue debt (registry).
+    ///
+    /// Allowances worth the debt at the last close move to the reserve's account, and the rest
+    /// is unlocked.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    TakeSecurity(correction::TakeSecurity),
 }
 
 #[derive(Debug, Args)]
@@ -398,7 +409,10 @@ impl Fee {
             amount_yuan: money.amount.clone(),
             document: self.document.clone(),
         };
-        let reply = global.registry()?.charge_fee(request).await;
+        let reply = global.registry()?.charge_fee(request.clone()).await;
+        if let Some(page) = propose_if_needed(global, &reply, OfficersOrder::Fee(request)).await? {
+            return Ok(page);
+        }
         let reply = reply.map_err(|error| money.told(error))?;
         let balance = account::cash(&reply.balance.unwrap_or_default());
         let record = Record::default().with("account_id", account_id).and(balance);
@@ -449,7 +463,12 @@ impl Allocate {
             document: self.document.clone(),
             bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
         };
-        let reply = global.registry()?.allocate_suspense(request).await;
+        let reply = global.registry()?.allocate_suspense(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::SuspenseAllocation(request)).await?
+        {
+            return Ok(page);
+        }
         let reply = reply.map_err(|error| money.told(error))?;
         let balance = account::cash(&reply.balance.unwrap_or_default());
         let record = Record::default().with("account_id", account_id).and(balance);
@@ -472,6 +491,7 @@ impl ReserveCommand {
         match self {
             Self::Fund(fund) => fund.run(global).await,
             Self::Repay(money) => money.repay(global).await,
+            Self::TakeSecurity(take) => take.propose(global).await,
             Self::Use(cover) => {
                 let cover = ReserveUse {
                     date: cover.date.to_string(),
@@ -509,7 +529,12 @@ impl GiveBack {
             document: self.document.clone(),
             bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
         };
-        let reply = global.registry()?.return_suspense(request).await;
+        let reply = global.registry()?.return_suspense(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::SuspenseReturn(request)).await?
+        {
+            return Ok(page);
+        }
         Ok(pots_page(&reply.map_err(|error| self.money.told(error))?))
     }
 }

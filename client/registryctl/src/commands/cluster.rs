@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use registry_client::proto::BootstrapRequest;
 use registry_client::proto::{GetStatusReply, MemberStatus, NodeRecord, Restoration, Topology};
 use registry_client::{
     ClientError, NodeStatus, OperatorClient, common_log_index, hex, is_superseded,
@@ -85,6 +86,21 @@ pub(crate) struct Bootstrap {
     /// knows.
     #[arg(long, value_name = "VERSION", default_value_t = 0, hide_default_value = true)]
     rules: u32,
+    /// Which financial controls a new registry begins with.
+    #[arg(long, value_enum, default_value_t = Controls::Basic)]
+    controls: Controls,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum Controls {
+    /// One officer can book money and charge fees alone.
+    Basic,
+    /// No officer acts alone on value; use this in production.
+    Strict,
+}
+
+fn controls_name(is_strict: bool) -> &'static str {
+    if is_strict { "strict" } else { "basic" }
 }
 
 #[derive(Debug, Args)]
@@ -117,13 +133,26 @@ impl ClusterCommand {
 impl Bootstrap {
     async fn run(&self, global: &Global) -> Result<Page> {
         let operator = global.operator()?;
-        let reply = operator.bootstrap_with_rules(&self.recovery_city, self.rules).await?;
+        let strict_controls = self.controls == Controls::Strict;
+        let recovery_city = self.recovery_city.clone();
+        let request =
+            BootstrapRequest { recovery_city, rules_version: self.rules, strict_controls };
+        let reply = operator.bootstrap_as(request).await?;
         let record = Record::default()
             .with("cluster_id", reply.cluster_id)
             .with("log_index", reply.log_index)
             .with("voter_sets", cluster::voter_sets(&reply.voter_sets))
-            .with("rules_version", reply.rules_version);
-        Ok(Page::default().one(record))
+            .with("rules_version", reply.rules_version)
+            .with("controls", controls_name(reply.strict_controls));
+        let page = Page::default().one(record);
+        if reply.strict_controls || !strict_controls {
+            return Ok(page);
+        }
+        Ok(page.with_alarm(Alarm {
+            text: "the cluster is formed, but strict controls are not in force".to_owned(),
+            exit_code: exit::OTHER,
+            hint: "have two officers run `parameter set controls strict`".to_owned(),
+        }))
     }
 }
 
@@ -256,6 +285,7 @@ fn page(nodes: &[NodeStatus], at_index: u64) -> Page {
                 .with("cluster_id", newest.cluster_id.as_str())
                 .with("layout", newest.layout.as_str())
                 .with("bootstrapped", newest.bootstrapped)
+                .with("controls", controls_name(newest.strict_controls))
                 .with("leader_id", leader_id)
                 .with("leader_name", leader_name)
                 .with("leader_city", leader_city)

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand, ValueEnum};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
+use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{
     AllocationKind, AllocationOrder, AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder,
     EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest, TransferCause,
@@ -24,6 +25,8 @@ use super::order::{self, SecondPerson};
 use super::{consent, effect};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::correction;
+use crate::commands::officer_order::propose_if_needed;
 use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
@@ -53,6 +56,13 @@ pub(crate) enum ComplianceCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     CorrectEmissions(CorrectEmissions),
+    /// Propose to return what a firm surrendered in excess (registry).
+    ///
+    /// An excess arises when emissions are corrected downwards after the surrender.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    ReturnExcess(correction::ReturnExcess),
     /// Ask the firm's province to approve a surrender (registry, firm).
     ///
     /// The tonnes are set aside at once. The province answers with `compliance approve` or
@@ -366,6 +376,7 @@ impl ComplianceCommand {
             Self::Recall(order) => control::propose(global, order.command(global).await?).await,
             Self::RecordEmissions(record) => record.run(global).await,
             Self::CorrectEmissions(order) => control::propose(global, order.command()?).await,
+            Self::ReturnExcess(excess) => excess.propose(global).await,
             Self::Apply(apply) => apply.run(global).await,
             Self::Approve(decision) => decision.approve(global).await,
             Self::Decline(decline) => decline.run(global).await,
@@ -430,7 +441,13 @@ impl AssignProvince {
             province: self.province,
             document: self.document.clone(),
         };
-        let reply = global.registry()?.assign_province(request).await?;
+        let reply = global.registry()?.assign_province(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::ProvinceAssignment(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
         let record =
             Record::default().with("account_id", account_id).with("province", self.province);
         Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
@@ -475,7 +492,13 @@ impl RecordEmissions {
             verified_tco2e: self.tonnes,
             report_sha256: self.report.bytes()?.into(),
         };
-        let reply = global.registry()?.record_emissions(request).await?;
+        let reply = global.registry()?.record_emissions(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::Emissions(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
         let entry = compliance::emissions(&reply.emissions.unwrap_or_default());
         Ok(Page::default().one(entry).stamp(stamp(reply.stamp)))
     }

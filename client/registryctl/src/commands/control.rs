@@ -19,6 +19,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::effect::{present_name, with_effects};
 use crate::args::Global;
+use crate::commands::correction;
 use crate::exit::{Advice, Usage};
 use crate::interrupt;
 use crate::output::{Page, Record};
@@ -52,6 +53,13 @@ pub(crate) enum ControlCommand {
     Decline(Decline),
     /// Take back what you have proposed yourself.
     Withdraw(Which),
+    /// Propose which identities belong to one person (registry).
+    ///
+    /// They can then no longer approve each other's proposals.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Person(correction::Person),
 }
 
 #[derive(Debug, Args)]
@@ -131,6 +139,15 @@ pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
     propose_unless_open(global, command, &OpenProposals::default()).await
 }
 
+/// Proposes a command under a request id other than the command line's.
+pub(super) async fn propose_as(
+    global: &Global,
+    command: Command,
+    request_id: String,
+) -> Result<Page> {
+    propose_and_show(global, command, &OpenProposals::default(), request_id).await
+}
+
 /// The caller's proposals that wait for approval, by the SHA-256 of their content. A command that
 /// is run again after an interruption finds its earlier proposals here.
 #[derive(Default)]
@@ -165,11 +182,20 @@ pub(super) async fn propose_unless_open(
     command: Command,
     open: &OpenProposals,
 ) -> Result<Page> {
+    propose_and_show(global, command, open, global.write_id()).await
+}
+
+async fn propose_and_show(
+    global: &Global,
+    command: Command,
+    open: &OpenProposals,
+    request_id: String,
+) -> Result<Page> {
     let name = Box::pin(present_name(global, &command)).await;
     let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
     let does = proposal_words::does_to(&command, name.as_deref());
     let command = ControlledCommand { command: Some(command) };
-    let (reply, record) = send(global, &command, open).await?;
+    let (reply, record) = send(global, &command, open, request_id).await?;
     let headline = match is_firm {
         true => format!(
             "proposal {} waits for another representative; it would {does}",
@@ -202,7 +228,7 @@ pub(super) async fn propose_each(
     }
     for order in orders {
         let command = ControlledCommand { command: Some(order) };
-        let (reply, record) = match send(global, &command, &open).await {
+        let (reply, record) = match send(global, &command, &open, global.write_id()).await {
             Err(error) if count > 1 => return Err(error.context(Advice(RESUME.to_owned()))),
             sent => sent?,
         };
@@ -217,9 +243,10 @@ async fn send(
     global: &Global,
     command: &ControlledCommand,
     open: &OpenProposals,
+    request_id: String,
 ) -> Result<(ProposeReply, Record)> {
     let request = ProposeRequest {
-        request_id: global.write_id(),
+        request_id,
         content: command.encode_to_vec().into(),
         ..Default::default()
     };
@@ -271,6 +298,7 @@ impl ControlCommand {
                 let command = ControlledCommand::decode(&found.content[..])?;
                 Ok(with_effects_of(page, global, &command).await)
             }
+            Self::Person(person) => person.propose(global).await,
             Self::Approve(approve) => approve.run(global).await,
             Self::Decline(decline) => {
                 let request = DeclineRequest {

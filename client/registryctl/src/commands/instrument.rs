@@ -3,6 +3,7 @@
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{
     EarlierTotals, Issuance, ListInstrumentsRequest, RegisterInstrumentRequest,
     SetUsableUntilRequest, Volume,
@@ -12,6 +13,8 @@ use super::bank::in_yuan;
 use super::control;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::correction;
+use crate::commands::officer_order::propose_if_needed;
 use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
@@ -27,6 +30,13 @@ pub(crate) enum InstrumentCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     Issue(Issue),
+    /// Propose to reverse a wrong issuance (registry).
+    ///
+    /// The allowances must be in the registered position. Both entries stay on the statement.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Reverse(correction::Reverse),
     /// Set until when an instrument can meet obligations (registry).
     ///
     /// No pledge runs longer, and no carry-over comes later, nor any surrender but of arrears.
@@ -109,6 +119,7 @@ impl InstrumentCommand {
         match self {
             Self::Register(register) => register.run(global).await,
             Self::Issue(issue) => issue.run(global).await,
+            Self::Reverse(reverse) => reverse.propose(global).await,
             Self::UsableUntil(until) => until.run(global).await,
             Self::EarlierTotals(earlier) => control::propose(global, earlier.command()).await,
             Self::List => list(global).await,
@@ -123,11 +134,15 @@ impl Register {
             instrument: self.instrument.clone(),
             reference_price_yuan: self.reference_price.clone(),
         };
-        let reply = global
-            .registry()?
-            .register_instrument(request)
-            .await
-            .map_err(|error| in_yuan(error, "--reference-price", &self.reference_price))?;
+        let reply = global.registry()?.register_instrument(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::InstrumentRegistration(request))
+                .await?
+        {
+            return Ok(page);
+        }
+        let reply =
+            reply.map_err(|error| in_yuan(error, "--reference-price", &self.reference_price))?;
         Ok(Page::default()
             .one(Record::default().with("instrument", self.instrument.as_str()))
             .stamp(stamp(reply.stamp)))
@@ -151,7 +166,13 @@ impl UsableUntil {
             instrument: self.instrument.clone(),
             usable_until_date: self.date.to_string(),
         };
-        let reply = global.registry()?.set_usable_until(request).await?;
+        let reply = global.registry()?.set_usable_until(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::LastUsableDay(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
         let record = Record::default()
             .with("instrument", self.instrument.as_str())
             .with("usable_until_date", self.date.as_str());

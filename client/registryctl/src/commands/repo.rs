@@ -11,6 +11,7 @@ use registry_client::proto::{
 use super::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::calendar::closed_return_period;
 use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
@@ -193,10 +194,13 @@ impl Propose {
             terms: Some(terms),
             time_to_live_ms: self.time_to_live_ms,
         };
-        if self.second.propose {
-            return order::propose(global, seller, Order::Repo(request)).await;
-        }
-        Ok(page(&global.repos()?.propose_repo(request).await?))
+        let page = match self.second.propose {
+            true => order::propose(global, seller, Order::Repo(request)).await?,
+            false => page(&global.repos()?.propose_repo(request).await?),
+        };
+        let warning =
+            closed_return_period(&global.reads()?, &self.return_date, self.grace_ms).await;
+        Ok(warning.into_iter().fold(page, Page::with_warning))
     }
 }
 

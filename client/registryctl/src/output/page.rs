@@ -60,6 +60,11 @@ impl Page {
         self
     }
 
+    /// A sentence for people, which programs find under the key `warning`.
+    pub(crate) fn with_warning(self, text: String) -> Self {
+        self.one(Record::default().with_detail("warning", text.as_str())).note(text)
+    }
+
     /// What nobody may get the answer without, in whichever format; it stands before the stamp.
     pub(crate) fn with_notice(mut self, notice: &'static str) -> Self {
         if self.notice.replace(notice).is_none() {

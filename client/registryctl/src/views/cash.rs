@@ -37,6 +37,8 @@ pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
             "reported_as_of_date",
             "reported_at_ms",
             "difference_yuan",
+            "expected_as_reported_yuan",
+            "reported_by",
         ],
     )
     .narrowed_to(&[
@@ -45,10 +47,11 @@ pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
         "expected_yuan",
         "reported_yuan",
         "reported_as_of_date",
+        "reported_by",
         "difference_yuan",
     ])
 }
 
 pub(crate) fn claim(claim: &ReserveClaim) -> Record {
-    columns(claim, &["account_id", "bank_id", "claim_yuan"])
+    columns(claim, &["account_id", "bank_id", "claim_yuan", "security_tco2e", "repay_by_date"])
 }

@@ -160,6 +160,7 @@ pub(crate) fn obligation(line: &Obligation) -> Record {
             "pending_allowances_tco2e",
             "pending_reductions_tco2e",
             "shortfall_tco2e",
+            "excess_tco2e",
         ],
     )
     .and(terms(line))

@@ -32,7 +32,7 @@ pub(super) fn standing(account: &Account) -> Record {
             .with("used_today_yuan", used.daily_yuan.as_str()),
         _ => absent(&["daily_tco2e", "daily_yuan", "used_today_tco2e", "used_today_yuan"]),
     };
-    record.and(match closure {
+    record.with("sectors", account.sectors.clone()).and(match closure {
         Some(closure) => columns(closure, &["closed_at_ms", "successor_account_id"])
             .with("closure_document", closure.document.as_str()),
         None => absent(&["closed_at_ms", "successor_account_id", "closure_document"]),

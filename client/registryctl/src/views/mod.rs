@@ -7,6 +7,7 @@ pub(crate) mod cash;
 pub(crate) mod certificates;
 pub(crate) mod cluster;
 pub(crate) mod compliance;
+mod correction;
 pub(crate) mod day;
 pub(crate) mod event;
 pub(crate) mod holder;

@@ -63,6 +63,14 @@ fn described(name: Name) -> (Form, &'static str) {
         Name::CarryOverYears => (Form::Vintages, "the years to be met for carry-over"),
         Name::IndexWeights => (Form::List, "the weights of the composite index"),
         Name::MinimumGroup => (Form::Whole, "the smallest group that is published"),
+        Name::Controls => (Form::List, "the level of controls"),
+        Name::CoverLimit => (Form::Whole, "the limit of an account's debt to the reserve"),
+        Name::RepaymentDays => (Form::Whole, "the days to repay the reserve"),
+        Name::MarginVolume => (Form::Tonnes, "the minimum volume for margin calls"),
+        Name::GraceDays => (Form::Whole, "the days of grace for a surrender"),
+        Name::PreAllocationShareIndustry => {
+            (Form::Percent, "the share of pre-allocation in industry")
+        }
         Name::Unspecified => (Form::Unknown, "a parameter that this version does not know"),
     }
 }

@@ -106,6 +106,7 @@ pub(crate) fn pledge(pledge: &Pledge, value: Option<&PledgeValue>) -> Record {
         ],
     )
     .with("principal_yuan", principal.unwrap_or_default())
+    .with("max_secured_yuan", value.max_secured_yuan)
     .with("value_yuan", value.value_yuan)
     .with("price_yuan", value.price_yuan)
     .with("price_date", value.price_date)

@@ -8,7 +8,7 @@ use registry_client::proto::{ControlledCommand, Proposal};
 use sha2::{Digest as _, Sha256};
 
 use super::message::{self, columns};
-use super::{compliance, market, order, parameter, pledge, proposal_words, word};
+use super::{compliance, correction, market, order, parameter, pledge, proposal_words, word};
 use crate::output::Record;
 use crate::words::moment;
 
@@ -157,6 +157,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
         }
         Command::NonTradeTransfer(order) => compliance::transfer_order(&order),
         Command::FirmOrder(of) => order::content(&of).context(unknown)?,
+        Command::OfficerOrder(of) => correction::order_content(&of).context(unknown)?,
         Command::AccountRestriction(order) => {
             columns(&order, &["account_id", "scope", "reason", "document", "by_exchange"])
         }

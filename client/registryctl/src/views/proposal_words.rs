@@ -7,7 +7,7 @@ use registry_client::proto::{
     OpeningHolding, ParameterChange, Payout,
 };
 
-use super::{holder, order, parameter};
+use super::{correction, holder, order, parameter};
 use crate::output::plain;
 use crate::words::grouped;
 
@@ -74,6 +74,14 @@ pub(crate) fn does(command: &Command) -> String {
         }
         Command::EarlierTotals(totals) => counting(totals),
         Command::Payout(payout) => paying_out(payout),
+        Command::OfficerOrder(of) => correction::order(of),
+        Command::Reversal(of) => correction::reversal(of),
+        Command::ExcessReturn(of) => correction::excess_return(of),
+        Command::SecurityTaking(of) => correction::security_taking(of),
+        Command::TopupShortening(of) => correction::topup_shortening(of),
+        Command::MaxSecuredAmount(of) => correction::max_secured_amount(of),
+        Command::AccountSectors(of) => correction::sectors(of),
+        Command::PersonRegistration(of) => correction::person(of),
         Command::NonTradeTransfer(order) => transfer(order),
         Command::EntrustedSurrender(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);

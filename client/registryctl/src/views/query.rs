@@ -231,6 +231,7 @@ pub(crate) fn totals(totals: &InstrumentTotals) -> Record {
     account::holding(&positions)
         .with("issued_tco2e", totals.issued_tco2e.to_string())
         .with_words("pots_tco2e", pots, pots_words)
+        .with("as_of_cut_off", totals.as_of_cut_off)
         .with("last_close_yuan", totals.last_close_yuan.as_str())
         .with("last_close_date", totals.last_close_date.as_str())
         .narrowed_to(&[

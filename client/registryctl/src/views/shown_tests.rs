@@ -5,7 +5,9 @@ use prost_reflect::{
     DescriptorPool, DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, Value,
 };
 use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{AccountChange, ControlledCommand, Event, FirmOrder, Proposal};
+use registry_client::proto::{
+    AccountChange, ControlledCommand, Event, FirmOrder, OfficerOrder, Proposal,
+};
 
 use super::{
     account, carry_over, cash, cluster, compliance, day, event, holder, inclusive, lock, market,
@@ -100,8 +102,16 @@ fn commands_about_accounts() -> Vec<Command> {
         Command::PreviousClose(message()),
         Command::EarlierTotals(message()),
         Command::Payout(message()),
+        Command::Reversal(message()),
+        Command::ExcessReturn(message()),
+        Command::SecurityTaking(message()),
+        Command::TopupShortening(message()),
+        Command::MaxSecuredAmount(message()),
+        Command::AccountSectors(message()),
+        Command::PersonRegistration(message()),
     ];
-    orders.chain(others).collect()
+    let of_officers = alternatives::<OfficerOrder>("order").into_iter();
+    orders.chain(of_officers.map(|(_, of)| Command::OfficerOrder(of))).chain(others).collect()
 }
 
 #[test]

@@ -6,6 +6,7 @@ mod limits;
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{
     ApplyCarryOverRequest, CarryOverApplicationReply, CarryOverProcessing, CarryOverState,
     DeclineCarryOverRequest, ListCarryOverApplicationsRequest,
@@ -15,6 +16,7 @@ use super::control;
 use super::paging::{Paging, paged};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::officer_order::propose_if_needed;
 use crate::date::Day;
 use crate::exit::Usage;
 use crate::instrument_arg::instrument;
@@ -157,7 +159,12 @@ impl Decline {
             application_id: self.application,
             reason: self.reason.clone(),
         };
-        let reply = global.firm()?.decline_carry_over(request).await;
+        let reply = global.firm()?.decline_carry_over(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::CarryOverRefusal(request)).await?
+        {
+            return Ok(page);
+        }
         Ok(page(reply.map_err(later::call_of(global, later::HOLDERS))?))
     }
 }

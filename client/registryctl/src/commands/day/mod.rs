@@ -19,6 +19,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 
 use crate::args::Global;
+use crate::commands::correction;
 use crate::date::{AskedDay, Day};
 use crate::output::Page;
 
@@ -74,6 +75,13 @@ pub(crate) enum DayCommand {
     /// Since version 9 of the rules a trade that can be covered is delivered, and one whose party
     /// still has time stays held. Only the others fail.
     FailHeld(held::Numbers),
+    /// Propose to end a day's top-up window earlier (registry).
+    ///
+    /// The parties of held trades get an event, and keep at least 30 minutes after the approval.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    ShortenTopups(correction::ShortenTopups),
     /// List the trades of a day in the order of acceptance (registry, exchange, auditor).
     Trades(trade::List),
     /// Settle one trade at once, apart from the day's file (exchange).
@@ -144,6 +152,7 @@ impl DayCommand {
             Self::Held(date) => held::list(global, date).await,
             Self::RetryHeld(numbers) => numbers.retry(global).await,
             Self::FailHeld(numbers) => numbers.fail(global).await,
+            Self::ShortenTopups(shorten) => shorten.propose(global).await,
             Self::Trades(list) => list.run(global).await,
             Self::Settle(settle) => settle.run(global).await,
             Self::Statements(date) => steps::statements(global, date).await,

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{
     DayRequest, GetDayRequest, GetStatementRequest, OpenDayRequest, Resumption, SetHolidaysRequest,
     Suspension,
@@ -12,6 +13,8 @@ use super::super::control;
 use super::{AskedDate, Date};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::calendar::skipped_days;
+use crate::commands::officer_order::propose_if_needed;
 use crate::date::{AskedDay, Day};
 use crate::lists::item;
 use crate::output::{Page, Record};
@@ -55,7 +58,15 @@ impl Open {
             date: self.date.to_string(),
             topup_window_ms: self.topup_window_ms,
         };
-        Ok(day::day_page(&global.registry()?.open_day(request).await?))
+        let reply = global.registry()?.open_day(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::DayOpening(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
+        let warning = skipped_days(&global.reads()?, &self.date).await;
+        Ok(warning.into_iter().fold(day::day_page(&reply), Page::with_warning))
     }
 }
 
@@ -85,7 +96,13 @@ impl Holidays {
             self.dates.iter().filter(|date| !date.is_empty()).map(String::from).collect();
         let count = dates.len();
         let request = SetHolidaysRequest { request_id: global.write_id(), dates };
-        let reply = global.registry()?.set_holidays(request).await?;
+        let reply = global.registry()?.set_holidays(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::Holidays(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
         Ok(Page::default().one(Record::default().with("holidays", count)).stamp(stamp(reply.stamp)))
     }
 }

@@ -1,15 +1,21 @@
 //! Who loses tonnes, and who gets them.
 
-use registry_client::ClientError;
 use registry_client::proto::freeze_target::Target;
+use std::collections::BTreeSet;
+
+use registry_client::ClientError;
+use registry_client::proto::event::What;
+use registry_client::proto::event_filter::About;
+use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    Account, AccountChange, Freeze, FreezeExecution, FreezeOrder, GetOverviewRequest, Holding,
-    Issuance, ListFreezesRequest, ListInstrumentsRequest, NonTradeTransfer, Obligation,
-    RecallOrder,
+    Account, AccountChange, EventFilter, Freeze, FreezeExecution, FreezeOrder, GetOverviewRequest,
+    Holding, Issuance, ListEventsRequest, ListFreezesRequest, ListInstrumentsRequest,
+    NonTradeTransfer, Obligation, Posting, RecallOrder,
 };
 
 use super::{Effects, Look, named};
 use crate::args::Global;
+use crate::date::narrow;
 
 impl Look<'_> {
     pub(super) async fn issuance(&self, order: &Issuance) -> Effects {
@@ -19,10 +25,53 @@ impl Look<'_> {
         let known = self.reads.list_instruments(ListInstrumentsRequest { consistency }).await?;
         let found = known.instruments.iter().find(|known| known.instrument == *instrument);
         let issued = found.map_or(0, |known| known.issued_tco2e);
-        Ok(vec![format!(
+        let mut effects = vec![format!(
             "{receiver} gets {quantity} t of {instrument} that did not exist; {issued} t were \
              issued so far"
-        )])
+        )];
+        if let Some(event) = self.earlier_issuance(order).await? {
+            effects.push(format!(
+                "warning: event {event} already issued {instrument} to this account under the \
+                 same document"
+            ));
+        }
+        Ok(effects)
+    }
+
+    /// The latest issuance to the same account under the same document that was not reversed.
+    async fn earlier_issuance(&self, order: &Issuance) -> Result<Option<u64>, ClientError> {
+        let comparable = |document: &str| -> String {
+            let letters = document.chars().map(narrow).filter(|letter| !letter.is_whitespace());
+            letters.map(|letter| letter.to_ascii_uppercase()).collect()
+        };
+        let is_of_instrument = |posting: &Posting| matches!(&posting.line, Some(Line::Goods(goods)) if goods.instrument == order.instrument);
+        let mut request = ListEventsRequest {
+            filter: Some(EventFilter { about: Some(About::AccountId(order.account_id)) }),
+            page_size: 1_000,
+            consistency: self.global.consistency(),
+            ..Default::default()
+        };
+        let mut found = BTreeSet::new();
+        loop {
+            let page = self.reads.list_events(request.clone()).await?;
+            for event in page.events.iter().filter(|it| it.postings.iter().any(is_of_instrument)) {
+                match &event.what {
+                    Some(What::Issued(of))
+                        if comparable(&of.document) == comparable(&order.document) =>
+                    {
+                        found.insert(event.event);
+                    }
+                    Some(What::Reversed(of)) => {
+                        found.remove(&of.reversed_event);
+                    }
+                    _ => {}
+                }
+            }
+            request.after_event = page.next_after_event;
+            if request.after_event == 0 {
+                return Ok(found.pop_last());
+            }
+        }
     }
 
     pub(super) async fn account_change(&self, order: &AccountChange) -> Effects {

@@ -7,6 +7,7 @@ mod cluster;
 mod day;
 mod goods;
 mod holder;
+mod late_firms;
 mod market;
 mod order;
 mod parameter;
@@ -15,10 +16,14 @@ mod rules;
 mod surrender;
 
 use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{Account, GetAccountRequest};
+use registry_client::proto::officer_order::Order;
+use registry_client::proto::{
+    Account, AccountSectors, GetAccountRequest, OfficerOrder, Reversal, SecurityTaking,
+};
 use registry_client::{ClientError, OperatorClient, ReadClient};
 
 use crate::args::Global;
+use crate::commands::calendar::skipped_days;
 use crate::output::{Page, Record};
 
 pub(super) use day::voided;
@@ -102,6 +107,12 @@ impl Look<'_> {
             Command::CarryOverProcessing(order) => self.processing(order).await,
             Command::AuthorityAuction(order) => self.authority_auction(order).await,
             Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
+            Command::OfficerOrder(order) => self.officer_order(order).await,
+            Command::Reversal(Reversal { account_id, .. })
+            | Command::SecurityTaking(SecurityTaking { account_id, .. })
+            | Command::AccountSectors(AccountSectors { account_id, .. }) => {
+                self.concerns(*account_id).await
+            }
             // Their content says what they do.
             Command::BookLoading(_)
             | Command::Allocation(_)
@@ -110,6 +121,10 @@ impl Look<'_> {
             | Command::PreviousClose(_)
             | Command::EarlierTotals(_)
             | Command::Payout(_)
+            | Command::ExcessReturn(_)
+            | Command::TopupShortening(_)
+            | Command::MaxSecuredAmount(_)
+            | Command::PersonRegistration(_)
             | Command::InclusiveQuota(_)
             | Command::RecoveryOverride(_)
             | Command::PolicyChange(_)
@@ -117,6 +132,26 @@ impl Look<'_> {
             | Command::SigningKeyRevocation(_)
             | Command::SignatureDemand(_) => Ok(Vec::new()),
         }
+    }
+
+    async fn officer_order(&self, order: &OfficerOrder) -> Effects {
+        let account_id = match &order.order {
+            Some(Order::DayOpening(of)) => {
+                return Ok(Vec::from_iter(skipped_days(&self.reads, &of.date).await));
+            }
+            Some(Order::Fee(of)) => of.account_id,
+            Some(Order::SuspenseAllocation(of)) => of.account_id,
+            Some(Order::ProvinceAssignment(of)) => of.account_id,
+            Some(Order::Emissions(of)) => of.account_id,
+            Some(Order::CarryOverRefusal(of)) => of.account_id,
+            _ => return Ok(Vec::new()),
+        };
+        self.concerns(account_id).await
+    }
+
+    async fn concerns(&self, account_id: u64) -> Effects {
+        let who = named(&self.account(account_id).await?);
+        Ok(vec![format!("this concerns {who}")])
     }
 
     async fn account(&self, account_id: u64) -> Result<Account, ClientError> {

@@ -22,7 +22,23 @@ impl Look<'_> {
             year: change.year,
             consistency: self.global.consistency(),
         };
-        Ok(replaced(change, &self.reads.list_parameters(request).await?))
+        let now = self.reads.list_parameters(request).await?;
+        let mut effects = replaced(change, &now);
+        match (change.name(), change.value.as_str()) {
+            (ParameterName::SurrenderDeadline, deadline) => {
+                effects.extend(self.late_firms(change.year, deadline, &now.date).await?);
+            }
+            (ParameterName::Controls, "strict") => effects.push(
+                "only banks book deposits, firms need two representatives, and cover from the \
+                 reserve is limited"
+                    .to_owned(),
+            ),
+            (ParameterName::Controls, _) => effects.push(
+                "one officer can again book money alone, from tomorrow at the earliest".to_owned(),
+            ),
+            _ => {}
+        }
+        Ok(effects)
     }
 }
 

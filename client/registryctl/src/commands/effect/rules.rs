@@ -82,6 +82,13 @@ const CHANGES: [&[&str]; 11] = [
         "A provincial account sells only in an auction that its province proposed \
          (ACCOUNT_KIND).",
         "An officer can decline an offer of collateral for a pledge.",
+        "Payment instructions include the legs of repos.",
+        "A bank's report is compared with the books at the end of the report's date.",
+        "Corrected emissions and declined applications no longer make a punctual firm late, and \
+         allowances that were bought today can be surrendered.",
+        "Parameters that contradict each other or the calendar are refused (IMPLAUSIBLE).",
+        "Reversals and the parameter controls become available. The stricter procedures apply \
+         only after two officers set it to strict.",
     ],
 ];
 

@@ -101,6 +101,18 @@ enum Name {
     IndexWeights,
     /// Fewest firms whose tonnes are published as a sum.
     MinimumGroup,
+    /// Which procedures apply: basic or strict.
+    Controls,
+    /// Yuan that one account may owe the reserve under strict controls.
+    CoverLimit,
+    /// Days to repay the reserve before the security can be taken.
+    RepaymentDays,
+    /// Delivered tonnes that a price needs to trigger margin calls; by instrument.
+    MarginVolume,
+    /// Days to apply after emissions rose or a surrender was declined.
+    GraceDays,
+    /// Pre-allocation share of steel, cement and aluminium; by vintage.
+    PreAllocationShareIndustry,
 }
 
 #[derive(Debug, Args)]
@@ -200,6 +212,12 @@ impl Name {
             Self::CarryOverYears => ParameterName::CarryOverYears,
             Self::IndexWeights => ParameterName::IndexWeights,
             Self::MinimumGroup => ParameterName::MinimumGroup,
+            Self::Controls => ParameterName::Controls,
+            Self::CoverLimit => ParameterName::CoverLimit,
+            Self::RepaymentDays => ParameterName::RepaymentDays,
+            Self::MarginVolume => ParameterName::MarginVolume,
+            Self::GraceDays => ParameterName::GraceDays,
+            Self::PreAllocationShareIndustry => ParameterName::PreAllocationShareIndustry,
         }
     }
 }

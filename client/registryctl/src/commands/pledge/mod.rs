@@ -12,6 +12,7 @@ use clap::{Args, Subcommand};
 use registry_client::proto::{PledgeReply, PledgeRequest};
 
 use crate::args::Global;
+use crate::commands::correction;
 use crate::commands::proof::certificate::OfPledge;
 use crate::output::Page;
 use crate::views::{self, stamp};
@@ -30,7 +31,7 @@ pub(crate) enum PledgeCommand {
     ///
     /// The pledge counts once officers of the registry have activated it with `pledge activate`.
     Accept(Seen),
-    /// Refuse a pledge that is not active yet: its tonnes are free again (bank, registry).
+    /// Decline a pledge that is not active yet (bank, registry).
     Decline(Seen),
     /// Take back an offer that is not active yet: the tonnes are free (firm).
     TakeBack(Seen),
@@ -86,6 +87,14 @@ pub(crate) enum PledgeCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     CourtRelease(officer::WithDocument),
+    /// Propose a maximum secured amount that a court has set (registry).
+    ///
+    /// This is for a pledge that states none. Under strict controls such a pledge secures twice
+    /// its principal.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    MaxSecured(correction::MaxSecured),
     /// Check whether a pledge is recognised, and what it is worth now.
     ///
     /// Registry, auditors, exchange and banks may ask about every pledge, a firm about its own.
@@ -178,6 +187,7 @@ impl PledgeCommand {
             Self::Activate(activate) => return activate.propose(global).await,
             Self::Enforce(enforce) => return enforce.propose_enforcement(global).await,
             Self::CourtRelease(order) => return order.propose_release(global).await,
+            Self::MaxSecured(order) => return order.propose(global).await,
             Self::Sell(sell) => return sell.run(global).await,
             Self::TakeProceeds(take) => return take.run(global).await,
             Self::Verify(verify) => return verify.run(global).await,

@@ -95,6 +95,9 @@ pub(crate) struct Propose {
     /// 259200000 is three days.
     #[arg(long)]
     cure_period_ms: i64,
+    /// The most that the pledge secures, in yuan; required under strict controls.
+    #[arg(long, value_name = "YUAN", default_value = "", hide_default_value = true)]
+    max_secured: String,
     #[command(flatten)]
     second: SecondPerson,
 }
@@ -204,6 +207,7 @@ impl Propose {
                 cure_period_ms: self.cure_period_ms,
             }),
             time_to_live_ms: tonnes.time_to_live_ms,
+            max_secured_yuan: self.max_secured.clone(),
         };
         if self.second.propose {
             return order::propose(global, request.pledgor_account, Order::Pledge(request)).await;

@@ -1,0 +1,249 @@
+//! The commands with which two officers correct a mistake or complete a record.
+
+use anyhow::{Result, bail};
+use clap::{Args, ValueEnum, value_parser};
+use registry_client::amount::{format_fen, parse_signed_fen};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::event::What;
+use registry_client::proto::posting::Line;
+use registry_client::proto::{
+    self, AccountSectors, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount,
+    PersonRegistration, Reversal, ReversalKind, SecurityTaking, TopupShortening,
+};
+use time::OffsetDateTime;
+
+use super::control;
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::date::Day;
+use crate::exit::Usage;
+use crate::output::Page;
+
+#[derive(Debug, Args)]
+struct Decision {
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Reverse {
+    /// Number of the event to reverse, as `events list --account` shows it.
+    #[arg(long, value_parser = value_parser!(u64).range(1..))]
+    event: u64,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReturnExcess {
+    /// Number of the approved surrender whose allowances go back.
+    #[arg(long)]
+    surrender: u64,
+    /// Tonnes to return, at most the excess that `compliance obligation` shows.
+    #[arg(long)]
+    quantity: i64,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct TakeSecurity {
+    /// Number of the account that owes the reserve, as `cash reconciliation` shows it.
+    #[arg(long)]
+    account: AccountArg,
+    /// Code of the settlement bank, three digits, as `bank list` shows it.
+    #[arg(long)]
+    bank: u32,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ShortenTopups {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// Minutes from now until the window ends, at least 30.
+    #[arg(long, value_parser = value_parser!(i64).range(30..=10_080))]
+    minutes: i64,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct MaxSecured {
+    /// Number of the pledge, as `pledge list` shows it.
+    #[arg(long)]
+    pledge: u64,
+    /// Yuan with at most two decimals, such as 1200.50.
+    #[arg(long)]
+    amount: String,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Sectors {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    /// All of the firm's sectors, separated by commas.
+    #[arg(long, value_enum, value_delimiter = ',', ignore_case = true, required = true)]
+    sectors: Vec<Sector>,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Sector {
+    /// Power generation.
+    #[value(alias = "发电", alias = "电力")]
+    Power,
+    /// Iron and steel.
+    #[value(alias = "钢铁")]
+    Steel,
+    /// Cement production.
+    #[value(alias = "水泥")]
+    Cement,
+    /// Aluminium smelting.
+    #[value(alias = "铝冶炼")]
+    Aluminium,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Person {
+    /// What identifies the person, such as a staff number.
+    #[arg(long)]
+    person: String,
+    /// All of the person's identities as `whoami` shows them, separated by commas; left out, the
+    /// person is removed.
+    #[arg(long, value_delimiter = ',')]
+    identities: Vec<String>,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+impl Reverse {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let request = ListEventsRequest {
+            after_event: self.event - 1,
+            page_size: 1,
+            consistency: global.consistency(),
+            ..Default::default()
+        };
+        let events = global.reads()?.list_events(request).await?.events;
+        let Some(reversal) =
+            events.first().filter(|it| it.event == self.event).and_then(reversal_of)
+        else {
+            let event = self.event;
+            bail!(Usage(format!(
+                "event {event} is not a deposit, fee or issuance; find the event with `events list \
+                 --account`"
+            )));
+        };
+        let reversal = Reversal { document: self.decision.document.clone(), ..reversal };
+        control::propose(global, Command::Reversal(reversal)).await
+    }
+}
+
+/// A reversal with the event's figures and without a document.
+fn reversal_of(event: &Event) -> Option<Reversal> {
+    let kind = match event.what.as_ref()? {
+        What::Deposited(_) => ReversalKind::Deposit,
+        What::FeeCharged(_) | What::TradingFeesCharged(_) => ReversalKind::Fee,
+        What::Issued(_) => ReversalKind::Issuance,
+        _ => return None,
+    };
+    let reversal = Reversal { event: event.event, kind: kind.into(), ..Default::default() };
+    match event.postings.first()?.line.as_ref()? {
+        Line::Cash(cash) => Some(Reversal {
+            account_id: cash.account_id,
+            bank_id: cash.bank_id,
+            amount_yuan: format_fen(parse_signed_fen(&cash.amount_yuan).ok()?.abs()),
+            ..reversal
+        }),
+        Line::Goods(goods) => Some(Reversal {
+            account_id: goods.account_id,
+            instrument: goods.instrument.clone(),
+            quantity_tco2e: goods.quantity_tco2e,
+            ..reversal
+        }),
+        _ => None,
+    }
+}
+
+impl ReturnExcess {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = ExcessReturn {
+            surrender_id: self.surrender,
+            quantity_tco2e: self.quantity,
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::ExcessReturn(order)).await
+    }
+}
+
+impl TakeSecurity {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = SecurityTaking {
+            account_id: self.account.number(global).await?,
+            bank_id: self.bank,
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::SecurityTaking(order)).await
+    }
+}
+
+impl ShortenTopups {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let minute = OffsetDateTime::now_utc().unix_timestamp() / 60 + self.minutes;
+        let order = TopupShortening {
+            date: self.date.to_string(),
+            deadline_ms: minute * 60_000,
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::TopupShortening(order)).await
+    }
+}
+
+impl MaxSecured {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = MaxSecuredAmount {
+            pledge_id: self.pledge,
+            max_secured_yuan: self.amount.clone(),
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::MaxSecuredAmount(order)).await
+    }
+}
+
+impl Sectors {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let on_wire = |sector: &Sector| match sector {
+            Sector::Power => proto::Sector::Power,
+            Sector::Steel => proto::Sector::Steel,
+            Sector::Cement => proto::Sector::Cement,
+            Sector::Aluminium => proto::Sector::Aluminium,
+        };
+        let order = AccountSectors {
+            account_id: self.account.number(global).await?,
+            sectors: self.sectors.iter().map(|sector| on_wire(sector).into()).collect(),
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::AccountSectors(order)).await
+    }
+}
+
+impl Person {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = PersonRegistration {
+            person: self.person.clone(),
+            identities: self.identities.iter().map(|it| it.trim().to_owned()).collect(),
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::PersonRegistration(order)).await
+    }
+}
