@@ -5,6 +5,7 @@ use anyhow::{Context as _, ensure};
 use futures::StreamExt as _;
 use futures::TryStreamExt as _;
 use registry_client::amount::format_fen;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     AccountKind, BookLoading, DepositRequest, Issuance, MoveHoldingRequest, OpenAccountRequest,
     OpenBankRequest, OpenDayRequest, OpeningBooks, OpeningCash, OpeningHolding, Position,
@@ -53,7 +54,7 @@ impl Market {
         tonnes: i64,
         cash_fen: i64,
     ) -> anyhow::Result<Self> {
-        admit_banks(officers.maker()).await?;
+        admit_banks(officers).await?;
         // One after the other, so that account and firm have the same number.
         let mut accounts = Vec::new();
         for number in 1..=firms {
@@ -77,7 +78,7 @@ impl Market {
         tonnes: i64,
         cash_fen: i64,
     ) -> anyhow::Result<Self> {
-        admit_banks(officers.maker()).await?;
+        admit_banks(officers).await?;
         let request = move |first| books_from(first, firms, tonnes, cash_fen);
         let (mut first, mut next) = (1, request(1));
         while !next.accounts.is_empty() {
@@ -192,21 +193,27 @@ pub fn open_day(date: &str) -> OpenDayRequest {
 }
 
 /// Admits the banks and registers the instrument.
-async fn admit_banks(registry: &RegistryClient) -> anyhow::Result<()> {
+async fn admit_banks(officers: &TwoOfficers) -> anyhow::Result<()> {
     for bank_id in BANKS {
         let request = OpenBankRequest {
             bank_id,
             name: format!("Settlement bank {bank_id}"),
             ..Default::default()
         };
-        registry.open_bank(request).await.with_context(|| format!("admitting bank {bank_id}"))?;
+        officers
+            .order(Order::BankOpening(request))
+            .await
+            .with_context(|| format!("admitting bank {bank_id}"))?;
     }
     let request = RegisterInstrumentRequest {
         instrument: INSTRUMENT.to_owned(),
         reference_price_yuan: REFERENCE_PRICE_YUAN.to_owned(),
         ..Default::default()
     };
-    registry.register_instrument(request).await.context("registering the instrument")?;
+    officers
+        .order(Order::InstrumentRegistration(request))
+        .await
+        .context("registering the instrument")?;
     Ok(())
 }
 
@@ -274,7 +281,7 @@ async fn endow(
             amount_yuan: format_fen(cash_fen),
             ..Default::default()
         };
-        registry.deposit(request).await.context("depositing")?;
+        officers.deposit(request).await.context("depositing")?;
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
+use registry_client::TwoOfficers;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{DailyPrice, GetDailyPriceRequest, Trade};
 use registry_client::sample::{
@@ -15,6 +16,7 @@ use registry_client::workflow::{
     AccountNumbers, DayPlan, LoadOptions, LoadProgress, LoadReport, SettleProgress, SettleReport,
     TopUps, load_population, settle_day, wire_day_trades,
 };
+use registry_client::workflow::{WorkflowError, settle_day_with_banks};
 use registry_client::{ExchangeClient, ReadClient, RegistryClient, TwoOfficers};
 
 /// The published days, below the repository.
@@ -143,10 +145,33 @@ impl SampleDay {
         run: &str,
         progress: impl FnMut(SettleProgress),
     ) -> anyhow::Result<SettleReport> {
+        self.checked(settle_day(registry, exchange, &self.plan(accounts, run)?, progress).await)
+    }
+
+    /// [`SampleDay::settle`] with top-ups that the officers' banks book under strict controls.
+    ///
+    /// # Errors
+    /// As [`SampleDay::settle`].
+    pub async fn settle_with_banks(
+        &self,
+        officers: &TwoOfficers,
+        exchange: &ExchangeClient,
+        accounts: &AccountNumbers,
+        run: &str,
+        progress: impl FnMut(SettleProgress),
+    ) -> anyhow::Result<SettleReport> {
+        let plan = self.plan(accounts, run)?;
+        self.checked(settle_day_with_banks(officers, exchange, &plan, progress).await)
+    }
+
+    fn plan(&self, accounts: &AccountNumbers, run: &str) -> anyhow::Result<DayPlan> {
         let mut plan = DayPlan::new(&self.date(), self.wire_trades(accounts)?, run);
         plan.topups = TopUps::CoverShortfall;
-        let report =
-            settle_day(registry, exchange, &plan, progress).await.context("settling the day")?;
+        Ok(plan)
+    }
+
+    fn checked(&self, report: Result<SettleReport, WorkflowError>) -> anyhow::Result<SettleReport> {
+        let report = report.context("settling the day")?;
         let mut held: Vec<u64> =
             report.first_held.iter().map(|held| held.trade.trade_number).collect();
         let mut short: Vec<u64> = self.top_ups.iter().map(TopUp::trade_number).collect();

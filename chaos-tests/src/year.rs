@@ -6,12 +6,14 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, ensure};
 use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     AccountKind, AllocationKind, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest,
     AssignProvinceRequest, GetObligationRequest, Issuance, Obligation, OpenAccountRequest,
     ParameterChange, ParameterName, RecordEmissionsRequest, RegisterInstrumentRequest, Surrender,
     SurrenderState,
 };
+use registry_client::proto::{FirmOrder, approve_reply, firm_order};
 use registry_client::{ProvinceClient, RegistryClient, TwoOfficers};
 
 use crate::cluster::Cluster;
@@ -21,6 +23,7 @@ use crate::cluster::Cluster;
 pub struct YearEnd {
     year: u32,
     officers: TwoOfficers,
+    is_strict: bool,
     provinces: BTreeMap<u32, ProvinceClient>,
 }
 
@@ -36,7 +39,12 @@ impl YearEnd {
             let connector = cluster.connect_as(&format!("province-{code}"))?;
             clients.insert(*code, ProvinceClient::new(connector));
         }
-        Ok(Self { year, officers: cluster.officers()?, provinces: clients })
+        Ok(Self {
+            year,
+            officers: cluster.officers()?,
+            provinces: clients,
+            is_strict: cluster.is_strict(),
+        })
     }
 
     /// The same officers and provinces in another year.
@@ -83,7 +91,7 @@ impl YearEnd {
             reference_price_yuan: crate::market::REFERENCE_PRICE_YUAN.to_owned(),
             ..Default::default()
         };
-        self.registry().register_instrument(request).await?;
+        self.officers.order(Order::InstrumentRegistration(request)).await?;
         Ok(())
     }
 
@@ -111,7 +119,7 @@ impl YearEnd {
         let document = "letter 1".to_owned();
         let request =
             AssignProvinceRequest { account_id, province, document, ..Default::default() };
-        self.registry().assign_province(request).await?;
+        self.officers.order(Order::ProvinceAssignment(request)).await?;
         Ok(())
     }
 
@@ -248,8 +256,18 @@ impl YearEnd {
             offset_id,
             ..Default::default()
         };
-        let applied = self.registry().apply_surrender(request).await?;
-        applied.surrender.context("an answer without its surrender")
+        let applied = match self.registry().apply_surrender(request.clone()).await {
+            Err(refused) if self.is_strict && refused.is_rejected_with("SECOND_PERSON_NEEDED") => {
+                let order =
+                    FirmOrder { account_id, order: Some(firm_order::Order::Surrender(request)) };
+                match self.officers.carry_out("", Command::FirmOrder(order)).await?.result {
+                    Some(approve_reply::Result::Surrender(surrender)) => Some(surrender),
+                    _ => None,
+                }
+            }
+            applied => applied?.surrender,
+        };
+        applied.context("a response without its surrender")
     }
 
     /// A firm asks to surrender and its province approves.

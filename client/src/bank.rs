@@ -4,8 +4,9 @@ use registry_proto::registry::cash_service_client::CashServiceClient;
 use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::{
-    Bank, ConfirmWithdrawalRequest, Consistency, DailyPrice, DeclareDefaultRequest,
-    GetDailyPriceRequest, ListBanksRequest, PledgeReply, PledgeRequest, RedeemVoucherRequest,
+    Bank, ConfirmWithdrawalRequest, Consistency, DailyPrice, DeclareDefaultRequest, DepositReply,
+    DepositRequest, DepositToSuspenseRequest, FundReserveRequest, GetDailyPriceRequest,
+    ListBanksRequest, PledgeReply, PledgeRequest, PotsReply, RedeemVoucherRequest,
     RejectWithdrawalRequest, ReleasePledgeRequest, ReportBalanceReply, ReportBalanceRequest,
     TakeProceedsReply, TakeProceedsRequest, VoucherReply, WithdrawalReply,
 };
@@ -26,6 +27,12 @@ role_client!(BankClient);
 
 impl BankClient {
     write_calls! { CashServiceClient:
+        /// Under strict controls: credits money that the bank has received for an account.
+        deposit(DepositRequest) -> DepositReply;
+        /// Under strict controls: books money whose owner is not known.
+        deposit_to_suspense(DepositToSuspenseRequest) -> PotsReply;
+        /// Under strict controls: books money that the bank has received for the reserve.
+        fund_reserve(FundReserveRequest) -> PotsReply;
         /// Says that a withdrawal was paid out.
         confirm_withdrawal(ConfirmWithdrawalRequest) -> WithdrawalReply;
         /// Says that a withdrawal is not paid out, and why.

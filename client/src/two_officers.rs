@@ -1,5 +1,7 @@
 //! Two registry officers: what one proposes, the other approves.
 
+use std::collections::BTreeMap;
+
 use prost::Message as _;
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::controlled_command::Command;
@@ -10,6 +12,7 @@ use registry_proto::registry::{
 };
 use sha2::{Digest as _, Sha256};
 
+use crate::BankClient;
 use crate::error::ClientError;
 use crate::registry::RegistryClient;
 use registry_core::ids::{MAX_REQUEST_ID_BYTES, new_request_id};
@@ -24,13 +27,14 @@ pub const MAX_SHARED_ID_BYTES: usize = MAX_REQUEST_ID_BYTES - ":propose".len();
 pub struct TwoOfficers {
     maker: RegistryClient,
     checker: RegistryClient,
+    pub(crate) banks: BTreeMap<u32, BankClient>,
 }
 
 impl TwoOfficers {
     /// The two must be different people.
     #[must_use]
     pub fn new(maker: RegistryClient, checker: RegistryClient) -> Self {
-        Self { maker, checker }
+        Self { maker, checker, banks: BTreeMap::new() }
     }
 
     /// Who proposes, and does what needs nobody else.

@@ -324,6 +324,17 @@ groups:
           summary: "A settlement day is not final on its own date"
           runbook: docs/runbooks/day-late.md
 
+      - alert: RegistryCalendarMissing
+        expr: >-
+          max by (job) (registry_alarm{code="CALENDAR_MISSING"}
+            unless on (job, instance) registry:outdated_node) == 1
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The closed days of the coming year are missing"
+          runbook: docs/runbooks/calendar-missing.md
+
       - alert: RegistryDayDisputed
         expr: >-
           max by (job) (registry_alarm{code="DAY_DISPUTED"}

@@ -269,6 +269,8 @@ tests:
         values: 0 1x40
       - series: registry_alarm{job="registry", instance="sh-1", code="DAY_LATE"}
         values: 0 1x40
+      - series: registry_alarm{job="registry", instance="sh-1", code="CALENDAR_MISSING"}
+        values: 0 1x40
       - series: registry_alarm{job="registry", instance="sh-1", code="ONE_CITY"}
         values: 0 1x40
       - series: registry_alarm{job="registry", instance="sh-1", code="MEMBER_LAGS"}

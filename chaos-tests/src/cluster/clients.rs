@@ -1,7 +1,10 @@
 //! Clients of a running cluster, with the identities of its development CA.
 
+use std::collections::BTreeMap;
 use std::fs;
 
+use registry_client::BankClient;
+use registry_client::sample::SETTLEMENT_BANKS;
 use registry_client::{
     Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, TwoOfficers,
 };
@@ -51,7 +54,24 @@ impl Cluster {
     /// When a certificate cannot be read.
     pub fn officers(&self) -> anyhow::Result<TwoOfficers> {
         let checker = RegistryClient::new(self.connect_as("registry-officer-2")?);
-        Ok(TwoOfficers::new(self.registry()?, checker))
+        let mut banks = BTreeMap::new();
+        for bank in SETTLEMENT_BANKS.iter().filter(|_| self.is_strict) {
+            let connector = self.connect_as(&format!("bank-{}", bank.bank_id))?;
+            banks.insert(bank.bank_id, BankClient::new(connector));
+        }
+        Ok(TwoOfficers::new(self.registry()?, checker).with_banks(banks))
+    }
+
+    /// Makes the bootstrap switch strict controls on. The banks then book the officers' deposits.
+    #[must_use]
+    pub fn with_strict_controls(mut self, is_strict: bool) -> Self {
+        self.is_strict = is_strict;
+        self
+    }
+
+    #[must_use]
+    pub fn is_strict(&self) -> bool {
+        self.is_strict
     }
 
     /// The exchange's client.

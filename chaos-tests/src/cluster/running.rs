@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
 use registry_client::pki;
+use registry_client::proto::BootstrapRequest;
 use registry_client::proto::{BootstrapReply, GetStatusReply};
 
 use super::config::NodeConfig;
@@ -38,6 +39,8 @@ pub struct Cluster {
     /// How far the clock of each node that is started is ahead of the machine's clock.
     clock_offset_ms: i64,
     pub(super) watcher: Watcher,
+    /// Whether the bootstrap switches strict controls on.
+    pub(super) is_strict: bool,
 }
 
 #[derive(Debug)]
@@ -91,7 +94,8 @@ impl Cluster {
             (planned.config.node.id, node)
         });
         let (nodes, watcher) = (nodes.collect(), Watcher::default());
-        let mut cluster = Self { nodes, links, binary, plan, clock_offset_ms: 0, watcher };
+        let mut cluster =
+            Self { nodes, links, binary, plan, clock_offset_ms: 0, is_strict: false, watcher };
         cluster.start_all(&cluster.node_ids()).await?;
         Ok(cluster)
     }
@@ -123,7 +127,9 @@ impl Cluster {
     /// As [`Cluster::bootstrap`].
     pub async fn bootstrap_with_rules(&self, version: u32) -> anyhow::Result<BootstrapReply> {
         let operator = self.operator()?.with_timeout(BOOTSTRAP_TIMEOUT);
-        let formed = operator.bootstrap_with_rules("", version).await;
+        let (rules_version, strict_controls) = (version, self.is_strict);
+        let request = BootstrapRequest { rules_version, strict_controls, ..Default::default() };
+        let formed = operator.bootstrap_as(request).await;
         self.with_logs(formed.context("bootstrap"))
     }
 

@@ -8,6 +8,7 @@ mod bank_import;
 mod carry_over;
 mod cash;
 mod compliance;
+mod corrections;
 mod demo;
 mod demo_history;
 mod earlier_totals;
@@ -30,6 +31,7 @@ mod repo;
 mod sample_days;
 mod served;
 mod settle_stream;
+mod strict;
 
 use registry_chaos_tests::cluster::Cluster;
 use registry_client::ClientError;

@@ -24,7 +24,7 @@ async fn a_bank_sees_that_a_withdrawal_is_frozen_and_can_still_confirm_it() -> a
     assert!(after["notice"].to_string().contains("Do not pay"), "{after}");
 
     let confirm = format!("cash confirm-withdrawal --bank {bank} --withdrawal 1");
-    assert_eq!(scene.run(&clerk, &confirm).await?["state"], "PAID");
+    assert_eq!(scene.run(&clerk, &confirm).await?["status"], "PAID");
     Ok(())
 }
 

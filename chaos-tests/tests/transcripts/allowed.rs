@@ -26,6 +26,9 @@ pub(crate) struct Difference {
     /// Arguments that restore the old behaviour. The replay runs the command again with them, and
     /// then requires the recorded outcome.
     pub(crate) way_back: Option<String>,
+    /// The version of the rules that brings the difference, if it needs one.
+    #[serde(default)]
+    since_rules: u32,
     #[serde(skip)]
     occurred: bool,
 }
@@ -38,6 +41,12 @@ impl AllowedDifferences {
             ensure!(!difference.reason.trim().is_empty(), "{} has no reason", difference.command);
         }
         Ok(allowed)
+    }
+
+    /// Keeps the differences of a cluster that begins with this version of the rules.
+    pub(crate) fn under_rules(mut self, version: u32) -> Self {
+        self.corrected.retain(|difference| difference.since_rules <= version);
+        self
     }
 
     /// Finds the entry that allows exactly these changes of a command, and notes that it occurred.

@@ -64,7 +64,7 @@ async fn replay_step(
             return session.direct(directive, content).await.map(|()| None);
         }
     };
-    let recorded = pattern::after_more_activations(recorded, session.more_activations);
+    let recorded = pattern::after_more_activations(command, recorded, session.more_activations);
     let mut command = command.clone();
     loop {
         let changes = pattern::changes(&recorded, &session.run(&command).await?.0);
@@ -86,7 +86,9 @@ async fn replay_today(release: &str, first_rules: Option<u32>) -> anyhow::Result
         session.more_activations = (RULES_KNOWN - RULES_OF_C16668C9).into();
     }
     let directory = released_path(release);
-    replay(release, &mut session, AllowedDifferences::read(&directory)?).await?;
+    let allowed =
+        AllowedDifferences::read(&directory)?.under_rules(first_rules.unwrap_or(RULES_KNOWN));
+    replay(release, &mut session, allowed).await?;
     let uncovered = coverage::uncovered(&directory, session.collect_called_methods().await?)?;
     ensure!(uncovered.is_empty(), "the transcript of {release} lacks {uncovered:#?}");
     Ok(())

@@ -106,26 +106,46 @@ fn type_name(value: &Value) -> &'static str {
 }
 
 /// Adapts a pattern to a new cluster that activated `count` more versions of the rules than the
-/// recorded cluster. Each activation is one event directly after the genesis, so every later event
-/// has a higher number.
-pub(crate) fn after_more_activations(pattern: &Outcome, count: u64) -> Outcome {
+/// recorded cluster. Each activation is one proposal and three events directly after the genesis,
+/// so every later proposal and event has a higher number.
+pub(crate) fn after_more_activations(command: &str, pattern: &Outcome, count: u64) -> Outcome {
     let mut pattern = pattern.clone();
-    pattern.output.iter_mut().for_each(|value| renumber_events(value, count));
+    let Some(output) = pattern.output.as_mut().filter(|_| count > 0) else { return pattern };
+    renumber(output, count);
+    // The content of a lifting names its restriction by the number of an event.
+    let is_lifting = command.contains("account lift") || output["command"] == "restriction lifting";
+    if let Some(hash) = output.get_mut("content_sha256").filter(|_| is_lifting) {
+        *hash = json!("<string>");
+    }
     pattern
 }
 
-fn renumber_events(value: &mut Value, count: u64) {
+fn renumber(value: &mut Value, count: u64) {
     match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| renumber_events(item, count)),
+        Value::Array(items) => items.iter_mut().for_each(|item| renumber(item, count)),
+        Value::String(command) => {
+            let number = command.split(' ').skip_while(|word| *word != "--proposal").nth(1);
+            if let Some(Ok(number)) = number.map(str::parse::<u64>) {
+                let [old, new] = [number, number + count].map(|it| format!("--proposal {it}"));
+                *command = command.replace(&old, &new);
+            }
+        }
         Value::Object(fields) => {
-            let counts_activations =
-                fields.get("kind").is_none_or(|kind| kind == "cluster_changed");
+            let more_events = match fields.get("kind").and_then(Value::as_str) {
+                None => 3 * count,
+                Some("proposed" | "cluster_changed" | "approved") => count,
+                Some(_) => 0,
+            };
             for (key, value) in fields {
-                let is_affected = EVENT_NUMBER_KEYS.contains(&key.as_str())
-                    || key == "events" && counts_activations;
+                let more = match key.as_str() {
+                    "events" => more_events,
+                    "proposal_id" => count,
+                    key if EVENT_NUMBER_KEYS.contains(&key) => 3 * count,
+                    _ => 0,
+                };
                 match value.as_u64() {
-                    Some(number @ 1..) if is_affected => *value = json!(number + count),
-                    _ => renumber_events(value, count),
+                    Some(number @ 1..) => *value = json!(number + more),
+                    _ => renumber(value, count),
                 }
             }
         }
@@ -222,5 +242,8 @@ fn more_activations_change_only_event_numbers_and_their_counts() {
         ]);
         outcome(0, json!({"events": events, "kinds": kinds, "last": {"event": events}, "days": 5}))
     };
-    assert_eq!(changes(&after_more_activations(&audit(15, 10), 2), &audit(17, 12)), [""; 0]);
+    assert_eq!(
+        changes(&after_more_activations("audit", &audit(15, 10), 2), &audit(21, 12)),
+        [""; 0]
+    );
 }

@@ -420,7 +420,7 @@ fn lines_that_cannot_be_meant_are_usage_errors() {
 }
 
 /// Each list with two values, and how the program must hold them.
-const LISTS: [(&str, &str, &str); 7] = [
+const LISTS: [(&str, &str, &str); 9] = [
     ("renew", "pki signing-keys --dir pki --renew", "sh-1,log"),
     ("endpoints", "bank list --endpoints", "127.0.0.1:1,127.0.0.1:2"),
     ("dates", "day holidays --dates", "2022-01-03,2022-01-31"),
@@ -428,6 +428,8 @@ const LISTS: [(&str, &str, &str); 7] = [
     ("trades", "day fail-held --date 2021-12-16 --trades", "1,2"),
     ("applications", "carry-over process --document D --applications", "1,2"),
     ("without", "cluster rules activate --to 2 --document D --without", "sh-1,wh-1"),
+    ("sectors", "account sectors --account 1 --document D --sectors", "steel,power"),
+    ("identities", "control person --person P --document D --identities", "registry/a,registry/b"),
 ];
 
 #[test]

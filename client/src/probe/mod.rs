@@ -27,6 +27,8 @@ const CONNECT_TIMEOUT: Duration = ATTEMPT_TIMEOUT;
 /// A bank id that the ledger never admits: under every version of the rules, settlement banks
 /// have the ids 100 to 999.
 const NONEXISTENT_BANK: u32 = 1;
+/// How the ledger rejects a deposit at that bank, under basic and under strict controls.
+const PROBE_REJECTIONS: [&str; 2] = ["UNKNOWN_BANK", "BANK_MUST_CONFIRM"];
 
 /// Where a probe writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +63,8 @@ impl ProbeAccount {
         // Only a rejection that went through the log has a log index.
         let committed_at = match &error {
             ClientError::Rejected(rejected)
-                if self.bank_id == NONEXISTENT_BANK && rejected.reason == "UNKNOWN_BANK" =>
+                if self.bank_id == NONEXISTENT_BANK
+                    && PROBE_REJECTIONS.contains(&&*rejected.reason) =>
             {
                 rejected.metadata.get("log_index").and_then(|index| index.parse().ok())
             }

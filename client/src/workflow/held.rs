@@ -10,6 +10,7 @@ use registry_proto::registry::{
 use sha2::{Digest as _, Sha256};
 
 use super::{During as _, WorkflowError};
+use crate::TwoOfficers;
 use crate::amount::{format_fen, parse_fen, parse_signed_fen};
 use crate::{RegistryClient, hex};
 
@@ -153,7 +154,7 @@ fn available_fen(account: &Account, bank_id: u32) -> Result<i64, WorkflowError> 
 /// Carries out top-ups. Their ids follow from what is asked and what was held
 /// when it was asked, so a job that starts again does not pay twice.
 pub(super) async fn top_up(
-    registry: &RegistryClient,
+    (registry, officers): (&RegistryClient, Option<&TwoOfficers>),
     run: &str,
     date: &str,
     held: &[HeldTrade],
@@ -172,7 +173,11 @@ pub(super) async fn top_up(
                     amount_yuan: format_fen(*amount_fen),
                     ..Default::default()
                 };
-                registry.deposit(request).await.during(step)?;
+                let booked = match officers {
+                    Some(officers) => officers.deposit(request).await,
+                    None => registry.deposit(request).await.map(drop),
+                };
+                booked.during(step)?;
             }
             TopUpKind::Goods { instrument, quantity_tco2e } => {
                 let request = MoveHoldingRequest {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use registry_proto::registry::officer_order::Order;
 use registry_proto::registry::{
     AccountKind, Consistency, DepositRequest, Issuance, ListBanksRequest, ListInstrumentsRequest,
     MoveHoldingRequest, OpenAccountRequest, OpenBankRequest, Position, RegisterInstrumentRequest,
@@ -199,9 +200,8 @@ pub async fn load_population(
         )));
     }
     let started = Instant::now();
-    let registry = officers.maker();
-    open_banks(registry, options).await?;
-    register_instrument(registry, options).await?;
+    open_banks(officers, options).await?;
+    register_instrument(officers, options).await?;
 
     let firms = population.firms();
     let total = firms.len() as u64;
@@ -231,17 +231,17 @@ pub async fn load_population(
     })
 }
 
-async fn open_banks(registry: &RegistryClient, options: &LoadOptions) -> Result<(), WorkflowError> {
+async fn open_banks(officers: &TwoOfficers, options: &LoadOptions) -> Result<(), WorkflowError> {
     for bank in SETTLEMENT_BANKS {
         let request = OpenBankRequest {
             request_id: format!("load:{}:bank:{}", options.run, bank.bank_id),
             bank_id: bank.bank_id,
             name: bank.name.to_owned(),
         };
-        if !taken_or_exists(registry.open_bank(request).await, "BANK_EXISTS")
+        if !taken_or_exists(officers.order(Order::BankOpening(request)).await, "BANK_EXISTS")
             .during(|| format!("admit bank {}", bank.bank_id))?
         {
-            compare_bank(registry, bank).await?;
+            compare_bank(officers.maker(), bank).await?;
         }
     }
     Ok(())
@@ -265,7 +265,7 @@ async fn compare_bank(
 }
 
 async fn register_instrument(
-    registry: &RegistryClient,
+    officers: &TwoOfficers,
     options: &LoadOptions,
 ) -> Result<(), WorkflowError> {
     let request = RegisterInstrumentRequest {
@@ -273,12 +273,15 @@ async fn register_instrument(
         instrument: options.instrument.clone(),
         reference_price_yuan: format_fen(options.reference_price_fen),
     };
-    if taken_or_exists(registry.register_instrument(request).await, "INSTRUMENT_EXISTS")
-        .during(|| format!("register {}", options.instrument))?
+    if taken_or_exists(
+        officers.order(Order::InstrumentRegistration(request)).await,
+        "INSTRUMENT_EXISTS",
+    )
+    .during(|| format!("register {}", options.instrument))?
     {
         return Ok(());
     }
-    compare_instrument(registry, options).await
+    compare_instrument(officers.maker(), options).await
 }
 
 /// The price that limits the next day's trades must be the one asked for.
@@ -399,7 +402,7 @@ async fn fund(
             amount_yuan: format_fen(firm.cash_fen),
             ..Default::default()
         };
-        registry.deposit(deposit).await.during(|| format!("deposit to account {account_id}"))?;
+        officers.deposit(deposit).await.during(|| format!("deposit to account {account_id}"))?;
     }
     Ok(())
 }

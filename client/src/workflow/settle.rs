@@ -16,7 +16,7 @@ use super::held::{self, HeldTrade, TopUp, TopUps};
 use super::plan::{DayPlan, SettleProgress, SettleReport, Stage};
 use super::{During as _, WorkflowError};
 use crate::amount::format_fen;
-use crate::{ExchangeClient, RegistryClient, SubmitOptions};
+use crate::{ExchangeClient, RegistryClient, SubmitOptions, TwoOfficers};
 
 /// The refusals of a step that the day has already passed.
 const STEP_PASSED: [&str; 3] = ["DAY_STATE", "DAY_CLOSED", "DAY_ORDER"];
@@ -44,7 +44,23 @@ pub async fn settle_day(
     Box::pin(job.run()).await
 }
 
+/// [`settle_day`] for a rehearsal under strict controls: the officers' banks book the top-ups.
+///
+/// # Errors
+/// As [`settle_day`].
+pub async fn settle_day_with_banks(
+    officers: &TwoOfficers,
+    exchange: &ExchangeClient,
+    plan: &DayPlan,
+    progress: impl FnMut(SettleProgress),
+) -> Result<SettleReport, WorkflowError> {
+    let mut job =
+        Job { officers: Some(officers), ..Job::new(officers.maker(), exchange, plan, progress)? };
+    Box::pin(job.run()).await
+}
+
 struct Job<'a, P> {
+    officers: Option<&'a TwoOfficers>,
     registry: &'a RegistryClient,
     exchange: &'a ExchangeClient,
     plan: &'a DayPlan,
@@ -75,6 +91,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             return Err(WorkflowError::Plan("the plan's run must not be empty".to_owned()));
         }
         Ok(Self {
+            officers: None,
             registry,
             exchange,
             plan,
@@ -294,7 +311,8 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             TopUps::Leave | TopUps::Given(_) => usize::MAX,
         };
         for topups in self.topups.chunks(list_length) {
-            held::top_up(self.registry, &self.plan.run, date, &held, topups).await?;
+            held::top_up((self.registry, self.officers), &self.plan.run, date, &held, topups)
+                .await?;
         }
         held::retry(self.registry, date, &held).await?;
         self.still_held = held::list_held(self.registry, date).await?;

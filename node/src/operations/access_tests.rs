@@ -337,3 +337,16 @@ fn the_documented_table_is_the_enforced_one() {
         .collect();
     assert_eq!(documented, enforced);
 }
+
+/// Auditors rely on that page to know what one person can do.
+#[test]
+fn every_write_has_a_documented_worst_loss() {
+    let page = include_str!("../../../docs/market/one-person.md");
+    let rows = page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` |"));
+    let mut documented: Vec<&str> = rows.flat_map(|(names, _)| names.split("`, `")).collect();
+    let calls = crate::operations::table::CALLS.iter();
+    let mut writes: Vec<&str> = calls.filter_map(|rule| rule.rpc.rsplit('/').next()).collect();
+    documented.sort_unstable();
+    writes.sort_unstable();
+    assert_eq!(documented, writes);
+}

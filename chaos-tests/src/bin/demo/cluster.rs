@@ -12,6 +12,7 @@ use registry_chaos_tests::cluster::{
 };
 use registry_chaos_tests::market::{Market, bank_of};
 use registry_client::pki;
+use registry_client::proto::BootstrapRequest;
 
 use crate::console::Console;
 use crate::kept;
@@ -77,6 +78,7 @@ pub(crate) async fn start(
     console: &Console,
     of: &ClusterArgs,
     work_dir: &Path,
+    is_strict: bool,
 ) -> anyhow::Result<()> {
     for folder in folders(work_dir) {
         ensure!(
@@ -93,9 +95,11 @@ pub(crate) async fn start(
     let plan = ClusterPlan::variant(&repository_root(), work_dir, of.layout.layout(), |_| {})?;
     let plan = plan.with_spares(spares)?.with_metrics()?;
     let links = start_links(&plan, of.rtt_ms).await?;
-    let cluster = Cluster::start_without_links(plan).await?;
+    let cluster = Cluster::start_without_links(plan).await?.with_strict_controls(is_strict);
     let operator = cluster.operator()?;
-    cluster.with_logs(operator.bootstrap(RECOVERY_CITY).await.context("bootstrap"))?;
+    let recovery_city = RECOVERY_CITY.to_owned();
+    let request = BootstrapRequest { recovery_city, rules_version: 0, strict_controls: is_strict };
+    cluster.with_logs(operator.bootstrap_as(request).await.context("bootstrap"))?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, ACCOUNTS, 1_000, 1_000_000).await?;
     let restored_links = prepare_restored(of, work_dir).await?;

@@ -4,6 +4,7 @@
 mod cluster;
 mod console;
 mod context;
+mod controls;
 mod first_hour;
 mod history;
 mod kept;
@@ -23,6 +24,7 @@ use registry_chaos_tests::cluster::repository_root;
 use registry_chaos_tests::wait;
 
 use console::Console;
+use controls::Controls;
 
 /// Starts six nodes as two cities, settles a published trading day and prints
 /// what came of it.
@@ -79,6 +81,9 @@ struct Args {
     /// start. [default: target/demo]
     #[arg(long, global = true)]
     work_dir: Option<PathBuf>,
+    /// The financial controls that the registry begins with.
+    #[arg(long, global = true, value_enum, default_value_t = Controls::Basic)]
+    controls: Controls,
 }
 
 #[derive(Subcommand)]
@@ -94,11 +99,12 @@ enum Command {
 async fn main() -> ExitCode {
     let args = Args::parse();
     let work_dir = args.work_dir.clone().unwrap_or_else(|| repository_root().join("target/demo"));
+    let is_strict = args.controls == Controls::Strict;
     let mut console = Console::new();
     let outcome = match args.command {
         Some(Command::Stop) => stop(&console, &work_dir).await,
         Some(Command::Cluster(of)) => tokio::select! {
-            outcome = Box::pin(cluster::start(&console, &of, &work_dir)) => outcome,
+            outcome = Box::pin(cluster::start(&console, &of, &work_dir, is_strict)) => outcome,
             outcome = asked_to_stop() => outcome,
         },
         None => {
@@ -113,6 +119,7 @@ async fn main() -> ExitCode {
                 history_days: args.history_days.unwrap_or(usual_days).into(),
                 seed: args.seed,
                 firms: args.firms,
+                is_strict,
                 work_dir,
             };
             // Dropping the run stops its processes.

@@ -20,6 +20,7 @@ use registry_client::proto::{
 use registry_client::{BankClient, FirmClient, ReadClient};
 
 use crate::console::{Console, grouped};
+use crate::controls;
 use crate::history::History;
 
 const PLEDGEE: u32 = 102;
@@ -57,9 +58,13 @@ pub(crate) async fn act(
         ExchangeDay::new(&close.date, trades)
     };
     let close = Close { date: days[0].to_owned(), price_fen: close_fen };
-    day(&close)?.settle(registry, &exchange, CHUNK_TRADES).await?;
+    controls::lower_margin_volume(cluster).await?;
+    controls::grant_limits(cluster, owner.account_id).await?;
+    controls::open(&officers, &close.date).await?;
+    day(&close)?.settle_open(registry, &exchange, CHUNK_TRADES).await?;
     let offer = |bank, tonnes| ProposePledgeRequest {
         instrument: instrument.clone(),
+        max_secured_yuan: format_fen(tonnes * close_fen),
         ..pledging::offer(owner.account_id, bank, tonnes, &close)
     };
 
@@ -115,7 +120,8 @@ pub(crate) async fn act(
 
     let fallen_fen = close_fen * FALLEN_PERCENT / 100;
     let fallen = Close { date: days[1].to_owned(), price_fen: fallen_fen };
-    day(&fallen)?.settle(registry, &exchange, CHUNK_TRADES).await?;
+    controls::open(&officers, &fallen.date).await?;
+    day(&fallen)?.settle_open(registry, &exchange, CHUNK_TRADES).await?;
     let mut called = None;
     let watching = shanghai_bank.reads().watch_pledges(PLEDGEE, 0, |reply| {
         called = reply.events.iter().find_map(|event| match &event.what {

@@ -13,7 +13,7 @@ use registry_client::workflow::load_population;
 
 use crate::console::{Console, grouped};
 use crate::history::History;
-use crate::{context, first_hour, kept, pledge, report, show, year_end, years};
+use crate::{context, controls, first_hour, kept, pledge, report, show, year_end, years};
 
 /// Time for the links to end.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -35,6 +35,7 @@ pub(crate) struct Settings {
     pub(crate) history_days: usize,
     pub(crate) seed: u64,
     pub(crate) firms: usize,
+    pub(crate) is_strict: bool,
     pub(crate) work_dir: PathBuf,
 }
 
@@ -90,7 +91,8 @@ async fn start(
         false => ClusterPlan::deployed(root, work_dir)?,
     };
     let links = start_links(&plan, settings.rtt_ms).await?;
-    let cluster = Cluster::start_without_links(plan).await?;
+    let cluster =
+        Cluster::start_without_links(plan).await?.with_strict_controls(settings.is_strict);
     console.say("  certificates made, links listening, six nodes answering");
     let formed = cluster.bootstrap().await?;
     let leader = cluster.leader().await?;
@@ -130,7 +132,10 @@ async fn settle(
     let loaded = loaded.await.context("loading the firms")?;
 
     console.heading("The exchange streams the day, the registry clears and delivers it");
-    let settled = day.settle(&registry, &exchange, &loaded.accounts, RUN, |now| {
+    if settings.is_strict {
+        controls::open(&officers, &date).await?;
+    }
+    let settled = day.settle_with_banks(&officers, &exchange, &loaded.accounts, RUN, |now| {
         console.progress(show::stage_name(now.stage), now.done, now.total);
     });
     let settled = settled.await?;

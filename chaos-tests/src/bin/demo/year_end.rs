@@ -101,8 +101,9 @@ pub(crate) async fn act(
     let mut trades = trades(&accounts, &history.shown().instrument, date, close_fen)?;
     trades.extend(history.trades_behind(date, trades.len())?);
     let day = ExchangeDay::new(date, trades)?;
+    crate::controls::open(year.officers(), date).await?;
     let (delivered, ()) = futures::try_join!(
-        day.settle(registry, &exchange, CHUNK_TRADES),
+        day.settle_open(registry, &exchange, CHUNK_TRADES),
         for_all(&firms, |firm| surrender(&year, firm))
     )?;
     let made = day.sums().trade_count();

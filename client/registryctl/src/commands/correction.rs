@@ -1,14 +1,14 @@
 //! The commands with which two officers correct a mistake or complete a record.
 
 use anyhow::{Result, bail};
-use clap::{Args, ValueEnum, value_parser};
+use clap::{Args, value_parser};
 use registry_client::amount::{format_fen, parse_signed_fen};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    self, AccountSectors, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount,
-    PersonRegistration, Reversal, ReversalKind, SecurityTaking, TopupShortening,
+    AccountSectors, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount, PersonRegistration,
+    Reversal, ReversalKind, Sector, SecurityTaking, TopupShortening,
 };
 use time::OffsetDateTime;
 
@@ -17,6 +17,7 @@ use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
 use crate::exit::Usage;
+use crate::lists::item;
 use crate::output::Page;
 
 #[derive(Debug, Args)]
@@ -90,27 +91,21 @@ pub(crate) struct Sectors {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
     account: AccountArg,
-    /// All of the firm's sectors, separated by commas.
-    #[arg(long, value_enum, value_delimiter = ',', ignore_case = true, required = true)]
+    /// All of the firm's sectors, separated by commas: power, steel, cement, aluminium.
+    #[arg(long, value_delimiter = ',', value_parser = sector, required = true)]
     sectors: Vec<Sector>,
     #[command(flatten)]
     decision: Decision,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Sector {
-    /// Power generation.
-    #[value(alias = "发电", alias = "电力")]
-    Power,
-    /// Iron and steel.
-    #[value(alias = "钢铁")]
-    Steel,
-    /// Cement production.
-    #[value(alias = "水泥")]
-    Cement,
-    /// Aluminium smelting.
-    #[value(alias = "铝冶炼")]
-    Aluminium,
+fn sector(typed: &str) -> Result<Sector, String> {
+    match item::<String>(typed)?.to_lowercase().as_str() {
+        "power" | "发电" | "电力" => Ok(Sector::Power),
+        "steel" | "钢铁" => Ok(Sector::Steel),
+        "cement" | "水泥" => Ok(Sector::Cement),
+        "aluminium" | "铝冶炼" => Ok(Sector::Aluminium),
+        _ => Err("the sectors are power, steel, cement and aluminium".to_owned()),
+    }
 }
 
 #[derive(Debug, Args)]
@@ -120,7 +115,7 @@ pub(crate) struct Person {
     person: String,
     /// All of the person's identities as `whoami` shows them, separated by commas; left out, the
     /// person is removed.
-    #[arg(long, value_delimiter = ',')]
+    #[arg(long, value_delimiter = ',', value_parser = item::<String>)]
     identities: Vec<String>,
     #[command(flatten)]
     decision: Decision,
@@ -222,15 +217,9 @@ impl MaxSecured {
 
 impl Sectors {
     pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
-        let on_wire = |sector: &Sector| match sector {
-            Sector::Power => proto::Sector::Power,
-            Sector::Steel => proto::Sector::Steel,
-            Sector::Cement => proto::Sector::Cement,
-            Sector::Aluminium => proto::Sector::Aluminium,
-        };
         let order = AccountSectors {
             account_id: self.account.number(global).await?,
-            sectors: self.sectors.iter().map(|sector| on_wire(sector).into()).collect(),
+            sectors: self.sectors.iter().map(|sector| (*sector).into()).collect(),
             document: self.decision.document.clone(),
         };
         control::propose(global, Command::AccountSectors(order)).await
@@ -241,7 +230,7 @@ impl Person {
     pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = PersonRegistration {
             person: self.person.clone(),
-            identities: self.identities.iter().map(|it| it.trim().to_owned()).collect(),
+            identities: self.identities.clone(),
             document: self.decision.document.clone(),
         };
         control::propose(global, Command::PersonRegistration(order)).await

@@ -53,6 +53,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
     "clock-wrong"
     "requests-fail"
     "day-late"
+    "calendar-missing"
     "bridge-waits"
     "backup-behind"
     "heartbeat-too-short"

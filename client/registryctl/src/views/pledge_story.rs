@@ -46,6 +46,10 @@ fn sentence(what: &What) -> String {
             format!("in force and recognised in both cities (filed as {})", of.filing_reference)
         }
         What::PledgeCertified(_) => "a certificate of how it stood was made".to_owned(),
+        What::PledgeCeilingSet(of) => {
+            let yuan = grouped(&of.max_secured_yuan);
+            format!("the maximum secured amount is {yuan} yuan")
+        }
         What::PledgeAdded(of) => format!("{} t more were pledged", grouped(of.quantity_tco2e)),
         What::PledgeReleased(of) => released(of),
         What::MarginCalled(of) => format!(

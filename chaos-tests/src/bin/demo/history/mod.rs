@@ -19,7 +19,6 @@ use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, link_control, repository_root};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::link::{Command, Links};
-use registry_chaos_tests::market::open_day;
 use registry_chaos_tests::pledging::recent_trading_days;
 use registry_chaos_tests::sample_day::{FIGURES, must_show};
 use registry_client::amount::format_fen;
@@ -222,8 +221,7 @@ impl History {
 
     /// Opens a day, and sets the previous close of the instruments that return after a gap.
     async fn open(&self, officers: &TwoOfficers, date: Date) -> anyhow::Result<()> {
-        let opened = officers.maker().open_day(open_day(&date.to_string())).await;
-        opened.with_context(|| format!("opening {date}"))?;
+        crate::controls::open(officers, &date.to_string()).await?;
         for Line { day, .. } in self.days[&date].iter().filter(|line| line.follows_gap) {
             let close = PreviousClose {
                 date: date.to_string(),

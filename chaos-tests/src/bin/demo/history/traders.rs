@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use futures::future::try_join_all;
 use registry_client::TwoOfficers;
 use registry_client::amount::format_fen;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     DepositRequest, Issuance, MoveHoldingRequest, Position, RegisterInstrumentRequest,
 };
@@ -32,7 +33,7 @@ pub(super) async fn open(
         (trade.buyer_account, trade.seller_account, trade.quantity_tco2e * trade.price_fen)
     });
     let deposits = each(traders, &accounts, &needs).map(|(firm, account_id, fen)| {
-        officers.maker().deposit(DepositRequest {
+        officers.deposit(DepositRequest {
             account_id,
             bank_id: firm.bank_id,
             amount_yuan: format_fen(fen),
@@ -57,11 +58,11 @@ pub(super) async fn supply(
         reference_price_yuan: format_fen(first.day.figures.previous_close_fen),
         ..Default::default()
     };
-    match officers.maker().register_instrument(request).await {
+    match officers.order(Order::InstrumentRegistration(request)).await {
         Err(error) if !error.is_rejected_with("INSTRUMENT_EXISTS") => {
             return Err(error).with_context(|| format!("registering {instrument}"));
         }
-        Ok(_) | Err(_) => {}
+        Ok(()) | Err(_) => {}
     }
     let needs = needs(days, |trade| {
         let tonnes = if trade.instrument == *instrument { trade.quantity_tco2e } else { 0 };

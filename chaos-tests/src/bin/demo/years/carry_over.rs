@@ -6,6 +6,7 @@ use registry_chaos_tests::market::{REFERENCE_PRICE_YUAN, opening_ms};
 use registry_chaos_tests::year::YearEnd;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     ApplyCarryOverRequest, CarryOverFigures, CarryOverLimits, CarryOverProcessing, DepositRequest,
     FrozenTonnes, GetAccountRequest, GetCarryOverLimitReply, GetCarryOverLimitRequest,
@@ -50,15 +51,14 @@ pub(super) async fn before_the_cut_off(stage: &Stage, year: &YearEnd) -> anyhow:
     let freeze_id = stage.freeze(Target::Tonnes(tonnes)).await?;
 
     let name = "Settlement bank".to_owned();
-    year.registry()
-        .open_bank(OpenBankRequest { bank_id: BANK, name, ..Default::default() })
-        .await?;
+    let bank = OpenBankRequest { bank_id: BANK, name, ..Default::default() };
+    year.officers().order(Order::BankOpening(bank)).await?;
     year.issue(TRADER, OLD, BOUGHT_TCO2E).await?;
     for (account_id, tonnes) in [(SAVING, TRADING_TCO2E + net_sold_tco2e), (TRADER, BOUGHT_TCO2E)] {
         shift(stage, account_id, Position::Registered, tonnes).await?;
         let amount_yuan = "10000000".to_owned();
         let money = DepositRequest { account_id, bank_id: BANK, amount_yuan, ..Default::default() };
-        year.registry().deposit(money).await?;
+        year.officers().deposit(money).await?;
     }
     trade(stage, "2025-12-30", [TRADER, SAVING], BOUGHT_TCO2E).await?;
     trade(stage, "2025-12-31", [SAVING, TRADER], SOLD_TCO2E).await?;

@@ -40,7 +40,9 @@ const OLD_ITEM_TCO2E: i64 = 70_000;
 
 pub(crate) async fn act(console: &mut Console, settings: &Settings) -> anyhow::Result<()> {
     console.heading("Act three, 16 December 2024, on three nodes of their own: the year 2023");
-    let mut stage = Box::pin(Stage::set(&settings.work_dir.join("years"), "2024-12-16")).await?;
+    let mut stage =
+        Box::pin(Stage::set(&settings.work_dir.join("years"), "2024-12-16", settings.is_strict))
+            .await?;
     let played = Box::pin(play(console, &mut stage, settings.seed)).await;
     stage.cluster.with_logs(played)?;
     stage.cluster.stop_all().await
@@ -173,6 +175,7 @@ async fn help(console: &Console, year: &YearEnd, stage: &Stage) -> anyhow::Resul
     let asked = stage.firm(HELPED)?.ask_help(ask).await?.surrender;
     let surrender_id = asked.context("an answer without its surrender")?.surrender_id;
     let give = GiveHelpRequest { account_id: TRADER, surrender_id, ..Default::default() };
+    crate::controls::grant_limits(&stage.cluster, TRADER).await?;
     stage.firm(TRADER)?.give_help(give).await?;
     let done = year.approve(HUBEI, surrender_id).await?;
     ensure!((done.helper_account_id, done.quantity_tco2e) == (TRADER, HELP_TCO2E), "{done:?}");

@@ -45,9 +45,10 @@ pub(super) struct Stage {
 
 impl Stage {
     /// Forms the cluster on a day, in a folder that is emptied.
-    pub(super) async fn set(folder: &Path, date: &str) -> anyhow::Result<Self> {
+    pub(super) async fn set(folder: &Path, date: &str, is_strict: bool) -> anyhow::Result<Self> {
         let plan = ClusterPlan::variant(&repository_root(), folder, Layout::SingleCity, |_| {})?;
-        let mut cluster = Cluster::start(plan, Duration::ZERO).await?;
+        let mut cluster =
+            Cluster::start(plan, Duration::ZERO).await?.with_strict_controls(is_strict);
         // Nothing is stamped before the bootstrap.
         cluster.restart_at(opening_ms(date)? + AFTERNOON_MS).await?;
         cluster.bootstrap().await?;

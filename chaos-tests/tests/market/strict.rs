@@ -1,0 +1,163 @@
+//! Strict controls, through the command line on six nodes.
+
+use std::path::Path;
+
+use registry_chaos_tests::market::{INSTRUMENT, bank_of, opening_ms};
+use serde_json::Value;
+
+use super::real_market::{CHECKER, OFFICER, Scene, approval};
+
+pub(super) const OFFICERS: [&str; 2] = [OFFICER, CHECKER];
+pub(super) const DAY: &str = "2021-12-16";
+const EXCHANGE: &str = "exchange-sh";
+
+impl Scene {
+    /// The scene of [`Scene::start`] under version 12 of the rules and `basic`.
+    pub(super) async fn with_controls(name: &str) -> anyhow::Result<Self> {
+        let scene = Self::start(name).await?;
+        for version in 10..=12 {
+            let activate = format!("cluster rules activate --to {version} --document d");
+            scene.by_two(OFFICERS, &activate).await?;
+        }
+        Ok(scene)
+    }
+
+    /// Delivers listed trades, each given as buyer, seller, tonnes and price, on the open `DAY`.
+    pub(super) async fn deliver(
+        &self,
+        folder: &Path,
+        trades: &[(u64, u64, i64, i64)],
+    ) -> anyhow::Result<()> {
+        let mut lines = vec![
+            "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,seller_bank,\
+             quantity_tco2e,price_yuan,traded_at"
+                .to_owned(),
+        ];
+        for (number, (buyer, seller, tonnes, price)) in (1..).zip(trades) {
+            let (pays, receives) = (bank_of(*buyer), bank_of(*seller));
+            lines.push(format!(
+                "{number},listed,{INSTRUMENT},{buyer},{seller},{pays},{receives},{tonnes},{price},\
+                 {DAY} 10:00"
+            ));
+        }
+        let file = folder.join("trades.csv");
+        std::fs::write(&file, lines.join("\n"))?;
+        let with_file = |step: &str| format!("day {step} --date {DAY} --trades {}", file.display());
+        self.run(EXCHANGE, &with_file("submit")).await?;
+        self.run(EXCHANGE, &with_file("manifest")).await?;
+        self.run(OFFICER, &format!("day clear --date {DAY}")).await?;
+        self.run(EXCHANGE, &with_file("confirm")).await?;
+        self.run(EXCHANGE, &format!("day deliver --date {DAY}")).await.map(drop)
+    }
+
+    pub(super) async fn account(&self, account: u64) -> anyhow::Result<Value> {
+        self.run(OFFICER, &format!("account get --account {account}")).await
+    }
+}
+
+async fn strict(name: &str) -> anyhow::Result<Scene> {
+    let scene = Scene::with_controls(name).await?;
+    scene.by_two(OFFICERS, "parameter set controls strict --document d").await?;
+    Ok(scene)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_bank_books_money_and_only_under_strict_controls() -> anyhow::Result<()> {
+    let (scene, bank) = (Scene::with_controls("strict-deposits").await?, bank_of(1));
+    let clerk = format!("bank-{bank}");
+    let deposit = format!("cash deposit --account 1 --bank {bank} --amount 5.00");
+    let referenced = format!("{deposit} --bank-reference p1");
+    scene.assert_refused(&clerk, &referenced, "NOT_AUTHORISED").await;
+    assert_eq!(scene.run("operator-1", "cluster status").await?["controls"], "basic");
+
+    scene.by_two(OFFICERS, "parameter set controls strict --document d").await?;
+    assert_eq!(scene.run("operator-1", "cluster status").await?["controls"], "strict");
+    scene.assert_refused(OFFICER, &referenced, "BANK_MUST_CONFIRM").await;
+    scene.assert_refused(&format!("bank-{}", bank_of(2)), &referenced, "NOT_AUTHORISED").await;
+    scene.assert_refused(&clerk, &deposit, "FIELD_MISSING").await;
+    assert_eq!(scene.run(&clerk, &referenced).await?["available_yuan"], "10005.00");
+
+    let report = format!("cash report --bank {bank} --date {DAY} --balance 1.00");
+    scene.assert_refused(OFFICER, &report, "BANK_MUST_CONFIRM").await;
+    scene.run(&clerk, &report).await?;
+    let banks = scene.run(OFFICER, &format!("cash reconciliation --bank {bank}")).await?;
+    assert_eq!(banks["banks"][0]["reported_by"], format!("bank/{bank}"));
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fee_becomes_one_proposal_that_another_person_approves() -> anyhow::Result<()> {
+    let scene = strict("strict-fee").await?;
+    let fee = format!(
+        "cash fee --account 1 --bank {} --amount 9.00 --document t --request-id f",
+        bank_of(1)
+    );
+    let proposed = scene.run(OFFICER, &fee).await?;
+    assert_eq!(scene.run(OFFICER, &fee).await?["proposal_id"], proposed["proposal_id"]);
+    assert_eq!(scene.account(1).await?["cash"][0]["available_yuan"], "10000.00");
+
+    scene.certify("registry", "officer-7").await?;
+    let person = "control person --person A1 --identities registry/officer-1,registry/officer-7";
+    scene.by_two(OFFICERS, &format!("{person} --document d")).await?;
+    scene.assert_refused("registry-officer-7", &approval(&proposed), "SELF_APPROVAL").await;
+    scene.run(CHECKER, &approval(&proposed)).await?;
+    assert_eq!(scene.account(1).await?["cash"][0]["available_yuan"], "9991.00");
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cover_is_limited_and_its_security_pays_an_overdue_debt() -> anyhow::Result<()> {
+    let (mut scene, folder) = (strict("strict-cover").await?, tempfile::tempdir()?);
+    for parameter in ["cover-limit 5000", "reserve-account 5"] {
+        scene.by_two(OFFICERS, &format!("parameter set {parameter} --document d")).await?;
+    }
+    let bank = bank_of(7);
+    let fund =
+        format!("cash reserve fund --bank {bank} --amount 50000 --document d --bank-reference r");
+    scene.run(&format!("bank-{bank}"), &fund).await?;
+    scene.run(OFFICER, &format!("day open --date {DAY} --topup-window-ms 1")).await?;
+    // Account 7 has no money. Either purchase is within the limit, but not both.
+    scene.deliver(folder.path(), &[(7, 1, 100, 40), (7, 2, 100, 40)]).await?;
+    let ended = scene.run(OFFICER, &format!("day fail-held --date {DAY} --trades 1,2")).await?;
+    assert!(ended.to_string().contains("FAILED"), "{ended}");
+    let claim = &scene.run(OFFICER, "cash reconciliation").await?["claims"][0];
+    assert_eq!(
+        (&claim["claim_yuan"], &claim["security_tco2e"]),
+        (&"4000.00".into(), &"100".into())
+    );
+    assert_eq!(scene.account(7).await?["holdings"][0]["pledged_tco2e"], "100");
+
+    let take = format!("cash reserve take-security --account 7 --bank {bank} --document d");
+    let early = scene.run(OFFICER, &take).await?;
+    scene.assert_refused(CHECKER, &approval(&early), "CURE_PERIOD_OPEN").await;
+    let last_day = opening_ms(claim["repay_by_date"].as_str().unwrap_or_default())?;
+    scene.cluster.restart_at(last_day + 24 * 3_600_000).await?;
+    scene.by_two(OFFICERS, &take).await?;
+    assert_eq!(scene.registered(5, INSTRUMENT).await?, 100);
+    assert_eq!(
+        scene.run(OFFICER, "cash reconciliation").await?["claims"],
+        Value::Array(Vec::new())
+    );
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_public_screen_does_not_see_one_firms_surrender() -> anyhow::Result<()> {
+    let scene = Scene::with_controls("strict-totals").await?;
+    scene.year.register("CEA-2025").await?;
+    scene.year.assign(7, 42).await?;
+    scene.year.issue(7, "CEA-2025", 1_234).await?;
+    scene.year.verify_emissions(42, 7, 1_234).await?;
+    scene.year.surrender(42, 7, "CEA-2025", 1_234).await?;
+    scene.certify("display", "hall").await?;
+    let held = async |user| {
+        let totals = scene.run(user, "query instruments").await?;
+        let all = totals["instruments"].as_array().cloned().unwrap_or_default();
+        let line = all.into_iter().find(|line| line["instrument"] == "CEA-2025");
+        anyhow::Ok(line.unwrap_or_default()["total_tco2e"].clone())
+    };
+    assert_eq!(held("display-hall").await?, "0");
+    scene.by_two(OFFICERS, "parameter set controls strict --document d").await?;
+    assert_eq!([held("display-hall").await?, held(OFFICER).await?], ["1234", "0"]);
+    Ok(())
+}
