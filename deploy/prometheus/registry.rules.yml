@@ -394,6 +394,14 @@ groups:
           summary: "A node has met two histories of the ledger"
           runbook: docs/runbooks/checkpoints.md
 
+      - alert: RegistryLedgerInconsistent
+        expr: max by (job) (registry_alarm{code="LEDGER_INCONSISTENT"}) == 1
+        labels:
+          severity: page
+        annotations:
+          summary: "Records of the ledger contradict each other"
+          runbook: docs/runbooks/ledger-fault.md
+
       - alert: RegistryRulesBehind
         expr: >-
           max by (job) (registry_alarm{code="RULES_BEHIND"}

@@ -194,6 +194,21 @@ tests:
               runbook: docs/runbooks/bridge-waits.md
       - { eval_time: 30m, alertname: RegistryBridgeWaits }
 
+  - name: an inconsistent ledger pages at once
+    interval: 1m
+    input_series:
+      - series: registry_alarm{job="registry", instance="wh-2", code="LEDGER_INCONSISTENT"}
+        values: 0x4 1x20
+    alert_rule_test:
+      - { eval_time: 4m, alertname: RegistryLedgerInconsistent }
+      - eval_time: 6m
+        alertname: RegistryLedgerInconsistent
+        exp_alerts:
+          - exp_labels: { job: registry, severity: page }
+            exp_annotations:
+              summary: "Records of the ledger contradict each other"
+              runbook: docs/runbooks/ledger-fault.md
+
   - name: two histories wake somebody at once, missing signatures wait for office hours
     interval: 1m
     input_series:

@@ -41,7 +41,7 @@ pub use config::{Config, LogFormat};
 pub use env::{Connection, Incoming, Simulation, simulate};
 use env::{Hangups, open_files};
 pub use raft::RunsTwice;
-use raft::{Closed, LaterRules, OtherFolder, Replica};
+use raft::{Closed, CorruptLedger, LaterRules, OtherFolder, Replica};
 pub use restore::{NotMade, RestoreOrder, RestoreRefused, RestoreReport, restore};
 use security::Certificates;
 use security::tls::TlsError;
@@ -141,11 +141,12 @@ pub fn needs_other_version(error: &anyhow::Error) -> bool {
         || matches!(error.downcast_ref(), Some(StorageError::OtherFormat { .. }))
 }
 
-/// Whether a node ended because of its data folder, which is damaged or not its own:
-/// starting it again with the same one changes nothing.
+/// Whether a node ended because of its data folder, which is damaged or not its own, or
+/// because its ledger is corrupt. An operator must look at it before it starts again.
 #[must_use]
 pub fn needs_other_folder(error: &anyhow::Error) -> bool {
     error.downcast_ref::<OtherFolder>().is_some()
+        || error.downcast_ref::<CorruptLedger>().is_some()
         || matches!(
             error.downcast_ref(),
             Some(

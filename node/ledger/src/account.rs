@@ -50,6 +50,14 @@ impl Ledger {
         instrument: InstrumentCode,
         holding: Holding,
     ) {
+        let Holding { registered, trading, pending_in, pledged, frozen, pending_out } = holding;
+        let parts = [registered, trading, pending_in, pledged, frozen, pending_out];
+        if parts.iter().any(|part| part.0 < 0) {
+            self.report_corruption(format_args!(
+                "account {} would hold a negative quantity of {instrument}",
+                account.0
+            ));
+        }
         if let Some(holder) = self.balances_mut(account) {
             holder.set_holding(instrument, holding);
         }
@@ -58,14 +66,13 @@ impl Ledger {
     /// Moves the tonnes of accounts as postings that were checked say, and writes their event.
     pub(crate) fn post_and_record(&mut self, what: EventKind, postings: Vec<Posting>) {
         for posting in &postings {
-            if let Posting::Goods { account, instrument, position, quantity } = *posting
-                && let Some(holder) = self.balances_mut(account)
-            {
-                let mut held = holder.current().holding(instrument);
+            if let Posting::Goods { account, instrument, position, quantity } = *posting {
+                let held = self.balances_at(account).map(|holder| holder.holding(instrument));
+                let mut held = held.unwrap_or_default();
                 let part = held.position_mut(position);
                 // All positions together are what was issued.
                 *part = part.checked_add(quantity).unwrap_or_default();
-                holder.set_holding(instrument, held);
+                self.set_holding(account, instrument, held);
             }
         }
         self.record(what, postings);

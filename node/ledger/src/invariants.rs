@@ -67,6 +67,9 @@ impl Ledger {
     /// # Errors
     /// The first invariant that does not hold.
     pub fn check_conservation(&self) -> Result<InvariantReport, BrokenInvariant> {
+        if let Some(fault) = self.corruption().or(self.inconsistency()) {
+            return Err(BrokenInvariant(fault.to_owned()));
+        }
         let mut report = InvariantReport::default();
         self.check_holdings(&mut report)?;
         self.check_money(&mut report)?;

@@ -13,6 +13,7 @@ use crate::compliance::{Book, CarryOverLimit, Compliance, Sector};
 use crate::control::Counters;
 use crate::controls::PersonOf;
 use crate::entry::{Entry, Genesis};
+use crate::faults::Faults;
 use crate::freeze::Freezes;
 use crate::holder::{Holders, Reorganisation};
 use crate::inclusive::Inclusive;
@@ -122,6 +123,7 @@ pub struct Ledger {
     pub(crate) totals: PositionTotals,
 
     pub(crate) digests: Digests,
+    pub(crate) faults: Faults,
 }
 
 impl Ledger {
@@ -161,6 +163,7 @@ impl Ledger {
                 let outcome = self
                     .check_procedure(&entry.actor, &entry.command)
                     .and_then(|()| self.carry_out_signed(entry));
+                self.note_inconsistency(&outcome);
                 let answer = self.answer(entry, outcome);
                 // Before the genesis there is no registry that could remember:
                 // the same request succeeds once there is one.

@@ -40,6 +40,7 @@ mod day_store;
 mod dense_set;
 mod digest;
 mod entry;
+mod faults;
 pub mod formats;
 mod freeze;
 pub mod history;

@@ -220,7 +220,11 @@ impl Ledger {
             return Err(Rejection::new(Reason::UnknownLock, LOCK, message));
         };
         let message = match lock.state {
-            state if states.contains(&state) => return Ok(lock.clone()),
+            state if states.contains(&state) => {
+                let (claim, of) = (format_args!("lock {number}"), (lock.account, lock.instrument));
+                self.require_reserved(claim, of, Position::PendingOut, lock.quantity)?;
+                return Ok(lock.clone());
+            }
             LockState::Offered => format!("lock {number} is not accepted yet"),
             LockState::Locked => format!("lock {number} is accepted; its house alone releases it"),
             LockState::Ended => format!("lock {number} holds nothing any more"),

@@ -441,4 +441,6 @@ reasons! {
     AlreadyReversed = 295, "ALREADY_REVERSED";
     /// The parameter's value contradicts another parameter or the calendar.
     Implausible = 296, "IMPLAUSIBLE";
+    /// Records of the ledger contradict each other. The request is not at fault.
+    InconsistentState = 297, "INCONSISTENT_STATE";
 }

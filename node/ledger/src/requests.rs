@@ -188,7 +188,9 @@ impl Ledger {
             }
             let ordinal = self.answers.first_ordinal();
             let stored = self.answers.record(ordinal).map(|record| StoredAnswer::decode(&record));
-            let Some(Ok(stored)) = stored else { return };
+            let Some(Ok(stored)) = stored else {
+                return self.report_corruption(format_args!("answer {ordinal} cannot be read"));
+            };
             let marked = self.mark(record::Answer(ordinal));
             self.answers.open(&marked).pop(&stored);
             forgotten = forgotten.saturating_add(stored.len());

@@ -159,6 +159,12 @@ pub(crate) const FIRMS_STAY_PUNCTUAL: u32 = 12;
 /// Since version 12, dates that contradict each other or the calendar are rejected as parameters.
 pub(crate) const PARAMETERS_ARE_PLAUSIBLE: u32 = 12;
 
+/// A state that the rules exclude causes a rejection or stops the node. Before, it was skipped.
+pub(crate) const FAULTS_ARE_REPORTED: u32 = 12;
+
+/// The references of offsets are compared in the way that bank references are.
+pub(crate) const OFFSET_REFERENCES_ARE_COMPARED: u32 = 12;
+
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.
     #[must_use]

@@ -8,6 +8,7 @@ use registry_proto::storage::log_command::Command as Wire;
 use registry_proto::storage::{LogBatch, LogCommand};
 
 use super::rules::{self, LaterRules, Met};
+use super::stop::{CorruptLedger, Stop};
 use crate::consensus_types::LogId;
 use crate::operations::{self, single_trades, takes_long};
 
@@ -56,12 +57,19 @@ impl<'a> Commands<'a> {
         commands.flatten().any(|it| matches!(it, Wire::SettleTrade(_) | Wire::SubmitTrades(_)))
     }
 
+    /// Applies the commands. After an error, the ledger must be neither stored nor read.
+    pub(crate) fn apply(&self, ledger: &mut Ledger, rules_known: u32) -> Result<Vec<Answer>, Stop> {
+        let answers = self.apply_each(ledger, rules_known)?;
+        let Some(what) = ledger.corruption() else { return Ok(answers) };
+        let log_index = match self {
+            Self::SingleTrades(trades) => trades.log_index,
+            Self::Any(log_id, _) => log_id.index,
+        };
+        Err(CorruptLedger { log_index, what: what.to_owned() }.into())
+    }
+
     /// As [`apply_commands`]; no trade changes the rules.
-    pub(crate) fn apply(
-        &self,
-        ledger: &mut Ledger,
-        rules_known: u32,
-    ) -> Result<Vec<Answer>, LaterRules> {
+    fn apply_each(&self, ledger: &mut Ledger, rules_known: u32) -> Result<Vec<Answer>, LaterRules> {
         match self {
             #[cfg(feature = "planted")]
             Self::SingleTrades(trades)

@@ -52,6 +52,9 @@ pub(crate) mod rules;
 pub(crate) mod snapshots;
 mod start;
 pub(crate) mod state_machine;
+mod stop;
+#[cfg(test)]
+mod stop_tests;
 mod view;
 
 pub(crate) use clocks::clock::now_ms;
@@ -73,6 +76,7 @@ pub(crate) use recovery::survivors::Closed;
 pub(crate) use replica::Replica;
 pub(crate) use rules::LaterRules;
 pub(crate) use start::start;
+pub(crate) use stop::{CorruptLedger, Stop};
 pub(crate) use view::LedgerView;
 
 use crate::consensus_types::TypeConfig;

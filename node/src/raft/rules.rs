@@ -198,7 +198,7 @@ mod tests {
             drop(waiting.wait_for_view());
         });
         let later = LaterRules::InForce { met: Met::Ledger, version: 2, known: 1 };
-        applied.stopped.set(later).expect("the first reason");
+        applied.stopped.set(later.into()).expect("the first reason");
         assert_eq!(
             ended.recv_timeout(Duration::from_secs(30)),
             Err(RecvTimeoutError::Disconnected)

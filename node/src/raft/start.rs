@@ -45,6 +45,7 @@ use super::rules::{self, Met};
 use super::snapshots::pace::SnapshotPace;
 use super::snapshots::trigger;
 use super::state_machine::{Applied, StateMachine, read_mark};
+use super::stop::Stop;
 use crate::config::{Config, Layout, RaftConfig};
 use crate::env::listen;
 use crate::raft::Raft;
@@ -199,7 +200,7 @@ fn check_restoration(restoration: &Restoration, config: &Config) -> anyhow::Resu
 
 /// Why nothing more is applied here.
 fn stopped(applied: &Applied) -> Option<anyhow::Error> {
-    applied.stopped.get().cloned().map(Into::into)
+    applied.stopped.get().cloned().map(Stop::into_error)
 }
 
 /// Refuses a ledger that is not this node's.

@@ -18,7 +18,8 @@ use tokio::sync::{RwLock, RwLockReadGuard, SetOnce, watch};
 use tokio::time::Instant;
 
 use super::commands::{Commands, Unread};
-use super::rules::{self, LaterRules, Met};
+use super::rules::{self, Met};
+use super::stop::{CorruptLedger, Stop};
 use super::view::LedgerView;
 use crate::consensus_types::wire;
 use crate::consensus_types::{
@@ -64,7 +65,7 @@ pub(crate) struct Applied {
     pub(crate) traded_at: parking_lot::Mutex<Option<Instant>>,
     pub(crate) snapshots_installed: AtomicU64,
     /// Why nothing more is applied here.
-    pub(crate) stopped: SetOnce<LaterRules>,
+    pub(crate) stopped: SetOnce<Stop>,
 }
 
 impl Applied {
@@ -175,18 +176,19 @@ impl StateMachine {
             let mut apply = || (commands.apply(ledger, known), ledger.seal());
             if commands.take_long() { in_place(apply) } else { apply() }
         }));
-        let (answers, sealed) = applied.unwrap_or_else(|panic| {
-            // Half of an entry may be applied, and readers wait for this lock.
-            tracing::error!(%log_id, "the ledger panicked; stopping this node");
-            // A simulation ends as well, but not before it has named its seed.
-            if simulation().is_some() { resume_unwind(panic) } else { std::process::abort() }
-        });
-        let answers = match answers {
-            Ok(answers) => answers,
-            Err(later) => {
-                // Commands before it in the entry may be applied: nobody may see that.
+        let applied = match applied {
+            Ok((answers, sealed)) => answers.map(|answers| (answers, sealed)),
+            // A simulation names its seed when it panics.
+            Err(panic) if simulation().is_some() => resume_unwind(panic),
+            Err(panic) => Err(CorruptLedger::from_panic(log_id.index, &*panic).into()),
+        };
+        let (answers, sealed) = match applied {
+            Ok(applied) => applied,
+            Err(stop) => {
+                // Part of the entry may be applied. The lock is never released, so that nothing
+                // reads or stores that state.
                 std::mem::forget(view);
-                return Err(self.stop(later));
+                return Err(self.stop(stop));
             }
         };
         view.advance(log_id.leader_id.term, log_id.index, sealed.state_digest);
@@ -202,10 +204,11 @@ impl StateMachine {
     }
 
     /// Notes why nothing more is applied here.
-    fn stop(&self, later: LaterRules) -> io::Error {
-        let error = io::Error::other(later.clone());
+    fn stop(&self, reason: impl Into<Stop>) -> io::Error {
+        let reason = reason.into();
+        let error = io::Error::other(reason.clone());
         // Only the first reason counts.
-        let _ = self.applied.stopped.set(later);
+        let _ = self.applied.stopped.set(reason);
         error
     }
 

@@ -20,9 +20,9 @@ use super::backup::Backup;
 use super::folder::{RestoreError, RestorePlan, damaged};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, StoredMembership};
-use crate::raft::TERM_STEP;
 use crate::raft::commands::{Commands, Unread};
 use crate::raft::rules::{self, Met};
+use crate::raft::{CorruptLedger, Stop, TERM_STEP};
 use crate::storage::ledger_records::{LedgerWrite, flush, load, mark_format, open_database, write};
 use crate::storage::{SnapshotStore, StorageError, io_error, sync_folder};
 
@@ -87,7 +87,7 @@ impl Replay {
         if let EntryContent::Normal(payload) = &entry.payload {
             let commands = Commands::read(&entry.log_id, &payload.0).map_err(not_replayed)?;
             // Answers are in the ledger; whoever retries gets them there.
-            commands.apply(&mut self.ledger, RULES_KNOWN)?;
+            commands.apply(&mut self.ledger, RULES_KNOWN).map_err(stopped)?;
             self.seal();
         }
         self.last_applied = entry.log_id;
@@ -154,6 +154,17 @@ impl Replay {
         drop(self.db);
         sync_files(&self.folder)?;
         Ok(Cut { restoration, begins, state_digest })
+    }
+}
+
+fn stopped(stop: Stop) -> RestoreError {
+    match stop {
+        Stop::LaterRules(later) => later.into(),
+        Stop::Corrupt(CorruptLedger { log_index, what }) => StorageError::Corrupt {
+            what: format!("the ledger at log entry {log_index}"),
+            why: what,
+        }
+        .into(),
     }
 }
 

@@ -54,6 +54,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
     "requests-fail"
     "day-late"
     "calendar-missing"
+    "ledger-fault"
     "bridge-waits"
     "backup-behind"
     "heartbeat-too-short"

@@ -146,6 +146,9 @@ impl Ledger {
     /// and changes them in place, without the copy that a `Table` may make.
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
         let (days, says_day) = (self.days_opened(), self.rules_version() >= FEWER_RECORDS_CHANGE);
+        if place(id).is_none_or(|at| at >= self.balances.len()) {
+            self.report_missing(id);
+        }
         let marked = self.mark(record::Balances(id));
         let balances = self.balances.open(&marked).get_mut(place(id)?)?;
         if balances.on(days).is_released {

@@ -218,7 +218,15 @@ impl Ledger {
         {
             Some(withdrawal) => {
                 let holder = self.known_balances(withdrawal.account, "account_id")?;
-                Ok((*withdrawal, holder.cash(bank)))
+                let balance = holder.cash(bank);
+                self.require_consistent(
+                    balance.pending_out >= withdrawal.amount,
+                    format_args!(
+                        "the amount of withdrawal {number} is not reserved in account {}",
+                        withdrawal.account.0
+                    ),
+                )?;
+                Ok((*withdrawal, balance))
             }
             None if self.withdrawals.get(record::Withdrawal(number)).is_none()
                 && (1..=self.withdrawals_asked()).contains(&number) =>

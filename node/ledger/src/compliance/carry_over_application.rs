@@ -230,7 +230,12 @@ impl Ledger {
     ) -> Result<&CarryOverApplication, Rejection> {
         let found = self.compliance.applications.get(number);
         let (reason, message) = match found.filter(|it| of.is_none_or(|of| it.account == of)) {
-            Some(found) if found.state == CarryOverState::Pending => return Ok(found),
+            Some(found) if found.state == CarryOverState::Pending => {
+                let (claim, of) =
+                    (format_args!("application {number}"), (found.account, found.from));
+                self.require_reserved(claim, of, Position::PendingOut, found.quantity)?;
+                return Ok(found);
+            }
             Some(_) => (
                 Reason::ApplicationClosed,
                 format!("application {number} was processed or declined already"),

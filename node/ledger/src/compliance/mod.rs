@@ -98,6 +98,8 @@ pub(crate) struct Compliance {
     applied_into: BTreeMap<(AccountId, InstrumentCode), Quantity>,
     /// Index: offsets by what the other registry calls them.
     offsets_by_reference: BTreeMap<String, u64>,
+    /// The first offset under each reference, in the form of `text::comparable`.
+    offsets_by_comparable_reference: BTreeMap<String, u64>,
     /// Index: instructions that wait for the other registry.
     open_instructions: BTreeSet<u64>,
 }

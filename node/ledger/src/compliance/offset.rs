@@ -15,7 +15,7 @@ use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::{OFFSET_REFERENCES_ARE_COMPARED, REAL_MARKET};
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::{text, uscc};
 
@@ -42,7 +42,13 @@ impl Ledger {
     }
 
     fn receive_offset(&mut self, item: &OffsetItem) -> Result<Receipt, Rejection> {
-        let known = self.compliance.offsets_by_reference.get(&item.reference);
+        let known = self.compliance.offsets_by_reference.get(&item.reference).or_else(|| {
+            let similar = self
+                .compliance
+                .offsets_by_comparable_reference
+                .get(&text::comparable(&item.reference));
+            similar.filter(|_| self.rules_version() >= OFFSET_REFERENCES_ARE_COMPARED)
+        });
         if let Some(known) = known.and_then(|number| self.compliance.offsets.get(*number)) {
             if known.item == *item {
                 return Ok(MarketReceipt::Offset { offset: known.clone() }.into());

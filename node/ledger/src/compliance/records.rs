@@ -154,6 +154,8 @@ books! {
     };
     Offset: offsets, |all, _, entry| {
         all.offsets_by_reference.insert(entry.item.reference.clone(), entry.number);
+        let comparable = crate::text::comparable(&entry.item.reference);
+        all.offsets_by_comparable_reference.entry(comparable).or_insert(entry.number);
     };
     OffsetInstruction: instructions, |all, _, entry| {
         match entry.state == InstructionState::Open {

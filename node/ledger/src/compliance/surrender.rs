@@ -272,6 +272,12 @@ impl Ledger {
             return Err(Rejection::new(Reason::SurrenderClosed, FIELD, message));
         }
         let holder = self.known_balances(found.holder(), "account_id")?;
+        // The tonnes of an offset stay in the other registry.
+        if self.offset_of(found).is_none() {
+            let (claim, of) =
+                (format_args!("surrender {number}"), (found.holder(), found.instrument));
+            self.require_reserved(claim, of, Position::PendingOut, found.quantity)?;
+        }
         Ok((found.clone(), holder.holding(found.instrument)))
     }
 

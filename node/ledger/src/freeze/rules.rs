@@ -185,7 +185,7 @@ impl Ledger {
         let none = (Quantity(0), Quantity(0), Vec::new());
         let FreezeTarget::Tonnes { account, instrument, .. } = target else { return none };
         let held = self.balances_at(account).map(|holder| holder.holding(instrument));
-        let Some(held) = held.filter(|_| frozen > Quantity(0)) else { return none };
+        let held = held.unwrap_or_default();
         let registered = held.registered.min(frozen);
         let trading = frozen.checked_sub(registered).unwrap_or_default();
         let less = |tonnes: Quantity| Quantity(tonnes.0.saturating_neg());

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::codec::Problem;
+use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::records::{Removable, Table, record};
 use crate::rejection::{Reason, Rejection};
@@ -132,10 +133,15 @@ impl Ledger {
     }
 
     pub(super) fn standing_freeze(&self, id: FreezeId) -> Result<&Freeze, Rejection> {
-        self.freeze(id).ok_or_else(|| {
+        let freeze = self.freeze(id).ok_or_else(|| {
             let message = format!("no freeze {} stands; its events say what became of it", id.0);
             Rejection::new(Reason::UnknownFreeze, "freeze_id", message)
-        })
+        })?;
+        if let FreezeTarget::Tonnes { account, instrument, .. } = freeze.target {
+            let claim = format_args!("freeze {}", id.0);
+            self.require_reserved(claim, (account, instrument), Position::Frozen, freeze.frozen())?;
+        }
+        Ok(freeze)
     }
 
     /// Freezes in order of number, from the one after `after`.

@@ -160,7 +160,7 @@ impl Ledger {
 
     /// The other tonnes go back to where they came from, if there are any.
     pub(crate) fn end_substitution(&mut self, id: PledgeId) {
-        let Some(pledge) = self.pledge(id) else { return };
+        let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         let Some(offer) = pledge.substitution else { return };
         let of = pledge.to_ref();
         let goods = Goods {

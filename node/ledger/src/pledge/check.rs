@@ -1,6 +1,7 @@
 //! What every command about a pledge looks at first.
 
 use crate::holder::{is_of_firm, is_officer};
+use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::rejection::{Reason, Rejection};
@@ -93,6 +94,11 @@ impl Ledger {
             return Err(Rejection::new(Reason::StaleVersion, "version", message));
         }
         require_state(pledge, states)?;
+        if pledge.state.is_open() {
+            let (claim, of) =
+                (format_args!("pledge {}", id.0), (pledge.pledgor, pledge.instrument));
+            self.require_reserved(claim, of, Position::Pledged, pledge.quantity)?;
+        }
         Ok(pledge)
     }
 }

@@ -42,9 +42,16 @@ impl Ledger {
 
     /// Moves tonnes out of a pledge; they are there, as the invariants say.
     pub(super) fn unpledge(&mut self, goods: Goods, to: Position) -> Vec<Posting> {
+        if goods.quantity <= Quantity(0) {
+            return Vec::new();
+        }
         let held = self.balances_at(goods.account).map(|holder| holder.holding(goods.instrument));
         let after = held.and_then(|held| held.moved(Position::Pledged, to, goods.quantity));
-        let Some(after) = after.filter(|_| goods.quantity > Quantity(0)) else {
+        let Some(after) = after else {
+            self.report_corruption(format_args!(
+                "account {} does not hold the {} t of {} that it has pledged",
+                goods.account.0, goods.quantity.0, goods.instrument
+            ));
             return Vec::new();
         };
         self.set_holding(goods.account, goods.instrument, after);

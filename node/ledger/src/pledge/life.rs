@@ -160,7 +160,7 @@ impl Ledger {
         left: Quantity,
         document: String,
     ) {
-        let Some(pledge) = self.pledge(id) else { return };
+        let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         let (of, goods) = (pledge.to_ref(), pledge.goods(quantity));
         if left == Quantity(0) {
             self.end_substitution(id);

@@ -290,7 +290,7 @@ impl Ledger {
 
     /// The tonnes of an offer go back to where they came from.
     pub(crate) fn end_offer(&mut self, id: PledgeId, state: PledgeState) {
-        let Some(pledge) = self.pledge(id) else { return };
+        let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         let (of, from) = (pledge.to_ref(), pledge.from);
         let goods = pledge.goods(pledge.quantity);
         self.change_pledge(id, |pledge| {

@@ -35,14 +35,14 @@ impl Ledger {
 
     /// Looks at one pledge that has changed, at the last settled close.
     pub(super) fn watch_pledge_now(&mut self, id: PledgeId) {
-        let Some(pledge) = self.pledge(id) else { return };
+        let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         if let Some((date, price)) = self.watched_price(pledge.instrument) {
             self.watch_pledge(id, price, date);
         }
     }
 
     fn watch_pledge(&mut self, id: PledgeId, price: Price, date: Date) {
-        let Some(watched) = self.pledge(id) else { return };
+        let Some(watched) = self.pledge(id) else { return self.report_missing(id) };
         let pledge = watched.to_ref();
         match (watched.state, needs_more(watched, price)) {
             (PledgeState::Active, true) => {

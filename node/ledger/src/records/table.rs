@@ -138,10 +138,17 @@ impl Ledger {
         K::table_mut(self).state.put(key, value);
     }
 
-    /// Changes what a record says, if it is there.
+    /// Changes a record that must exist.
     pub(crate) fn change<K: Kept>(&mut self, key: K, change: impl FnOnce(&mut ValueOf<K>)) {
         self.mark_dirty(key.into());
-        K::table_mut(self).state.change(key, change);
+        let mut exists = false;
+        K::table_mut(self).state.change(key, |value| {
+            exists = true;
+            change(value);
+        });
+        if !exists {
+            self.report_missing::<RecordKey>(key.into());
+        }
     }
 
     /// Takes a record out.

@@ -41,6 +41,9 @@ impl Ledger {
                 self.mark_dirty(record::Statuses(date, page).into());
             }
         }
+        if self.days.get(&date).is_none() {
+            self.report_missing_day(date);
+        }
         self.days.open(&Marked::NOTHING).get_mut(&date).map(|day| &mut *day.trades)
     }
 }

@@ -54,7 +54,7 @@ impl Ledger {
         let due = self.repos.due().iter().take_while(|(at, _)| *at <= now);
         let due: Vec<_> = due.map(|(_, id)| *id).take(DUE_PER_ENTRY).collect();
         for id in due {
-            let Some(repo) = self.repos.get(id).copied() else { continue };
+            let Some(repo) = self.repos.get(id).copied() else { return self.report_missing(id) };
             let RepoTerms { seller, buyer, .. } = repo.terms;
             if repo.state == RepoState::Proposed {
                 self.close_repo(repo, RepoState::Expired);

@@ -102,7 +102,9 @@ impl Ledger {
     }
 
     fn accept(&mut self, chunk: &Chunk, mark: ChunkMark, tally: Tally) {
-        let Some(day) = self.days.get(&chunk.date) else { return };
+        let Some(day) = self.days.get(&chunk.date) else {
+            return self.report_missing_day(chunk.date);
+        };
         let places = day.next_places(chunk.trades.len());
         let first = place_number(places.start);
         let Some(trades) = self.trades_mut(chunk.date, Some(first), places) else { return };

@@ -74,8 +74,11 @@ impl Ledger {
     /// how each stands.
     fn deliver_in_turn(&mut self, date: Date, first: u64, end: u64) -> Vec<TradeResult> {
         let places = usize::try_from(first).ok().zip(usize::try_from(end).ok());
-        let Some(places) = places.map(|(first, end)| first..end) else { return Vec::new() };
-        let Some(day) = self.days.get(&date) else { return Vec::new() };
+        let Some((places, day)) = places.map(|(first, end)| first..end).zip(self.days.get(&date))
+        else {
+            self.report_missing_day(date);
+            return Vec::new();
+        };
         let waits = |slot: &Slot| slot.status == TradeStatus::Accepted;
         let is_new = day.trades.slots.range(places.clone()).any(waits);
         let changing = if is_new { places.clone() } else { 0..0 };
@@ -91,7 +94,10 @@ impl Ledger {
                 let next = slots.range(next..next.saturating_add(READ_AHEAD));
                 self.read_ahead(next.flat_map(|slot| [slot.trade.seller, slot.trade.buyer]));
             }
-            let Some(slot) = slots.get_mut(place) else { break };
+            let Some(slot) = slots.get_mut(place) else {
+                self.report_missing_trade(date, place);
+                break;
+            };
             #[cfg(feature = "planted")]
             if crate::planted::is(crate::planted::Bug::DeliveredTwice) && place == places.start {
                 slot.status = TradeStatus::Accepted;
@@ -142,7 +148,7 @@ impl Ledger {
 
     fn advance_cursor(&mut self, date: Date, end: u64) {
         let now = self.now();
-        let Some(day) = self.days.get(&date) else { return };
+        let Some(day) = self.days.get(&date) else { return self.report_missing_day(date) };
         if day.state != DayState::Confirmed {
             return;
         }
@@ -257,9 +263,11 @@ impl Ledger {
 
     /// Changes where a trade stands, and the day's counters with it.
     pub(crate) fn set_status(&mut self, date: Date, place: u32, status: TradeStatus) {
-        let Ok(at) = usize::try_from(place) else { return };
+        let at = usize::try_from(place).unwrap_or(usize::MAX);
         let trades = self.trades_mut(date, None, at..at.saturating_add(1));
-        let Some(slot) = trades.and_then(|trades| trades.slots.get_mut(at)) else { return };
+        let Some(slot) = trades.and_then(|trades| trades.slots.get_mut(at)) else {
+            return self.report_missing_trade(date, at);
+        };
         let before = std::mem::replace(&mut slot.status, status);
         self.change(record::Day(date), |day| {
             if let Some(counter) = day.counter(before) {

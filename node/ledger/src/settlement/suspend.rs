@@ -32,7 +32,12 @@ impl Ledger {
     }
 
     pub(crate) fn resume_day(&mut self, date: Date) -> Result<Receipt, Rejection> {
-        self.known_day(date)?.in_state(DayState::Suspended)?;
+        let day = self.known_day(date)?;
+        day.in_state(DayState::Suspended)?;
+        self.require_consistent(
+            day.suspended_from.is_some(),
+            format_args!("the state of {date} before its suspension is missing"),
+        )?;
         let now = self.now();
 
         self.change(record::Day(date), |day| {

@@ -15,6 +15,7 @@ mod crossed;
 mod default;
 mod delivery;
 mod examples;
+mod faults;
 mod fees;
 mod freeze;
 mod holder;

@@ -283,3 +283,15 @@ fn two_people_apply_beyond_the_limits_and_offsets_keep_an_account_open() {
     let MarketReceipt::Offset { offset } = of_market(it.play(late)) else { panic!("no offset") };
     assert_eq!(offset.refusal, Some(OffsetRefusal::NotBound));
 }
+
+#[test]
+fn a_reference_that_is_only_written_differently_is_not_received_twice_from_version_12() {
+    let again = || receive(OffsetItem { reference: "ｆ - 1".to_owned(), ..item() });
+    let mut world = received();
+    world.clone().ok(again());
+    while world.ledger.rules_version() < registry_ledger::FINANCIAL_CONTROLS {
+        crate::rules::activate(&mut world);
+    }
+    assert_eq!(world.refused(again()).reason, Reason::OffsetConflict);
+    world.ok(receive(item()));
+}

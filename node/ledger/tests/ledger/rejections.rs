@@ -383,6 +383,7 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::BadDate,
         Reason::Tick,
         Reason::ClearingImbalance, // cannot be reached from outside: clearing.rs
+        Reason::InconsistentState, // faults.rs
         Reason::RequestIdReused,   // requests.rs
         Reason::ContentMismatch,   // control.rs
         Reason::UnknownProvince,   // only codes of provinces decode

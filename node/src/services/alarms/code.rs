@@ -91,6 +91,8 @@ codes! {
     AcceptedPoliciesMissing "ACCEPTED_POLICIES_MISSING" "checkpoints";
     /// This node has met two histories.
     HistoriesDiffer "HISTORIES_DIFFER" "checkpoints";
+    /// Records of the ledger contradict each other.
+    LedgerInconsistent "LEDGER_INCONSISTENT" "ledger-fault";
     /// A caller was refused at a limit of connections, calls, streams or bytes.
     LimitReached "LIMIT_REACHED" "requests-fail";
     /// The archive of the log ended, or fell behind.

@@ -53,10 +53,16 @@ pub(super) async fn of(
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
     // Whoever writes does not wait while disks are looked at.
-    let (last_day, instruction, calendar) = {
+    let (last_day, instruction, calendar, fault) = {
         let ledger = &replica.ledger().read().await.ledger;
         let calendar = calendar::of(ledger, today(ledger));
-        (ledger.last_day(), ledger.open_instructions(0).next().cloned(), calendar)
+        let fault = ledger.inconsistency().map(|what| {
+            Alarm::new(
+                Code::LedgerInconsistent,
+                format!("the ledger's records contradict each other: {what}"),
+            )
+        });
+        (ledger.last_day(), ledger.open_instructions(0).next().cloned(), calendar, fault)
     };
     let directory = replica.directory();
     let mut alarms = members::of_epochs(directory);
@@ -65,6 +71,7 @@ pub(super) async fn of(
         alarms.extend(members::of_commits(config.node.id, &topology, directory, raft));
         alarms.extend(members::of_cluster(&topology, directory, raft));
     }
+    alarms.extend(fault);
     alarms.extend(members::of_lacking(config.node.id, replica, raft));
     alarms.extend(members::of_others(config, directory, raft));
     alarms.extend(node::of(config, certificates, raft));

@@ -1,0 +1,108 @@
+//! States that the rules exclude. No request can cause one, so each comes from a fault in the
+//! program or in a node's memory. `docs/runbooks/ledger-fault.md` says what operators do.
+//!
+//! - A command that finds a fault before it changes anything is rejected, and an alarm is raised.
+//! - A fault that is found in the middle of a change leaves the state corrupt. The caller of
+//!   [`Ledger::apply`] must check [`Ledger::corruption`] before it stores or shows the state.
+//!
+//! Before version 12 of the rules, a command goes on as it always did and only raises the alarm.
+
+use std::fmt;
+
+use crate::journal::Position;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::FAULTS_ARE_REPORTED;
+use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+
+/// The first fault of each kind since the ledger was loaded. Faults are not records, and no rule
+/// reads them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Faults {
+    inconsistency: Option<String>,
+    corruption: Option<String>,
+}
+
+impl Ledger {
+    /// Describes the first fault after which the ledger could go on.
+    #[must_use]
+    pub fn inconsistency(&self) -> Option<&str> {
+        self.faults.inconsistency.as_deref()
+    }
+
+    /// Describes the fault that left an entry half applied. The ledger must then be discarded.
+    #[must_use]
+    pub fn corruption(&self) -> Option<&str> {
+        self.faults.corruption.as_deref()
+    }
+
+    /// Reports a fault that was found in the middle of a change.
+    #[cold]
+    pub(crate) fn report_corruption(&mut self, what: fmt::Arguments<'_>) {
+        let fault = match self.rules_version() >= FAULTS_ARE_REPORTED {
+            true => &mut self.faults.corruption,
+            false => &mut self.faults.inconsistency,
+        };
+        fault.get_or_insert_with(|| what.to_string());
+    }
+
+    /// Reports that something is missing which the command has already checked or an index names.
+    #[cold]
+    pub(crate) fn report_missing<T: fmt::Debug>(&mut self, what: T) {
+        self.report_corruption(format_args!("{what:?} is missing"));
+    }
+
+    /// As [`Ledger::report_missing`], for a settlement day.
+    #[cold]
+    pub(crate) fn report_missing_day(&mut self, date: Date) {
+        self.report_corruption(format_args!("the settlement day {date} is missing"));
+    }
+
+    /// As [`Ledger::report_missing`], for the trade at an index of a day's trades.
+    #[cold]
+    pub(crate) fn report_missing_trade(&mut self, date: Date, index: usize) {
+        self.report_corruption(format_args!("the trade at index {index} of {date} is missing"));
+    }
+
+    /// Raises the alarm if the command was rejected because of a fault.
+    pub(crate) fn note_inconsistency(&mut self, outcome: &Result<Receipt, Rejection>) {
+        if let Err(rejection) = outcome
+            && rejection.reason == Reason::InconsistentState
+        {
+            self.faults.inconsistency.get_or_insert_with(|| rejection.message.clone());
+        }
+    }
+
+    /// Checks that the account's position still holds the tonnes that `claim` has reserved there.
+    pub(crate) fn require_reserved(
+        &self,
+        claim: fmt::Arguments<'_>,
+        (account, instrument): (AccountId, InstrumentCode),
+        position: Position,
+        quantity: Quantity,
+    ) -> Result<(), Rejection> {
+        let mut held =
+            self.balances_at(account).map(|it| it.holding(instrument)).unwrap_or_default();
+        let held = *held.position_mut(position);
+        self.require_consistent(
+            held >= quantity,
+            format_args!(
+                "{claim} reserves {} t of {instrument}, but account {} has only {} t in that position",
+                quantity.0, account.0, held.0
+            ),
+        )
+    }
+
+    /// Rejects the command if the records that it reads contradict each other.
+    pub(crate) fn require_consistent(
+        &self,
+        holds: bool,
+        otherwise: fmt::Arguments<'_>,
+    ) -> Result<(), Rejection> {
+        if holds || self.rules_version() < FAULTS_ARE_REPORTED {
+            return Ok(());
+        }
+        Err(Rejection::new(Reason::InconsistentState, "", otherwise.to_string()))
+    }
+}

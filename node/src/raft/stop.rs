@@ -1,0 +1,44 @@
+//! Why a node stops applying the log.
+
+use std::any::Any;
+
+use super::rules::LaterRules;
+
+/// The reason for which a node applies no more entries and ends.
+#[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
+pub(crate) enum Stop {
+    #[error(transparent)]
+    LaterRules(#[from] LaterRules),
+    #[error(transparent)]
+    Corrupt(#[from] CorruptLedger),
+}
+
+impl Stop {
+    /// The error from which the exit code is chosen.
+    pub(crate) fn into_error(self) -> anyhow::Error {
+        match self {
+            Self::LaterRules(later) => later.into(),
+            Self::Corrupt(corrupt) => corrupt.into(),
+        }
+    }
+}
+
+/// The ledger in memory met a state that the rules exclude, in the middle of an entry.
+#[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
+#[error(
+    "the ledger is corrupt at log entry {log_index}: {what}. The node stops before it stores any \
+     effect of the entry. Keep the data folder and follow docs/runbooks/ledger-fault.md"
+)]
+pub(crate) struct CorruptLedger {
+    pub(crate) log_index: u64,
+    pub(crate) what: String,
+}
+
+impl CorruptLedger {
+    /// The ledger panics only when an assertion about its state fails.
+    pub(crate) fn from_panic(log_index: u64, panic: &(dyn Any + Send)) -> Self {
+        let formatted = panic.downcast_ref::<String>().map(String::as_str);
+        let what = formatted.or(panic.downcast_ref::<&str>().copied());
+        Self { log_index, what: what.unwrap_or("an assertion failed").to_owned() }
+    }
+}
