@@ -11,6 +11,7 @@ mod committed;
 mod compliance;
 mod consents;
 mod control;
+mod controls;
 mod crossed;
 mod default;
 mod delivery;

@@ -40,6 +40,7 @@ pub(crate) fn offer() -> PledgeOffer {
             disposal_price: Price(3_500),
             cure_period_ms: 3 * DAY_MS,
         },
+        ceiling: None,
         time_to_live_ms: DAY_MS,
     }
 }

@@ -361,6 +361,7 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
         .chain(prices::ROWS)
         .chain(proofs::ROWS)
         .chain(publication::ROWS)
+        .chain(crate::controls::ROWS)
 }
 
 #[test]
