@@ -33,6 +33,7 @@ mod defaults;
 mod dues;
 mod encumbrances;
 mod event;
+pub mod exceptions;
 mod export;
 mod export_file;
 mod feed;

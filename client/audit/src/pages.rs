@@ -172,7 +172,7 @@ impl Source {
     }
 
     /// Trades as they are now; fewer when the node has no more.
-    async fn trades(&self, range: TradeRange) -> Result<Vec<TradeLine>, AuditError> {
+    pub(super) async fn trades(&self, range: TradeRange) -> Result<Vec<TradeLine>, AuditError> {
         let page = |skipped| {
             let (first, count) = (range.first + skipped, PAGE_SIZE.min(range.count - skipped));
             self.trades_of_page(TradeRange { first, count, ..range })

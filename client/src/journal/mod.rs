@@ -9,6 +9,7 @@ use registry_proto::registry::Consistency;
 
 use crate::ReadClient;
 
+pub use registry_audit::exceptions;
 pub use registry_audit::{
     AllocationKind, AuctionNotice, AuctionSide, AuditCounts, AuditError, AuditState, Auditor,
     Authority, CarryOverLimit, CashPart, CashPot, Checkpoint, ClusterChange, DailyLimits, Date,

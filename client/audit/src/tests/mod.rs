@@ -7,6 +7,7 @@ mod control;
 mod eighth;
 mod encumbered;
 mod entrusted;
+mod exceptions;
 mod file;
 mod help;
 mod inclusive;

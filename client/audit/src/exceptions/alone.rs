@@ -1,0 +1,77 @@
+//! Operations that one person performed without a checker.
+
+use super::kind::Kind;
+use super::line::Exception;
+use crate::event::{Event, EventKind as E};
+
+/// The line for an event that no other rule lists, if no approval follows the event.
+///
+/// The exchange, platforms, the bridge and the nodes are systems, so their events get no line.
+pub(super) fn line(event: &Event) -> Option<Exception> {
+    if is_bookkeeping(&event.what) {
+        return None;
+    }
+    let (kind, description) = match event.actor.split_once('/')?.0 {
+        "registry" if is_routine(&event.what) => {
+            (Kind::RoutineStep, "one officer performed this routine step")
+        }
+        "registry" => {
+            (Kind::OfficerAlone, "one officer performed this operation without a checker")
+        }
+        "operator" => (Kind::OperatorAlone, "one operator changed the cluster without a checker"),
+        "firm" | "bank" | "province" | "clearing" => {
+            (Kind::ParticipantAlone, "one person performed this operation for a participant")
+        }
+        _ => return None,
+    };
+    let line = Exception::new(kind, event, description);
+    Some(match event.what {
+        E::BalanceReported { bank, balance_fen, .. } => line.bank(bank).fen(balance_fen),
+        E::BankOpened { bank, .. } => line.bank(bank),
+        E::EmissionsRecorded { tonnes, .. } => line.tonnes(tonnes),
+        E::RepoProposed { terms, .. } => line
+            .goods(terms.instrument, terms.tonnes)
+            .fen(terms.opening_price_fen.saturating_mul(terms.tonnes)),
+        _ => line,
+    })
+}
+
+/// Whether an event only accompanies an operation, or changes no holding, money or obligation.
+/// Vouchers belong to private persons, and are too many to review singly.
+fn is_bookkeeping(what: &E) -> bool {
+    matches!(
+        what,
+        E::Proposed { .. }
+            | E::Approved { .. }
+            | E::ProposalExpired { .. }
+            | E::PaymentReferenced { .. }
+            | E::RequestSigned { .. }
+            | E::PledgeCertified { .. }
+            | E::ComplianceCertified { .. }
+            | E::CancellationCertified { .. }
+            | E::SurrenderCertified { .. }
+            | E::StatementCertified { .. }
+            | E::PolicyHandedOver { .. }
+            | E::VoucherRedeemed { .. }
+    )
+}
+
+/// Whether the ledger, and not the officer, decides the amounts of an operation. An event that is
+/// missing here counts as a risk to value, so a new kind of event is never treated as harmless.
+fn is_routine(what: &E) -> bool {
+    matches!(
+        what,
+        E::AccountOpened { .. }
+            | E::ProvinceAssigned { .. }
+            | E::DayOpened { .. }
+            | E::DayCleared { .. }
+            | E::TradesDelivered { .. }
+            | E::HeldTradesTried { .. }
+            | E::StatementsIssued { .. }
+            | E::DayFinal { .. }
+            | E::TradingFeesCharged { .. }
+            | E::RepoReturned { .. }
+            | E::Declined { .. }
+            | E::ProposalWithdrawn { .. }
+    )
+}

@@ -1,0 +1,121 @@
+//! Facts about accounts: provinces, freezes, restrictions, issuances and uncharged fees.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::code::{HolderKind, Instrument, RestrictionScope};
+use crate::event::{Event, EventKind as E};
+use crate::kept::kept;
+use crate::posting::Posting;
+use crate::terms::FreezeTarget;
+
+/// The receiving account, the instrument and the normalised document of an issuance.
+type IssuanceKey = (u64, Instrument, String);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Accounts {
+    pub(crate) provinces: BTreeMap<u64, u8>,
+    /// The kind of each singly opened account. No event states the kind of an imported account.
+    kinds: BTreeMap<u64, HolderKind>,
+    /// The account and the number of each freeze of a whole account.
+    freezes: BTreeSet<(u64, u64)>,
+    /// By account and number of the restriction.
+    restrictions: BTreeMap<(u64, u64), RestrictionScope>,
+    /// The first event of each issuance.
+    issuances: BTreeMap<IssuanceKey, u64>,
+    /// The trading fees of final days, less the trading fees that were charged.
+    uncharged_fen: BTreeMap<u64, i64>,
+}
+
+kept!(Accounts: provinces, kinds, freezes, restrictions, issuances, uncharged_fen);
+
+impl Accounts {
+    pub(super) fn record(&mut self, event: &Event) {
+        match event.what {
+            E::AccountOpened { account, holder, .. } => {
+                self.kinds.insert(account, holder);
+            }
+            E::ProvinceAssigned { account, province, .. } => {
+                self.provinces.insert(account, province);
+            }
+            E::Frozen { freeze, target: FreezeTarget::Account { account }, .. } => {
+                self.freezes.insert((account, freeze));
+            }
+            E::FreezeLifted { freeze, account, .. } => {
+                self.freezes.remove(&(account, freeze));
+            }
+            E::AccountRestricted { account, scope, .. } => {
+                self.restrictions.insert((account, event.number), scope);
+            }
+            E::RestrictionLifted { account, restriction, .. } => {
+                self.restrictions.remove(&(account, restriction));
+            }
+            E::Issued { .. } => {
+                if let Some(key) = issuance_key(event) {
+                    self.issuances.entry(key).or_insert(event.number);
+                }
+            }
+            E::TradingFeesCharged { account, fen, .. } => {
+                self.add_fee(account, fen.saturating_neg());
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn add_fee(&mut self, account: u64, fen: i64) {
+        match self.uncharged_fen(account).saturating_add(fen) {
+            0 => self.uncharged_fen.remove(&account),
+            fen => self.uncharged_fen.insert(account, fen),
+        };
+    }
+
+    pub(crate) fn uncharged_fen(&self, account: u64) -> i64 {
+        self.uncharged_fen.get(&account).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn is_provincial(&self, account: u64) -> bool {
+        self.kinds.get(&account) == Some(&HolderKind::Province)
+    }
+
+    /// An imported account counts as an emitter if it belongs to a province.
+    pub(crate) fn is_emitter(&self, account: u64) -> bool {
+        match self.kinds.get(&account) {
+            Some(kind) => *kind == HolderKind::Emitter,
+            None => self.provinces.contains_key(&account),
+        }
+    }
+
+    pub(crate) fn is_frozen(&self, account: u64) -> bool {
+        self.freezes.range((account, 0)..=(account, u64::MAX)).next().is_some()
+    }
+
+    pub(crate) fn is_restricted(&self, account: u64, scope: RestrictionScope) -> bool {
+        let mut restrictions = self.restrictions.range((account, 0)..=(account, u64::MAX));
+        restrictions.any(|(_, found)| [scope, RestrictionScope::All].contains(found))
+    }
+
+    /// The earlier event that issued the same instrument to the same account under this document.
+    pub(crate) fn earlier_issuance(&self, event: &Event) -> Option<u64> {
+        self.issuances.get(&issuance_key(event)?).copied()
+    }
+}
+
+/// Two officers type the same document differently, so only its letters and digits are compared.
+fn issuance_key(event: &Event) -> Option<IssuanceKey> {
+    let E::Issued { document } = &event.what else { return None };
+    let characters = document.chars().map(to_half_width).filter(|sign| sign.is_alphanumeric());
+    let document = characters.flat_map(char::to_uppercase).collect();
+    let (account, instrument) = event.postings.iter().find_map(|posting| match *posting {
+        Posting::Goods { account, instrument, .. } => Some((account, instrument)),
+        _ => None,
+    })?;
+    Some((account, instrument, document))
+}
+
+/// Converts a full-width form such as `Ａ` to its ASCII character.
+fn to_half_width(sign: char) -> char {
+    const OFFSET: u32 = 'Ａ' as u32 - 'A' as u32;
+    match sign {
+        '！'..='～' => char::from_u32(u32::from(sign) - OFFSET).unwrap_or(sign),
+        _ => sign,
+    }
+}

@@ -1,0 +1,98 @@
+//! What each bank must hold at the end of each day, and the deposits that it has not confirmed.
+
+use std::collections::BTreeMap;
+
+use crate::code::{CashPot, Date, beijing_days};
+use crate::event::{Event, EventKind as E};
+use crate::exceptions::line::Origin;
+use crate::kept::kept;
+use crate::posting::Posting;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Banks {
+    /// The closing balance by bank and day, for the days on which the balance changed.
+    balances_fen: BTreeMap<(u64, i64), i64>,
+    /// By bank and day: the first unconfirmed deposit, the number of such deposits, and their sum.
+    pub(crate) unconfirmed: BTreeMap<(u64, i64), (Origin, u64, i64)>,
+}
+
+kept!(Banks: balances_fen, unconfirmed);
+
+/// A bank's own report agrees with the books, and so confirms the deposits booked through a day.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Confirmation {
+    pub(crate) bank: u64,
+    pub(crate) through_day: i64,
+}
+
+/// The money that an event books as paid in, by bank, unless that bank is the actor.
+pub(crate) fn deposits(event: &Event) -> BTreeMap<u64, i64> {
+    let mut sums = BTreeMap::new();
+    for posting in &event.postings {
+        if let Posting::CashPot { bank, pot: CashPot::Deposited, fen: fen @ ..0 } = *posting
+            && !Banks::is_actor(event, bank)
+        {
+            let sum: &mut i64 = sums.entry(bank).or_default();
+            *sum = sum.saturating_sub(fen);
+        }
+    }
+    sums
+}
+
+impl Banks {
+    pub(crate) fn is_actor(event: &Event, bank: u64) -> bool {
+        event.actor.strip_prefix("bank/").is_some_and(|name| name.parse() == Ok(bank))
+    }
+
+    pub(super) fn record(&mut self, event: &Event) {
+        let day = beijing_days(event.ledger_time_ms);
+        if let E::BankOpened { bank, .. } = event.what {
+            self.add(bank, day, 0);
+        }
+        for posting in &event.postings {
+            // Only these control accounts stand for money that enters or leaves a bank.
+            if let Posting::CashPot { bank, pot, fen } = *posting
+                && matches!(pot, CashPot::Deposited | CashPot::Interbank | CashPot::Withdrawn)
+            {
+                self.add(bank, day, fen.saturating_neg());
+            }
+        }
+        for (bank, fen) in deposits(event) {
+            let first = ((event.number, event.ledger_time_ms), 0, 0);
+            let (_, count, sum) = self.unconfirmed.entry((bank, day)).or_insert(first);
+            (*count, *sum) = (*count + 1, sum.saturating_add(fen));
+        }
+        if let Some(Confirmation { bank, through_day }) = self.confirmation(event) {
+            self.unconfirmed.retain(|key, _| key.0 != bank || key.1 > through_day);
+        }
+    }
+
+    pub(super) fn add(&mut self, bank: u64, day: i64, fen: i64) {
+        let before = self.balance_fen(bank, day).unwrap_or(0);
+        self.balances_fen.insert((bank, day), before.saturating_add(fen));
+    }
+
+    fn balance_fen(&self, bank: u64, day: i64) -> Option<i64> {
+        self.balances_fen.range((bank, i64::MIN)..=(bank, day)).next_back().map(|(_, fen)| *fen)
+    }
+
+    /// The day whose books a balance report is compared with, and the balance in these books.
+    ///
+    /// There are no books from before the bank was admitted. Such a date occurs when historical
+    /// days are replayed, so the current books are used for it.
+    pub(crate) fn books_for(&self, event: &Event, bank: u64, as_of: Date) -> (i64, i64) {
+        let today = beijing_days(event.ledger_time_ms);
+        let day = as_of.days().min(today);
+        match self.balance_fen(bank, day) {
+            Some(fen) => (day, fen),
+            None => (today, self.balance_fen(bank, today).unwrap_or(0)),
+        }
+    }
+
+    pub(crate) fn confirmation(&self, event: &Event) -> Option<Confirmation> {
+        let E::BalanceReported { bank, as_of, balance_fen } = event.what else { return None };
+        let (through_day, books_fen) = self.books_for(event, bank, as_of);
+        (Self::is_actor(event, bank) && books_fen == balance_fen)
+            .then_some(Confirmation { bank, through_day })
+    }
+}

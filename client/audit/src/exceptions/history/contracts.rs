@@ -1,0 +1,79 @@
+//! The terms of pledges and repos, which only their first event states.
+
+use std::collections::BTreeMap;
+
+use crate::code::{Date, beijing_days};
+use crate::event::{Event, EventKind as E};
+use crate::kept::kept;
+use crate::repos::RepoTerms;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Contracts {
+    /// The principal of the loan, by pledge that has not ended.
+    pub(crate) principals_fen: BTreeMap<u64, i64>,
+    repos: BTreeMap<u64, Repo>,
+}
+
+kept!(Contracts: principals_fen, repos);
+
+/// A repo is retained after its return, because carry-over limits are fixed later.
+#[derive(Clone, Copy, Debug)]
+struct Repo {
+    terms: RepoTerms,
+    opened_day: Option<i64>,
+    returned_day: Option<i64>,
+}
+
+kept!(Repo: terms, opened_day, returned_day);
+
+impl Contracts {
+    pub(super) fn record(&mut self, event: &Event) {
+        let today = Some(beijing_days(event.ledger_time_ms));
+        match &event.what {
+            E::PledgeProposed { pledge, terms, .. } => {
+                self.principals_fen.insert(*pledge, terms.principal_fen);
+            }
+            E::PledgeDeclined { parties }
+            | E::PledgeExpired { parties }
+            | E::PledgeReleased { parties, left: 0, .. }
+            | E::ProceedsPaid { parties, disposed: true, .. } => {
+                self.principals_fen.remove(&parties.pledge);
+            }
+            E::RepoProposed { repo, terms, .. } => {
+                self.repos
+                    .insert(*repo, Repo { terms: *terms, opened_day: None, returned_day: None });
+            }
+            E::RepoOpened { repo, .. } => {
+                self.repos.entry(*repo).and_modify(|repo| repo.opened_day = today);
+            }
+            E::RepoReturned { repo, .. } => {
+                self.repos.entry(*repo).and_modify(|repo| repo.returned_day = today);
+            }
+            E::RepoDeclined { repo, .. } | E::RepoExpired { repo, .. } => {
+                self.repos.remove(repo);
+            }
+            _ => {}
+        }
+    }
+
+    pub(crate) fn repo(&self, number: u64) -> Option<&RepoTerms> {
+        self.repos.get(&number).map(|repo| &repo.terms)
+    }
+
+    /// The repos under which an account held allowances at the end of a date.
+    pub(crate) fn repos_held(
+        &self,
+        buyer: u64,
+        date: Date,
+    ) -> impl Iterator<Item = (u64, &RepoTerms)> {
+        let day = date.days();
+        self.repos
+            .iter()
+            .filter(move |(_, repo)| {
+                repo.terms.buyer == buyer
+                    && repo.opened_day.is_some_and(|opened| opened <= day)
+                    && repo.returned_day.is_none_or(|returned| returned > day)
+            })
+            .map(|(number, repo)| (*number, &repo.terms))
+    }
+}

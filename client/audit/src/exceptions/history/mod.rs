@@ -1,0 +1,91 @@
+//! The facts from earlier events that the rules of the report need.
+
+mod accounts;
+mod banks;
+mod calendar;
+mod contracts;
+mod obligations;
+mod reserve;
+mod settlement;
+
+pub(super) use banks::{Banks, Confirmation, deposits};
+#[cfg(test)]
+pub(super) use calendar::Calendar;
+pub use calendar::Controls;
+pub(super) use reserve::lent_tonnes;
+
+use crate::code::{TradeStatus, beijing_days};
+use crate::event::{Event, EventKind as E};
+use crate::finding::Checked;
+use crate::kept::kept;
+use crate::trade::TradeLine;
+
+/// What is known after some event. Its size does not depend on the number of delivered trades.
+#[derive(Clone, Debug, Default)]
+pub(super) struct History {
+    pub(super) accounts: accounts::Accounts,
+    pub(super) banks: banks::Banks,
+    pub(super) calendar: calendar::Calendar,
+    pub(super) contracts: contracts::Contracts,
+    pub(super) obligations: obligations::Obligations,
+    pub(super) reserve: reserve::Reserve,
+    pub(super) settlement: settlement::Settlement,
+}
+
+kept!(History: accounts, banks, calendar, contracts, obligations, reserve, settlement);
+
+impl History {
+    pub(super) fn record(&mut self, event: &Event) -> Checked {
+        self.calendar.record(event)?;
+        self.accounts.record(event);
+        self.banks.record(event);
+        self.contracts.record(event);
+        self.obligations.record(event);
+        self.reserve.record(event);
+        self.settlement.record(event);
+        match &event.what {
+            E::HeldTradesTried { results, .. } => {
+                for (number, status) in results.iter().filter(|(_, status)| !status.is_held()) {
+                    self.end_held_trade(event, *number, *status)?;
+                }
+            }
+            E::ReserveUsed { trade, .. } => {
+                self.end_held_trade(event, *trade, TradeStatus::Covered)?;
+            }
+            E::DayFinal { date } => {
+                let fee_bp = self.calendar.parameters.trading_fee_bp(*date);
+                for (account, fen) in self.settlement.take_fees(fee_bp) {
+                    self.accounts.add_fee(account, fen);
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Records the first attempt to deliver the trade at a position of its day.
+    pub(super) fn record_trade(&mut self, event: &Event, position: u64, trade: &TradeLine) {
+        self.settlement.count_in_close(trade, 1);
+        let is_held = matches!(&event.what, E::TradesDelivered { held, .. }
+            if held.binary_search_by_key(&position, |(position, _)| *position).is_ok());
+        if is_held { self.settlement.hold(trade) } else { self.deliver(event, trade) }
+    }
+
+    fn end_held_trade(&mut self, event: &Event, number: u64, status: TradeStatus) -> Checked {
+        let trade = self.settlement.release(number)?;
+        if status.is_failed() {
+            self.settlement.count_in_close(&trade, -1);
+        } else {
+            self.deliver(event, &trade);
+        }
+        Ok(())
+    }
+
+    fn deliver(&mut self, event: &Event, trade: &TradeLine) {
+        let day = beijing_days(event.ledger_time_ms);
+        let fen = trade.price_fen.saturating_mul(trade.tonnes);
+        self.banks.add(trade.buyer_bank.into(), day, fen.saturating_neg());
+        self.banks.add(trade.seller_bank.into(), day, fen);
+        self.settlement.add_turnover(trade);
+    }
+}

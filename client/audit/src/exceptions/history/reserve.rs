@@ -1,0 +1,54 @@
+//! What accounts owe the settlement risk reserve.
+
+use std::collections::BTreeMap;
+
+use crate::code::Instrument;
+use crate::event::{Event, EventKind as E};
+use crate::exceptions::line::Origin;
+use crate::kept::kept;
+use crate::posting::Posting;
+
+/// Each debt has the event that last changed it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Reserve {
+    /// By account and bank.
+    pub(crate) debts_fen: BTreeMap<(u64, u64), (Origin, i64)>,
+    pub(crate) debts_tonnes: BTreeMap<(u64, Instrument), (Origin, i64)>,
+}
+
+kept!(Reserve: debts_fen, debts_tonnes);
+
+impl Reserve {
+    pub(super) fn record(&mut self, event: &Event) {
+        match event.what {
+            E::ReserveUsed { claim_fen, .. } | E::ReserveRepaid { claim_fen } => {
+                for posting in &event.postings {
+                    if let Posting::Cash { account, bank, .. } = *posting {
+                        set_debt(&mut self.debts_fen, (account, bank), event, claim_fen);
+                    }
+                }
+            }
+            E::TonnesCovered { seller: account, instrument, owed, .. }
+            | E::TonnesReturned { account, instrument, owed } => {
+                set_debt(&mut self.debts_tonnes, (account, instrument), event, owed);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn set_debt<K: Ord>(debts: &mut BTreeMap<K, (Origin, i64)>, key: K, event: &Event, debt: i64) {
+    match debt {
+        0 => debts.remove(&key),
+        _ => debts.insert(key, ((event.number, event.ledger_time_ms), debt)),
+    };
+}
+
+/// The tonnes of a cover that come from the reserve's account, and not from the seller.
+pub(crate) fn lent_tonnes(event: &Event, seller: u64) -> i64 {
+    let lent = event.postings.iter().map(|posting| match *posting {
+        Posting::Goods { account, tonnes: tonnes @ ..0, .. } if account != seller => tonnes,
+        _ => 0,
+    });
+    lent.fold(0, i64::saturating_sub)
+}

@@ -1,0 +1,151 @@
+//! Reads the events and trades of a registry for the report.
+
+use std::sync::Arc;
+
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use registry_core::error::ClientError;
+use registry_proto::registry::{Consistency, GetJournalRequest, ListEventsRequest, Stamp};
+
+use super::report::Report;
+use super::reporter::Reporter;
+use super::state::ReportState;
+use crate::code::Date;
+use crate::event::Event;
+use crate::finding::{AuditError, Wrong, same_hash};
+use crate::pages::Source;
+use crate::registry::Registry;
+use crate::trade::{TradeLine, TradeRange};
+
+/// The most events that a node returns in one response.
+const PAGE_SIZE: u32 = 1_000;
+const PAGES_IN_FLIGHT: usize = 8;
+/// Trades that are in memory at one time.
+const TRADE_WINDOW: u64 = 8_000;
+
+/// Computes the report of a day from a registry's journal, starting after `state`. Returns the
+/// report, the state for the next report, and the position of the journal that was read.
+///
+/// A state that includes events of `date` is ignored. `on_progress` receives the number of events
+/// that were read, and the number to read.
+///
+/// # Errors
+/// - [`AuditError::Client`] if the registry cannot be read.
+/// - [`AuditError::OtherRoot`] if the state belongs to another journal.
+/// - [`AuditError::Broken`] if an event is invalid, or the events do not have the node's root.
+pub async fn read_report(
+    reads: &(impl Registry + Clone),
+    consistency: Consistency,
+    date: Date,
+    state: ReportState,
+    mut on_progress: impl FnMut(u64, u64),
+) -> Result<(Report, ReportState, Stamp), AuditError> {
+    let source = Source { reads: Arc::new(reads.clone()), consistency: consistency.into() };
+    let journal = reads.get_journal(GetJournalRequest { consistency: source.consistency }).await?;
+    let mut reporter = Reporter::new(date, state);
+    let start = reporter.state.checkpoint();
+    let (skipped, last) = (start.event_count, journal.event_count);
+    let mut pages = stream::iter((skipped..last).step_by(PAGE_SIZE as usize))
+        .map(|after| read_events(&source, after, last.min(after + u64::from(PAGE_SIZE))))
+        .buffered(PAGES_IN_FLIGHT);
+    let mut window = TradeWindow::default();
+    while let Some(page) = pages.try_next().await? {
+        for bytes in page {
+            let number = reporter.state.event_count() + 1;
+            let event = Event::from_bytes(&bytes)
+                .map_err(|error| Wrong::new("canonical bytes", "an event", error).at(number, ""))?;
+            let ranges = reporter.take(&bytes, &event);
+            for mut range in ranges.map_err(|wrong| wrong.at(number, event.what.name()))? {
+                while range.count > 0 {
+                    let trades = window.read(&source, range).await?;
+                    reporter.take_trades(&event, range.first, trades);
+                    range.first += trades.len() as u64;
+                    range.count -= trades.len() as u64;
+                }
+            }
+        }
+        on_progress(reporter.state.event_count() - skipped, last - skipped);
+    }
+    match same_hash("Merkle root of the events", &reporter.state.tree.root(), &journal.root_sha256) {
+        Ok(()) => {}
+        Err(wrong) if skipped == 0 => return Err(wrong.at(last, "").into()),
+        Err(_) => {
+            let found = "the saved state of the report belongs to another journal".to_owned();
+            return Err(AuditError::OtherRoot { given: start, found });
+        }
+    }
+    let (report, state) = reporter.finish();
+    Ok((report, state, journal.stamp.unwrap_or_default()))
+}
+
+/// Reads the canonical bytes of the events after `after`, through `last`.
+async fn read_events(
+    source: &Source,
+    mut after: u64,
+    last: u64,
+) -> Result<Vec<Vec<u8>>, ClientError> {
+    let mut events = Vec::new();
+    while after < last {
+        let request = ListEventsRequest {
+            after_event: after,
+            page_size: u32::try_from(last - after).unwrap_or(PAGE_SIZE),
+            consistency: source.consistency,
+            ..Default::default()
+        };
+        let next = after + 1;
+        // Nodes of older releases may omit events in the middle of a page. They return the omitted
+        // events when the next request starts at the gap.
+        for event in source.reads.list_events(request).await?.events {
+            if event.event != after + 1 || after == last {
+                break;
+            }
+            after += 1;
+            events.push(event.canonical.into());
+        }
+        if after < next {
+            return Err(ClientError::Protocol(format!("the node did not return event {next}")));
+        }
+    }
+    Ok(events)
+}
+
+/// Consecutive trades of one day. They are read ahead, so that a run of single trades does not
+/// cost a round trip each.
+///
+/// Reading ahead is safe. The report uses a trade only at its delivery, after which the trade
+/// cannot be amended, and every such delivery happened before the report started.
+#[derive(Default)]
+struct TradeWindow {
+    start: Option<(Date, u64)>,
+    trades: Vec<TradeLine>,
+}
+
+impl TradeWindow {
+    /// Returns the first trades of a range, and at least one.
+    async fn read(
+        &mut self,
+        source: &Source,
+        range: TradeRange,
+    ) -> Result<&[TradeLine], AuditError> {
+        if self.cached(range).is_empty() {
+            self.trades = source.trades(TradeRange { count: TRADE_WINDOW, ..range }).await?;
+            self.start = Some((range.date, range.first));
+        }
+        match self.cached(range) {
+            [] => {
+                let TradeRange { date, first, .. } = range;
+                let text =
+                    format!("the node did not return the trade at position {first} of {date}");
+                Err(ClientError::Protocol(text).into())
+            }
+            trades => Ok(trades),
+        }
+    }
+
+    fn cached(&self, range: TradeRange) -> &[TradeLine] {
+        let start = self.start.filter(|(date, _)| *date == range.date);
+        let offset = start.and_then(|(_, first)| range.first.checked_sub(first));
+        let rest = offset.and_then(|offset| self.trades.get(usize::try_from(offset).ok()?..));
+        let rest = rest.unwrap_or_default();
+        &rest[..rest.len().min(usize::try_from(range.count).unwrap_or(usize::MAX))]
+    }
+}

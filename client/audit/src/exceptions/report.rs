@@ -1,0 +1,58 @@
+//! The finished report, and the limit on its size.
+
+use std::collections::BTreeMap;
+
+use super::history::Controls;
+use super::kind::{Kind, Level};
+use super::line::Exception;
+
+/// Lines of one kind that are listed singly. One further line sums up the rest.
+pub(super) const LINES_PER_KIND_LIMIT: u64 = 10_000;
+
+/// The exceptions of one calendar day in Beijing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Report {
+    /// The controls in force when the day began.
+    pub controls_at_start: Controls,
+    /// The controls in force when the day ended, or now if it has not ended.
+    pub controls: Controls,
+    /// The number of events that were recorded on the day.
+    pub event_count: u64,
+    /// The lines, sorted by level and then by event.
+    pub lines: Vec<Exception>,
+    counts: BTreeMap<Kind, u64>,
+    /// For each kind beyond the limit, the line that sums up the rest.
+    overflow: BTreeMap<Kind, Exception>,
+}
+
+impl Report {
+    /// The number of exceptions of a level, including those that are only summed up.
+    #[must_use]
+    pub fn count(&self, level: Level) -> u64 {
+        self.counts.iter().filter(|(kind, _)| kind.level() == level).map(|(_, count)| count).sum()
+    }
+
+    pub(super) fn add(&mut self, line: Exception) {
+        let count = self.counts.entry(line.kind).or_default();
+        *count += 1;
+        if *count <= LINES_PER_KIND_LIMIT {
+            self.lines.push(line);
+            return;
+        }
+        let rest = self.overflow.entry(line.kind).or_insert_with(|| {
+            Exception::summary(line.kind, (line.event, line.ledger_time_ms), "")
+        });
+        for (sum, amount) in [(&mut rest.fen, line.fen), (&mut rest.tonnes, line.tonnes)] {
+            *sum = amount.map(|amount| amount.saturating_add(sum.unwrap_or(0))).or(*sum);
+        }
+    }
+
+    pub(super) fn finish(&mut self) {
+        for (kind, mut rest) in std::mem::take(&mut self.overflow) {
+            let count = self.counts[&kind] - LINES_PER_KIND_LIMIT;
+            rest.description = format!("this line sums up {count} further exceptions of this kind");
+            self.lines.push(rest);
+        }
+        self.lines.sort_by_key(|line| (line.kind.level(), line.event));
+    }
+}

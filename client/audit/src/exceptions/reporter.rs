@@ -1,0 +1,199 @@
+//! Builds the report of one day from all events, in order.
+
+use std::cmp::Ordering;
+
+use super::history::{Confirmation, History};
+use super::kind::Kind;
+use super::line::Exception;
+use super::report::Report;
+use super::state::ReportState;
+use super::{alone, rules};
+use crate::code::{Date, beijing_days};
+use crate::event::{Event, EventKind as E};
+use crate::finding::{Checked, same};
+use crate::trade::{TradeLine, TradeRange};
+use crate::tree::leaf_hash;
+
+/// Takes every event after a state. Earlier days only update the history. Later days can only
+/// confirm deposits.
+pub(super) struct Reporter {
+    /// The day of the report, in days since 1970-01-01.
+    day: i64,
+    pub(super) state: ReportState,
+    /// The state before the first event of the day. The next report can resume from it.
+    state_before: Option<ReportState>,
+    has_day_ended: bool,
+    command: Command,
+    /// The day's deposits that no balance report has confirmed yet.
+    deposits: Vec<Exception>,
+    report: Report,
+}
+
+/// The lines of the command in progress. Its approval, if it has one, is its last event.
+#[derive(Default)]
+struct Command {
+    log_index: u64,
+    actor: String,
+    last_event_name: &'static str,
+    lines: Vec<Exception>,
+    /// Lines that are listed only if no approval follows.
+    unless_approved: Vec<Exception>,
+}
+
+impl Command {
+    /// Whether an event belongs to this command.
+    ///
+    /// A log entry can hold several commands of one actor, and the journal does not separate them.
+    /// An event therefore starts a new command unless it is known to continue one. Otherwise an
+    /// approval would also cover an unrelated operation that the checker performed alone.
+    fn is_continued_by(&self, event: &Event) -> bool {
+        let previous = self.last_event_name;
+        let continues = match event.what {
+            E::Approved { .. } | E::PaymentReferenced { .. } | E::Reorganised { .. } => true,
+            E::CarryOverLimitFixed { .. } | E::CarryOverProcessed { .. } => {
+                previous == event.what.name()
+            }
+            // A freeze or a release first ends the offers that it makes impossible.
+            E::Frozen { .. }
+            | E::PledgeReleased { .. }
+            | E::PledgeDeclined { .. }
+            | E::SubstitutionEnded { .. } => {
+                matches!(previous, "PledgeDeclined" | "SubstitutionEnded")
+            }
+            _ => false,
+        };
+        continues
+            && previous != "Approved"
+            && (self.log_index, &self.actor) == (event.log_index, &event.actor)
+    }
+}
+
+impl Reporter {
+    /// A state that already includes events of the day is ignored.
+    pub(super) fn new(date: Date, state: ReportState) -> Self {
+        Self {
+            day: date.days(),
+            state: if state.precedes(date) { state } else { ReportState::default() },
+            state_before: None,
+            has_day_ended: false,
+            command: Command::default(),
+            deposits: Vec::new(),
+            report: Report::default(),
+        }
+    }
+
+    /// Takes the next event. The caller must pass the trades of the returned ranges to
+    /// [`Self::take_trades`] before the next event.
+    pub(super) fn take(&mut self, bytes: &[u8], event: &Event) -> Checked<Vec<TradeRange>> {
+        same("number of the event", self.state.event_count() + 1, event.number)?;
+        if !self.command.is_continued_by(event) {
+            self.end_command();
+        }
+        let day = beijing_days(event.ledger_time_ms);
+        match day.cmp(&self.day) {
+            Ordering::Less => {}
+            Ordering::Equal => {
+                self.begin_day();
+                self.review(event);
+            }
+            Ordering::Greater => self.end_day(),
+        }
+        if let Some(confirmation) = self.state.history.banks.confirmation(event) {
+            self.confirm_deposits(confirmation, event);
+        }
+        self.state.history.record(event)?;
+        self.state.tree.push(leaf_hash(bytes));
+        self.state.last_day = Some(day);
+        Ok(self.state.history.settlement.trades_tried(event))
+    }
+
+    /// Takes consecutive trades that the last event tried to deliver, from position `first` on.
+    pub(super) fn take_trades(&mut self, event: &Event, first: u64, trades: &[TradeLine]) {
+        let is_reported = beijing_days(event.ledger_time_ms) == self.day;
+        for (position, trade) in (first..).zip(trades) {
+            if self.state.history.settlement.is_voided(trade) {
+                continue;
+            }
+            if is_reported {
+                let lines = rules::check_trade(event, trade, &self.state.history);
+                lines.into_iter().for_each(|line| self.report.add(line));
+            }
+            self.state.history.record_trade(event, position, trade);
+        }
+    }
+
+    /// Returns the report, and the state from which a report of this day or a later day resumes.
+    pub(super) fn finish(mut self) -> (Report, ReportState) {
+        self.end_command();
+        self.end_day();
+        let overdue = rules::overdue_deposits(&self.state.history, self.day);
+        self.deposits.into_iter().chain(overdue).for_each(|line| self.report.add(line));
+        self.report.finish();
+        (self.report, self.state_before.unwrap_or(self.state))
+    }
+
+    fn begin_day(&mut self) {
+        if self.state_before.is_none() {
+            self.report.controls_at_start = self.state.history.calendar.controls(self.day);
+            self.state_before = Some(self.state.clone());
+        }
+    }
+
+    fn end_day(&mut self) {
+        if std::mem::replace(&mut self.has_day_ended, true) {
+            return;
+        }
+        self.begin_day();
+        let history: &History = &self.state.history;
+        self.report.controls = history.calendar.controls(self.day);
+        rules::reserve_debts(history).for_each(|line| self.report.add(line));
+    }
+
+    fn review(&mut self, event: &Event) {
+        self.report.event_count += 1;
+        let command = &mut self.command;
+        (command.log_index, command.last_event_name) = (event.log_index, event.what.name());
+        command.actor.clone_from(&event.actor);
+        match &event.what {
+            E::Approved { maker, .. } => {
+                command.unless_approved.clear();
+                for line in &mut command.lines {
+                    line.maker.clone_from(maker);
+                    line.checker = Some(event.actor.clone());
+                }
+            }
+            E::PaymentReferenced { reference, .. } => {
+                let lines = command.lines.iter_mut().filter(|line| line.document.is_empty());
+                lines.for_each(|line| line.document.clone_from(reference));
+            }
+            _ => {}
+        }
+        let lines = rules::check(event, &self.state.history);
+        if lines.is_empty() {
+            command.unless_approved.extend(alone::line(event));
+        }
+        command.lines.extend(lines);
+    }
+
+    fn end_command(&mut self) {
+        let Command { lines, unless_approved, .. } = std::mem::take(&mut self.command);
+        for line in lines.into_iter().chain(unless_approved) {
+            match line.kind {
+                Kind::UnconfirmedDeposit => self.deposits.push(line),
+                _ => self.report.add(line),
+            }
+        }
+    }
+
+    fn confirm_deposits(&mut self, confirmation: Confirmation, event: &Event) {
+        if confirmation.through_day < self.day {
+            return;
+        }
+        let number = event.number;
+        for line in self.deposits.extract_if(.., |line| line.bank == Some(confirmation.bank)) {
+            let description =
+                format!("the bank confirmed this money with its balance report in event {number}");
+            self.report.add(Exception { kind: Kind::ConfirmedDeposit, description, ..line });
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! Which events are exceptions. Each rule sees the history from before its event.
+
+mod compliance;
+mod contracts;
+mod money;
+mod trading;
+
+pub(super) use money::{overdue_deposits, reserve_debts};
+pub(super) use trading::check_trade;
+
+use super::history::History;
+use super::kind::Kind;
+use super::line::Exception;
+use crate::actors::is_officer;
+use crate::code::{AllocationKind, ClusterChange, RestrictionScope};
+use crate::event::{Event, EventKind as E};
+use crate::parameters::WHOLE_BP;
+use crate::posting::Posting;
+
+/// A price is far from the close if it differs by more than this share of the close. The share
+/// lies between the default bands of listed trades (10 %) and block trades (30 %).
+const FAR_FROM_CLOSE_BP: i64 = 2_000;
+
+/// The exceptions of an event. An event without any may still be listed as the act of one person.
+pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
+    let line = |kind, description: &str| Exception::new(kind, event, description);
+    let one = |kind, description: &str| vec![line(kind, description)];
+    let accounts = &history.accounts;
+    let mut lines = match &event.what {
+        // Money.
+        E::BalanceReported { bank, as_of, balance_fen } => {
+            money::balance_report(event, history, *bank, *as_of, *balance_fen)
+        }
+        E::FeeCharged { .. } => {
+            one(Kind::ManualFee, "an officer entered this fee, and the tariff did not compute it")
+        }
+        E::WithdrawalConfirmed { withdrawal }
+            if event
+                .postings
+                .iter()
+                .filter_map(Posting::giver)
+                .any(|id| accounts.is_frozen(id)) =>
+        {
+            let text =
+                format!("withdrawal {withdrawal} was confirmed after a court froze the account");
+            one(Kind::FrozenWithdrawal, &text)
+        }
+        E::ReserveUsed { trade, .. } => money::reserve_payment(event, history, *trade),
+        E::ReserveToppedUp { trade, .. } => one(
+            Kind::ReserveDraw,
+            &format!("fees were moved into the reserve, which could not pay for trade {trade}"),
+        ),
+        E::TonnesCovered { trade, seller, .. } => money::tonnes_cover(event, *trade, *seller),
+
+        // Reversals.
+        E::SuspenseReturned { .. } => {
+            one(Kind::Reversal, "money in suspense was returned to its sender")
+        }
+        E::Allocated { allocated: AllocationKind::Recall, .. } => {
+            one(Kind::Reversal, "allocated allowances were recalled")
+        }
+        E::TradeAmended { date, before, after, .. } => {
+            vec![trading::amendment(event, *date, before, after.as_ref())]
+        }
+        E::EmissionsCorrected { corrects, account, tonnes, .. } => {
+            compliance::correction(event, history, *account, *corrects, *tonnes)
+        }
+
+        // The settlement day.
+        E::DayOpened { date, topup_window_ms } => {
+            trading::opening(event, history, *date, *topup_window_ms)
+        }
+        E::HeldTradesTried { results, .. } => trading::failures(event, history, results),
+        E::DayFinal { date } => compliance::deadline_purchases(event, history, *date),
+
+        // Pledges and repos.
+        E::PledgeProposed { pledge, pledgee, instrument, tonnes, terms, .. } => {
+            contracts::pledge_offer(event, history, *pledge, (*instrument, *tonnes), terms)
+                .map(|line| vec![line.bank(*pledgee)])
+                .unwrap_or_default()
+        }
+        E::PledgeDefaulted { parties, claim_fen, .. } => {
+            vec![contracts::pledge_default(event, history, parties, *claim_fen)]
+        }
+        E::RepoOpened { repo, .. } | E::RepoReturned { repo, .. } | E::RepoFailed { repo, .. } => {
+            contracts::repo_step(event, history, *repo)
+        }
+
+        // Accounts and compliance.
+        E::Issued { .. } => match accounts.earlier_issuance(event) {
+            Some(earlier) => one(
+                Kind::DuplicateIssuance,
+                &format!("event {earlier} already issued to this account under the same document"),
+            ),
+            None => Vec::new(),
+        },
+        E::ProvinceAssigned { account, province, .. } => match accounts.provinces.get(account) {
+            Some(former) if former != province => one(
+                Kind::ProvinceReassigned,
+                &format!("the account was moved from province {former} to province {province}"),
+            ),
+            _ => Vec::new(),
+        },
+        E::EmissionsRecorded { year, tonnes, .. } if is_officer(&event.actor) => {
+            let text = format!("an officer, and not the province, entered the emissions of {year}");
+            vec![line(Kind::EmissionsByOfficer, &text).tonnes(*tonnes)]
+        }
+        E::AccountClosed { account, .. } => compliance::closure(event, history, *account),
+        E::CarryOverLimitFixed { limit } => compliance::carry_over_limit(event, history, limit),
+
+        // Parameters.
+        E::ParameterSet { name, instrument, year, value, valid_from, .. } => {
+            let scope = instrument.map(|code| code.to_string()).or(year.map(|y| y.to_string()));
+            let name = name.to_string();
+            let text = match scope {
+                Some(scope) => format!(
+                    "the parameter {name} for {scope} was set to {value}, with effect from {valid_from}"
+                ),
+                None => {
+                    format!(
+                        "the parameter {name} was set to {value}, with effect from {valid_from}"
+                    )
+                }
+            };
+            match history.calendar.relaxes_controls(&name, value, *valid_from) {
+                true => one(Kind::ControlsRelaxed, &text),
+                false => one(Kind::ParameterChange, &text),
+            }
+        }
+        E::HolidaysSet { .. } => one(Kind::ParameterChange, "the list of holidays was replaced"),
+        E::UsableUntilSet { instrument, .. } => {
+            one(Kind::ParameterChange, &format!("the last usable day of {instrument} was changed"))
+        }
+        E::LimitsSet { .. } => {
+            one(Kind::ParameterChange, "the account's daily limits for one person were changed")
+        }
+        E::PolicySet { .. } | E::SignaturesDemanded { .. } => {
+            one(Kind::ParameterChange, "the requirements for signatures were changed")
+        }
+        E::ClusterChanged { change: ClusterChange::RulesActivated, .. } => {
+            one(Kind::ParameterChange, "a new version of the rules was activated")
+        }
+
+        what => {
+            override_description(what).map(|text| one(Kind::Override, text)).unwrap_or_default()
+        }
+    };
+    lines.extend(money::unconfirmed_deposits(event));
+    if let Some(account) = restricted_giver(event, history) {
+        let text = "allowances were encumbered or moved while the account was restricted";
+        lines.push(line(Kind::RestrictedOutflow, text).account(account));
+    }
+    lines
+}
+
+/// Describes an event that lifts a safeguard, or replaces the normal procedure with a decision.
+fn override_description(what: &E) -> Option<&'static str> {
+    Some(match what {
+        E::DaySuspended { .. } => "the settlement day was suspended",
+        E::DayResumed { .. } => "the suspended settlement day was resumed",
+        E::PreviousCloseSet { .. } => "the previous close was set by hand",
+        E::RestrictionLifted { .. } => "a restriction of the account was lifted",
+        E::FreezeLifted { .. } => "a court's freeze was lifted",
+        E::PledgeReleased { document, .. } if !document.is_empty() => {
+            "a pledge was released by order, and not by its pledgee"
+        }
+        E::CarriedOver { .. } => "allowances were carried over by order, without an application",
+        E::PaidOut { .. } => "money of the fees or the reserve was paid out of the market",
+        E::Restored { .. } => "the registry was restored from a backup",
+        E::ClusterChanged { change, .. } => match change {
+            ClusterChange::OverrideIssued => "a sealed override for a failover was issued",
+            ClusterChange::RecoveryRightMoved => "the right to fail over moved to another city",
+            ClusterChange::CityLeft => "a city was removed from the quorum",
+            ClusterChange::Recovered => "the cluster failed over after losing a city",
+            _ => return None,
+        },
+        _ => return None,
+    })
+}
+
+/// The restricted account whose allowances an event encumbers or moves.
+fn restricted_giver(event: &Event, history: &History) -> Option<u64> {
+    use RestrictionScope::{Trading, Units};
+    let (account, scopes): (u64, &[RestrictionScope]) = match &event.what {
+        E::PledgeAccepted { parties }
+        | E::PledgeActivated { parties, .. }
+        | E::Substituted { parties, .. } => (parties.pledgor, &[Units]),
+        E::LockAccepted { parties } | E::LockTaken { parties, .. } => (parties.holder, &[Units]),
+        E::TonnesCovered { seller, .. }
+            if event.postings.iter().any(|posting| posting.giver() == Some(*seller)) =>
+        {
+            (*seller, &[Units, Trading])
+        }
+        _ => return None,
+    };
+    scopes.iter().any(|scope| history.accounts.is_restricted(account, *scope)).then_some(account)
+}
+
+/// Whether a price differs from a base price by more than a share of the base price.
+fn differs(price_fen: i64, base_fen: i64, share_bp: i64) -> bool {
+    let difference = i128::from(price_fen.abs_diff(base_fen));
+    difference * i128::from(WHOLE_BP) > i128::from(base_fen) * i128::from(share_bp)
+}

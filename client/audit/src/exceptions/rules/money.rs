@@ -1,0 +1,107 @@
+//! Exceptions about deposits, bank balances and the reserve.
+
+use std::collections::BTreeMap;
+
+use registry_core::amount::format_fen;
+
+use crate::code::Date;
+use crate::event::{Event, EventKind as E};
+use crate::exceptions::history::{Banks, History, deposits, lent_tonnes};
+use crate::exceptions::{Exception, Kind};
+
+/// Lists every deposit as unconfirmed. The reporter changes the kind when a bank confirms it.
+pub(super) fn unconfirmed_deposits(event: &Event) -> impl Iterator<Item = Exception> {
+    deposits(event).into_iter().map(|(bank, fen)| {
+        let text =
+            "the bank has not confirmed this money with a balance that agrees with the books";
+        let line = Exception::new(Kind::UnconfirmedDeposit, event, text).bank(bank).fen(fen);
+        match event.what {
+            // An import has the money and the allowances of many accounts.
+            E::AccountsLoaded { .. } => {
+                Exception { account: None, instrument: None, tonnes: None, ..line }
+            }
+            _ => line,
+        }
+    })
+}
+
+/// Sums up, for each bank, the deposits from before a day that are still unconfirmed.
+pub(crate) fn overdue_deposits(history: &History, day: i64) -> impl Iterator<Item = Exception> {
+    let mut banks = BTreeMap::new();
+    for (&(bank, booked_day), &(origin, count, fen)) in &history.banks.unconfirmed {
+        if booked_day < day {
+            let (_, all, sum) = banks.entry(bank).or_insert((origin, 0, 0_i64));
+            (*all, *sum) = (*all + count, sum.saturating_add(fen));
+        }
+    }
+    banks.into_iter().map(|(bank, (origin, count, fen))| {
+        let text = format!("deposits of earlier days are still unconfirmed ({count} in total)");
+        Exception::summary(Kind::OverdueDeposits, origin, text).bank(bank).fen(fen)
+    })
+}
+
+pub(super) fn balance_report(
+    event: &Event,
+    history: &History,
+    bank: u64,
+    as_of: Date,
+    reported_fen: i64,
+) -> Vec<Exception> {
+    let mut lines = Vec::new();
+    if !Banks::is_actor(event, bank) {
+        let text = format!("an officer, and not the bank, reported the balance of {as_of}");
+        lines
+            .push(Exception::new(Kind::BalanceByOfficer, event, text).bank(bank).fen(reported_fen));
+    }
+    let (_, books_fen) = history.banks.books_for(event, bank, as_of);
+    if reported_fen != books_fen {
+        let (reported, books) = (format_fen(reported_fen), format_fen(books_fen));
+        let text = format!(
+            "the reported balance of {as_of} is {reported} yuan, but the books show {books} yuan"
+        );
+        let difference = reported_fen.saturating_sub(books_fen);
+        lines.push(Exception::new(Kind::BankDifference, event, text).bank(bank).fen(difference));
+    }
+    lines
+}
+
+/// The reserve paid for a buyer. The line states what the purchase would be worth as security.
+pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> Vec<Exception> {
+    // The history rejects an event that covers a trade which is not held.
+    let Some(trade) = history.settlement.held_trade(number) else { return Vec::new() };
+    let close_fen = history.settlement.previous_closes_fen.get(&trade.instrument);
+    let value = format_fen(close_fen.unwrap_or(&0).saturating_mul(trade.tonnes));
+    let text = format!(
+        "the reserve paid for trade {number} without security, and the allowances are worth \
+         {value} yuan at the previous close"
+    );
+    vec![Exception::new(Kind::ReserveDraw, event, text).goods(trade.instrument, trade.tonnes)]
+}
+
+/// A seller's shortfall was covered from its own registered allowances, the reserve, or both.
+pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Exception> {
+    let text = format!("the seller's registered allowances were taken to deliver trade {trade}");
+    let own = Exception::new(Kind::DefaultCover, event, text).account(seller);
+    let text = format!("the reserve delivered allowances for trade {trade} without security");
+    let lent = Exception::new(Kind::ReserveDraw, event, text).account(seller);
+    let lent_tonnes = lent_tonnes(event, seller);
+    let own_tonnes = own.tonnes.unwrap_or(0).saturating_sub(lent_tonnes);
+    [(own, own_tonnes), (lent, lent_tonnes)]
+        .into_iter()
+        .filter(|(_, tonnes)| *tonnes > 0)
+        .map(|(line, tonnes)| Exception { tonnes: Some(tonnes), ..line })
+        .collect()
+}
+
+/// The debts to the reserve that are open now.
+pub(crate) fn reserve_debts(history: &History) -> impl Iterator<Item = Exception> {
+    let line = |origin, account| {
+        let text = "the account still owes this to the reserve, and has given no security";
+        Exception::summary(Kind::ReserveDebt, origin, text).account(account)
+    };
+    let money = history.reserve.debts_fen.iter();
+    let goods = history.reserve.debts_tonnes.iter();
+    money.map(move |(&(account, bank), &(at, fen))| line(at, account).bank(bank).fen(fen)).chain(
+        goods.map(move |(&(account, code), &(at, tonnes))| line(at, account).goods(code, tonnes)),
+    )
+}

@@ -1,0 +1,116 @@
+//! Exceptions about the settlement day and its trades.
+
+use std::collections::BTreeMap;
+
+use registry_core::amount::format_fen;
+
+use super::{FAR_FROM_CLOSE_BP, differs};
+use crate::code::{Date, Instrument, TradeStatus, TradeWay};
+use crate::event::Event;
+use crate::exceptions::history::History;
+use crate::exceptions::{Exception, Kind};
+use crate::trade::TradeLine;
+
+const MINUTE_MS: i64 = 60_000;
+/// The default window for top-ups. One held trade blocks the next day for the whole window.
+const LONG_TOPUP_WINDOW_MS: i64 = 120 * MINUTE_MS;
+/// Failed trades are listed as the basis of a close if they moved it by more than this share.
+const CLOSE_DISTORTION_BP: i64 = 100;
+
+pub(super) fn opening(
+    event: &Event,
+    history: &History,
+    date: Date,
+    topup_window_ms: i64,
+) -> Vec<Exception> {
+    let mut lines = Vec::new();
+    let calendar = &history.calendar;
+    let after_last = calendar.last_opened.map_or(date.days(), |last| last.days() + 1);
+    let mut skipped = calendar.trading_days(after_last..date.days());
+    if let Some(first) = skipped.next() {
+        let count = 1 + skipped.count();
+        let text =
+            format!("opening {date} skipped trading days from {first} on ({count} in total)");
+        lines.push(Exception::new(Kind::SkippedDay, event, text));
+    }
+    if topup_window_ms > LONG_TOPUP_WINDOW_MS {
+        let minutes = topup_window_ms.unsigned_abs().div_ceil(MINUTE_MS.unsigned_abs());
+        let text = format!("a held trade of {date} can block the next day for {minutes} minutes");
+        lines.push(Exception::new(Kind::LongTopUpWindow, event, text));
+    }
+    lines
+}
+
+/// The exceptions of a trade that an event tries to deliver for the first time.
+pub(crate) fn check_trade(event: &Event, trade: &TradeLine, history: &History) -> Vec<Exception> {
+    let mut lines = Vec::new();
+    let TradeLine { number, seller, .. } = *trade;
+    if let Some(&close_fen) = history.settlement.previous_closes_fen.get(&trade.instrument)
+        && differs(trade.price_fen, close_fen, FAR_FROM_CLOSE_BP)
+    {
+        let (price, close) = (format_fen(trade.price_fen), format_fen(close_fen));
+        let text = format!(
+            "account {seller} sold at {price} yuan in trade {number}, and the previous close is \
+             {close} yuan"
+        );
+        lines.push(Exception::new(Kind::TradeFarFromClose, event, text).trade(trade));
+    }
+    if trade.way != TradeWay::Auction && history.accounts.is_provincial(seller) {
+        let text = format!("a provincial account sold outside an auction in trade {number}");
+        let line = Exception::new(Kind::ProvinceSale, event, text).trade(trade);
+        lines.push(line.account(seller).bank(trade.seller_bank.into()));
+    }
+    lines
+}
+
+pub(super) fn amendment(
+    event: &Event,
+    date: Date,
+    before: &TradeLine,
+    after: Option<&TradeLine>,
+) -> Exception {
+    let number = before.number;
+    let text = match after {
+        None => format!("trade {number} of {date} was voided during a dispute"),
+        Some(after) => {
+            let (tonnes, price) = (after.tonnes, format_fen(after.price_fen));
+            format!("trade {number} of {date} was amended, and is now {tonnes} t at {price} yuan")
+        }
+    };
+    Exception::new(Kind::Reversal, event, text).trade(before)
+}
+
+/// Lists the trades that an event fails, and each close that they distorted.
+pub(super) fn failures(
+    event: &Event,
+    history: &History,
+    results: &[(u64, TradeStatus)],
+) -> Vec<Exception> {
+    let settlement = &history.settlement;
+    let mut lines = Vec::new();
+    let mut listed: BTreeMap<Instrument, Vec<&TradeLine>> = BTreeMap::new();
+    let failed = results.iter().filter(|(_, status)| status.is_failed());
+    for trade in failed.filter_map(|(number, _)| settlement.held_trade(*number)) {
+        let TradeLine { number, seller, .. } = *trade;
+        let text = format!("trade {number} with the seller {seller} failed and was not delivered");
+        lines.push(Exception::new(Kind::FailedTrade, event, text).trade(trade));
+        if trade.way == TradeWay::Listed {
+            listed.entry(trade.instrument).or_default().push(trade);
+        }
+    }
+    for (instrument, trades) in listed {
+        if let Some(&close_fen) = settlement.closes_fen.get(&instrument)
+            && let Some(sound_fen) = settlement.close_without(instrument, &trades)
+            && differs(close_fen, sound_fen, CLOSE_DISTORTION_BP)
+        {
+            let (close, sound) = (format_fen(close_fen), format_fen(sound_fen));
+            let text = format!(
+                "the close is {close} yuan, but would be {sound} yuan without failed trades"
+            );
+            let tonnes = trades.iter().map(|trade| trade.tonnes).fold(0, i64::saturating_add);
+            let line = Exception::new(Kind::CloseOnFailedTrades, event, text);
+            lines.push(line.goods(instrument, tonnes));
+        }
+    }
+    lines
+}

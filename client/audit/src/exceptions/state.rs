@@ -1,0 +1,92 @@
+//! The saved state that lets a report skip the events of earlier days.
+
+use std::io;
+
+use sha2::{Digest as _, Sha256};
+
+use super::history::History;
+use crate::bytes::{Reader, Wire as _};
+use crate::checkpoint::Checkpoint;
+use crate::code::Date;
+use crate::kept::kept;
+use crate::tree::Tree;
+
+/// The first bytes of a file. The last byte is the format, which is raised when the same fields
+/// begin to mean something else.
+const MAGIC: &[u8] = b"registry.v1.exceptions\0\x01";
+const HASH_BYTES: usize = 32;
+
+/// Everything that a report needs to know about the events before its day. The default is the
+/// state before the first event.
+#[derive(Clone, Debug, Default)]
+pub struct ReportState {
+    pub(super) history: History,
+    /// The Merkle tree of the events, which ties the state to one journal.
+    pub(super) tree: Tree,
+    /// The day of the last event, in days since 1970-01-01.
+    pub(super) last_day: Option<i64>,
+}
+
+kept!(ReportState: history, tree, last_day);
+
+/// Why a saved state cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ReportStateError {
+    /// The file cannot be read.
+    #[error(transparent)]
+    File(#[from] io::Error),
+    /// The file has other content.
+    #[error("this file is not the state of an exceptions report; choose another file name")]
+    OtherFile,
+    /// The file is damaged, or has the fields of another release.
+    #[error(
+        "the saved state is damaged or from another release; delete it and run the report again"
+    )]
+    Unusable,
+}
+
+impl ReportState {
+    /// Reads the bytes of [`Self::to_bytes`].
+    ///
+    /// # Errors
+    /// If the file cannot be read, or is not an intact state of this release.
+    pub fn read(mut from: impl io::Read) -> Result<Self, ReportStateError> {
+        let mut bytes = Vec::new();
+        from.read_to_end(&mut bytes)?;
+        if !bytes.starts_with(&MAGIC[..MAGIC.len() - 1]) {
+            return Err(ReportStateError::OtherFile);
+        }
+        let intact = bytes.split_last_chunk::<HASH_BYTES>();
+        let intact = intact.filter(|(content, hash)| Sha256::digest(content)[..] == hash[..]);
+        let content = intact.and_then(|(content, _)| content.strip_prefix(MAGIC));
+        let mut reader = Reader::new(content.ok_or(ReportStateError::Unusable)?);
+        let state = reader.read().and_then(|state| reader.finish().map(|()| state));
+        state.map_err(|_| ReportStateError::Unusable)
+    }
+
+    /// The content of a state file, which ends with its SHA-256.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = MAGIC.to_vec();
+        self.put(&mut bytes);
+        let hash = Sha256::digest(&bytes);
+        bytes.extend(hash);
+        bytes
+    }
+
+    /// The number of events that the state includes.
+    #[must_use]
+    pub fn event_count(&self) -> u64 {
+        self.tree.leaves()
+    }
+
+    /// Whether the report of this date can resume from the state.
+    #[must_use]
+    pub fn precedes(&self, date: Date) -> bool {
+        self.last_day.is_none_or(|last| last < date.days())
+    }
+
+    pub(super) fn checkpoint(&self) -> Checkpoint {
+        Checkpoint { event_count: self.event_count(), root_sha256: self.tree.root() }
+    }
+}
