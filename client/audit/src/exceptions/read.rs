@@ -65,7 +65,8 @@ pub async fn read_report(
         }
         on_progress(reporter.state.event_count() - skipped, last - skipped);
     }
-    match same_hash("Merkle root of the events", &reporter.state.tree.root(), &journal.root_sha256) {
+    match same_hash("Merkle root of the events", &reporter.state.tree.root(), &journal.root_sha256)
+    {
         Ok(()) => {}
         Err(wrong) if skipped == 0 => return Err(wrong.at(last, "").into()),
         Err(_) => {

@@ -18,7 +18,7 @@ pub struct Report {
     pub controls: Controls,
     /// The number of events that were recorded on the day.
     pub event_count: u64,
-    /// The lines, sorted by level and then by event.
+    /// The lines, sorted by level and then by event. [`Kind::OfficerAlone`] comes last in its level.
     pub lines: Vec<Exception>,
     counts: BTreeMap<Kind, u64>,
     /// For each kind beyond the limit, the line that sums up the rest.
@@ -53,6 +53,8 @@ impl Report {
             rest.description = format!("this line sums up {count} further exceptions of this kind");
             self.lines.push(rest);
         }
-        self.lines.sort_by_key(|line| (line.kind.level(), line.event));
+        // An officer's single acts can be many, and must not bury the more specific lines.
+        self.lines
+            .sort_by_key(|line| (line.kind.level(), line.kind == Kind::OfficerAlone, line.event));
     }
 }
