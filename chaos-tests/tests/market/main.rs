@@ -12,6 +12,7 @@ mod corrections;
 mod demo;
 mod demo_history;
 mod earlier_totals;
+mod exceptions;
 mod finding;
 mod first_hour;
 mod inclusive;

@@ -19,6 +19,7 @@ use crate::commands::control::ControlCommand;
 use crate::commands::day::DayCommand;
 use crate::commands::drill::DrillCommand;
 use crate::commands::events::EventsCommand;
+use crate::commands::exceptions::Exceptions;
 use crate::commands::explain::Explain;
 use crate::commands::failover::FailoverCommand;
 use crate::commands::generate::{GenerateDay, GeneratePopulation};
@@ -280,6 +281,7 @@ pub(crate) enum Command {
     /// with an approval, not that the officers saw these words. A kind of event that this program
     /// does not know ends the audit: use the `registryctl` of the registry's version.
     Audit(Audit),
+    Exceptions(Exceptions),
     /// Persons' savings in grams and their vouchers (platform, bank, registry).
     #[command(subcommand)]
     Inclusive(InclusiveCommand),

@@ -252,6 +252,8 @@ const LINES: &[&str] = &[
     "events list --date 2021-12-16 --output json",
     "events watch --instrument CEA-2020",
     "events watch --bank 102 --after 9",
+    "exceptions",
+    "exceptions --date 2026-10-14 --out exceptions.csv --state exceptions.state",
     "audit",
     "audit --file j.journal",
     "audit --state books.state --stale-ok",

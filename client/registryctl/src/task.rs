@@ -88,6 +88,7 @@ impl Task {
             | Command::Journal(_)
             | Command::Events(_)
             | Command::Audit(_)
+            | Command::Exceptions(_)
             | Command::Query(_)
             | Command::Publish(_)
             | Command::Account(
@@ -246,8 +247,8 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
     );
-    let writes_a_file =
-        matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file());
+    let writes_a_file = matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file())
+        || matches!(command, Command::Exceptions(of) if of.writes_a_file());
     Task::of(command).is_read() && !does_something && !writes_a_file
 }
 

@@ -30,6 +30,7 @@ pub(crate) mod drill;
 mod dry_run;
 mod effect;
 pub(crate) mod events;
+pub(crate) mod exceptions;
 pub(crate) mod explain;
 pub(crate) mod failover;
 mod feed;
@@ -105,6 +106,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Signing(command) => Box::pin(command.run(global)).await?,
         Command::Events(command) => Box::pin(command.run(global)).await?,
         Command::Audit(command) => Box::pin(command.run(global)).await?,
+        Command::Exceptions(command) => Box::pin(command.run(global)).await?,
         Command::Inclusive(command) => Box::pin(command.run(global)).await?,
         Command::Repo(command) => Box::pin(command.run(global)).await?,
         Command::Auction(command) => Box::pin(command.run(global)).await?,

@@ -25,7 +25,7 @@ pub(crate) use refusal::Refusal;
 const WIDTH: usize = 100;
 
 /// The groups as help lists them: what people own and trade, then what the registry rests on.
-const ORDER: [&str; 30] = [
+const ORDER: [&str; 31] = [
     "console",
     "account",
     "query",
@@ -50,6 +50,7 @@ const ORDER: [&str; 30] = [
     "events",
     "journal",
     "audit",
+    "exceptions",
     "whoami",
     "cluster",
     "failover",

@@ -18,6 +18,7 @@ pub(super) const SENTENCES: [(&str, &str); 6] = [
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
     ("bank-import.po", include_str!("../../zh/bank-import.po")),
+    ("exceptions.po", include_str!("../../zh/exceptions.po")),
     ("older-nodes.po", include_str!("../../zh/older-nodes.po")),
 ];
 /// Titles of fields by their keys, and enumerated values by their names on the wire.

@@ -103,6 +103,12 @@ fn told() -> Vec<(&'static str, Found)> {
     let of_import = told.iter_mut().flat_map(|(_, found)| found.extract_if(.., is_of_import));
     let of_import = of_import.collect();
     told.push(("bank-import.po", of_import));
+    // The exceptions report has its own file, for its help and for the sentences of its sources.
+    let mut exceptions = Found::new();
+    for (_, found) in &mut told {
+        exceptions.extend(found.extract_if(.., |_, source| source.contains("exceptions")));
+    }
+    told.push(("exceptions.po", exceptions));
     told
 }
 
