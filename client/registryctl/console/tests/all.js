@@ -3,6 +3,7 @@ import { after, before, describe } from 'node:test';
 import * as browser from './browser.js';
 import * as cluster from './cluster.js';
 import { drills } from './drills.js';
+import { exceptions } from './exceptions.js';
 import { guards } from './guards.js';
 import { live } from './live.js';
 import { furnish } from './market.js';
@@ -24,6 +25,7 @@ describe('registryctl console', () => {
   describe('guards', guards);
   describe('pages', pages);
   describe('live', live);
+  describe('exceptions', exceptions);
   describe('walls', walls);
   describe('public wall', publicWall);
   describe('set aside', setAside);

@@ -26,8 +26,8 @@ const shown = () => ({
 });
 
 const menus = () => [
-  ['registry-officer-1', 'settlement', 'prices settlement pledges account compliance approvals events cluster drills'],
-  ['auditor-1', 'settlement', 'prices settlement pledges account compliance approvals events cluster drills'],
+  ['registry-officer-1', 'settlement', 'prices settlement pledges account compliance approvals events exceptions cluster drills'],
+  ['auditor-1', 'settlement', 'prices settlement pledges account compliance approvals events exceptions cluster drills'],
   ['exchange-sh', 'settlement', 'prices settlement approvals cluster drills'],
   ['bank-102', 'pledges', 'prices bank pledges account events'],
   [`firm-${market.SELLER}`, 'account', 'prices pledges account compliance approvals events'],

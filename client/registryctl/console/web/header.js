@@ -18,6 +18,7 @@ export const titles = () => ({
   compliance: t('Compliance'),
   approvals: t('Approvals'),
   events: t('Events'),
+  exceptions: t('Exceptions'),
   cluster: t('Cluster'),
   drills: t('Drills'),
 });

@@ -38,6 +38,7 @@ const FILES: &[(&str, &[u8])] = files! {
     "pages/drills.js"
     "pages/drills/timeline.js"
     "pages/events.js"
+    "pages/exceptions.js"
     "pages/pledges.js"
     "pages/pledges/verdict.js"
     "pages/prices.js"

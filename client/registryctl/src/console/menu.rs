@@ -63,6 +63,7 @@ pub(super) const PAGES: &[Entry] = &[
         views: &["proposals"],
     },
     Entry { name: "events", roles: HOLDERS, views: &["events"] },
+    Entry { name: "exceptions", roles: &["registry", "auditor"], views: &["exceptions"] },
     Entry { name: "cluster", roles: STAFF, views: &["cluster", "runbook"] },
     Entry { name: "drills", roles: STAFF, views: &["drills", "drill", "drill-running"] },
 ];

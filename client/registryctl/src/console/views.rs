@@ -96,6 +96,7 @@ pub(super) const VIEWS: &[View] = &[
     command("summary", &["publish", "summary"]).asks(&["year"]),
     command("cancellations", &["compliance", "cancellations", MOST]).asks(&["after"]),
     command("reorganisations", &["account", "reorganisations", MOST]).asks(&["after"]),
+    command("exceptions", &["exceptions"]).asks(&["date"]),
     of("events", Source::Events).asks(&["after"]),
     of("cluster", Source::Here(|site, _| Ok(site.pulse.cluster()))),
     command("runbook", &["runbook"]).asks(&["text"]),
