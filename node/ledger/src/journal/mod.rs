@@ -95,7 +95,8 @@ impl Ledger {
     }
 
     /// Number of the event that will be written down next.
-    pub(crate) fn next_event(&self) -> u64 {
+    #[must_use]
+    pub fn next_event(&self) -> u64 {
         let open = u64::try_from(self.journal.open.len()).unwrap_or(u64::MAX);
         self.journal.tree.leaves().saturating_add(open).saturating_add(1)
     }
