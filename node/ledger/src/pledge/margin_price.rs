@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::cover::PRICE_LIFE_DAYS;
+use super::state::{Pledge, PledgeState};
 use crate::calendar::days_after;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -32,14 +33,20 @@ impl Ledger {
     }
 
     /// The price against which a pledge is checked when it changes, with the price's day.
-    pub(super) fn watched_price(&self, instrument: InstrumentCode) -> Option<(Date, Price)> {
-        if self.is_strict() {
-            let is_fresh =
-                |(date, _): &(Date, _)| self.today() <= days_after(*date, PRICE_LIFE_DAYS);
-            return self.margin_prices.get(&instrument).copied().filter(is_fresh);
+    ///
+    /// A cure needs no recent margin price. Otherwise a pledgor who adds enough collateral would
+    /// still default, for example after a margin call that was made under `basic`.
+    pub(super) fn watched_price(&self, pledge: &Pledge) -> Option<(Date, Price)> {
+        let known = self.instruments.get(&pledge.instrument)?;
+        let close = known.last_close_date.map(|date| (date, known.last_close));
+        if !self.is_strict() {
+            return close;
         }
-        let known = self.instruments.get(&instrument)?;
-        Some((known.last_close_date?, known.last_close))
+        let latest = self.margin_prices.get(&pledge.instrument).copied();
+        if pledge.state == PledgeState::MarginCall {
+            return latest.or(close);
+        }
+        latest.filter(|(date, _)| self.today() <= days_after(*date, PRICE_LIFE_DAYS))
     }
 }
 

@@ -36,7 +36,7 @@ impl Ledger {
     /// Looks at one pledge that has changed, at the last settled close.
     pub(super) fn watch_pledge_now(&mut self, id: PledgeId) {
         let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
-        if let Some((date, price)) = self.watched_price(pledge.instrument) {
+        if let Some((date, price)) = self.watched_price(pledge) {
             self.watch_pledge(id, price, date);
         }
     }
