@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use registry_ledger::{
     AccountId, AccountKind, CarryOver, CarryOverApplication, CarryOverCommand, CarryOverFigures,
     CarryOverLimit, CarryOverState, ComplianceYear, Date, DayState, EntryFilter, InstrumentCode,
-    Ledger, MarketReceipt, ParameterName as Name, Quantity, Reason, Scope, Sector,
+    Ledger, MarketReceipt, ParameterName as Name, Quantity, Reason, Scope,
 };
 
 use super::calendar::{beijing_day, date_of, day_number};
@@ -190,12 +190,8 @@ impl Model {
         {
             return refuse(Reason::FiguresDiffer, "net_sold_tco2e");
         }
-        let base = if figures.sector == Sector::Power {
-            Name::CarryOverBase
-        } else {
-            Name::CarryOverBaseIndustry
-        };
-        let base = i128::from(written::tonnes(&self.parameter_today(base, into(to))));
+        let base = self.carry_over_base(figures.account, figures.sector, to);
+        let sold = sold - self.held_by_repo(figures.account, to, (sold_from, cut_off));
         let most = base + self.share_today(Name::CarryOverShare, into(to), sold.max(0));
         let held = if self.plants(Planted::LimitBeyondHolding) { i64::MAX } else { figures.held.0 };
         Ok(Quantity(fits(most.min(held.into()))))

@@ -20,6 +20,7 @@ impl Model {
             Command::Holder(command) => return self.holder_case(command),
             Command::Offset(command) => return Some(format!("offset {}", variant(command))),
             Command::CarryOver(command) => return Some(format!("carry-over {}", variant(command))),
+            Command::Controls(command) => return Some(format!("controls {}", variant(command))),
             Command::Lock(command) => return Some(format!("lock {}", variant(command))),
             Command::AnnounceAuction { province: Some(_), .. } => "auction of an authority",
             Command::AnnounceAuction { .. }

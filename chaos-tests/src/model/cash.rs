@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use registry_ledger::{
     AccountId, BankId, CashBalance, ControlAccounts, Date, DayState, Fen, HeldReason, Ledger,
     LedgerTime, OpenWithdrawal, PaymentInstructions, PaymentLine, Reason, Receipt, ReportedBalance,
-    TradeNumber, TradeStatus, WithdrawalFilter,
+    Reversible, TradeNumber, TradeStatus, WithdrawalFilter,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -160,7 +160,7 @@ impl Model {
         Ok(())
     }
 
-    fn add_deposit(&mut self, bank: BankId, amount: Fen) {
+    pub(super) fn add_deposit(&mut self, bank: BankId, amount: Fen) {
         self.banks.get_mut(&bank).expect("a known bank").deposits.push(amount);
     }
 
@@ -234,6 +234,7 @@ impl Model {
         check_text(document, 200, "document")?;
         self.positions.post_cash(account, bank, -fen);
         self.post_to(bank, ControlAccount::Fees, fen);
+        self.note_booking(Reversible::Fee { account, bank, amount }, None);
         Ok(Receipt::Cash(bank, self.cash_balance(account, bank)))
     }
 
@@ -320,6 +321,9 @@ impl Model {
         if self.control_account(bank, ControlAccount::Reserve) < pays {
             return refuse(Reason::ReserveExhausted, FIELD);
         }
+        if !self.may_lend(date, &deal.trade, 0, pays) {
+            return refuse(Reason::CoverLimit, FIELD);
+        }
         let before = self.positions.clone();
         self.positions.post_cash(buyer, bank, pays);
         if let Err(other) = self.deliver(&deal.trade) {
@@ -329,6 +333,7 @@ impl Model {
         }
         self.post_to(bank, ControlAccount::Reserve, -pays);
         self.cash.claims.push((buyer, bank, pays));
+        self.secure(&deal.trade);
         self.day_mut(date).deals[place].status = TradeStatus::Covered;
         let claim = Fen(fits(self.claim(buyer, bank)));
         Ok(Receipt::Covered { number, shortfall: Fen(fits(pays)), claim })
@@ -354,10 +359,19 @@ impl Model {
             self.cash.claims.push((account, bank, -fen));
         }
         let claim = Fen(fits(self.claim(account, bank)));
+        if claim.0 == 0 {
+            self.unlock_security(account, bank);
+        }
         Ok(Receipt::Repaid { bank, balance: self.cash_balance(account, bank), claim })
     }
 
-    pub(super) fn report_balance(&mut self, bank: BankId, as_of: Date, balance: Fen) -> Outcome {
+    pub(super) fn report_balance(
+        &mut self,
+        actor: &str,
+        bank: BankId,
+        as_of: Date,
+        balance: Fen,
+    ) -> Outcome {
         self.check_bank(bank)?;
         if balance.0 < 0 {
             return refuse(Reason::OutOfRange, "balance_yuan");
@@ -370,11 +384,14 @@ impl Model {
         }
         let reported = ReportedBalance { as_of, balance, reported_at: LedgerTime(self.now.0) };
         self.cash.reports.push((bank, reported));
-        let expected = Fen(fits(self.must_hold(bank)));
+        if self.has_twelfth_rules() {
+            self.controls.reporters.insert(bank, actor.to_owned());
+        }
+        let expected = Fen(fits(self.had_to_hold(bank, as_of)));
         Ok(Receipt::Reported { bank, expected, reported })
     }
 
-    /// What a bank pays and receives for a day, added up trade by trade.
+    /// What a bank pays and receives for a day, added up from its trades and repo legs.
     fn instructions(&self, date: Date, bank: BankId) -> PaymentInstructions {
         let day = &self.days[&date];
         let (mut nets, mut interbank) = (BTreeMap::<AccountId, i128>::new(), 0);
@@ -396,6 +413,10 @@ impl Model {
                 interbank += if trade.seller_bank == bank { fen } else { 0 };
                 interbank -= if trade.buyer_bank == bank { fen } else { 0 };
             }
+        }
+        for (account, _, fen) in day.repo_sides.iter().filter(|(_, at, _)| *at == bank) {
+            *nets.entry(*account).or_default() += fen;
+            interbank += fen;
         }
         let mut bytes = b"registry.v1.payments\0".to_vec();
         bytes.extend(date.yyyymmdd().to_be_bytes());

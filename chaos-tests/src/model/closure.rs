@@ -1,9 +1,11 @@
 //! The end of an account, and all that stands in its way.
 
 use registry_ledger::{
-    AccountId, CashBalance, Closure, Holding, Reason, Receipt, RepoState, SurrenderState,
+    AccountId, CashBalance, Closure, ComplianceYear, Holding, Reason, Receipt, RepoState,
+    SurrenderState,
 };
 
+use super::calendar::{beijing_day, date_of};
 use super::help::helper_of;
 use super::surrender::WAITING;
 use super::{Model, Outcome, Refused, check_text, refuse};
@@ -11,7 +13,7 @@ use super::{Model, Outcome, Refused, check_text, refuse};
 type Has = fn(&Model, AccountId) -> bool;
 
 /// What keeps an account from being closed.
-const OBSTACLES: [(&str, Has); 13] = [
+const OBSTACLES: [(&str, Has); 15] = [
     ("tonnes", Model::has_tonnes),
     ("money", Model::has_money),
     ("a debt", Model::owes_reserve),
@@ -30,6 +32,8 @@ const OBSTACLES: [(&str, Has); 13] = [
     ("a province", |model, id| {
         model.province_of(id).is_some_and(|province| model.own_account(province) == Some(id))
     }),
+    ("unpaid fees", |model, id| model.is_strict() && model.has_unpaid_fees(id)),
+    ("unverified emissions", |model, id| model.is_strict() && model.has_unverified_year(id)),
 ];
 
 impl Model {
@@ -72,6 +76,13 @@ impl Model {
             let approved = self.means(account, entry.year, SurrenderState::Approved).total();
             self.owed(account, entry.year).is_ok_and(|owed| owed > approved)
         })
+    }
+
+    /// Whether a province's firm has no emissions recorded for this year or the last.
+    fn has_unverified_year(&self, account: AccountId) -> bool {
+        let year = date_of(beijing_day(self.now)).map_or(0, |it| it.yyyymmdd() / 10_000);
+        let mut years = [year - 1, year].into_iter().filter_map(ComplianceYear::from_year);
+        self.province_of(account).is_some() && years.any(|it| self.counting(account, it).is_none())
     }
 
     fn has_running_repo(&self, account: AccountId) -> bool {

@@ -85,6 +85,7 @@ impl Model {
                 )?;
                 self.check_not_provincial(terms.seller, "repo_id")?;
                 self.check_may_pay_interest(&terms)?;
+                self.check_no_debt(terms.seller, "repo_id")?;
                 let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
                 self.check_money_stays(terms.buyer, terms.buyer_bank, fen)
             }

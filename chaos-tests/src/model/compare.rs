@@ -79,6 +79,7 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::auctions::compare_auctions(model, ledger)?;
     super::defaults::compare_tonnes_owed(model, ledger)?;
     super::consents::compare_consents(model, ledger)?;
+    super::controls::compare_controls(model, ledger)?;
     super::publication::compare_publication(model, ledger)?;
     super::repo::compare_repos(model, ledger)
 }

@@ -5,7 +5,8 @@ use registry_ledger::{
     AccountId, AccountKind, Allocation, AllocationKind, Cancellation, CarryOver,
     ComplianceCommand as Asked, ComplianceReceipt, ComplianceYear, Date, DayState, Emissions,
     EntryFilter, InstrumentCode, Ledger, Obligation, ParameterName as Name, ProvinceCode,
-    ProvinceView, Quantity, Reason, Receipt, Retired, Surrender, SurrenderState, TradeStatus,
+    ProvinceView, Quantity, Reason, Receipt, Retired, Sector, Surrender, SurrenderState,
+    TradeStatus,
 };
 
 use super::calendar::{beijing_day, date_of, day_number};
@@ -22,7 +23,7 @@ use super::{Model, Outcome, Refused, check_text, refuse, written};
 #[derive(Clone, Debug, Default)]
 pub(super) struct ComplianceBook {
     assigned: Vec<(AccountId, ProvinceCode)>,
-    allocations: Vec<Allocation>,
+    pub(super) allocations: Vec<Allocation>,
     emissions: Vec<Emissions>,
     pub(super) surrenders: Vec<Surrender>,
     cancellations: Vec<Cancellation>,
@@ -205,7 +206,7 @@ impl Model {
                 AllocationKind::TrueUp => {}
             }
         }
-        Some(self.share_today(Name::PreAllocationShare, of_year(year), verified.0.into()) - has)
+        Some(self.pre_allocation_limit(firm, year, verified.0.into()) - has)
     }
 
     fn allocate(&mut self, command: &Asked) -> Outcome {
@@ -219,6 +220,7 @@ impl Model {
         let own = self.account_that_allocates(*province, *account)?;
         let tonnes = self.check_registered(own, *instrument, *quantity)?;
         check_text(document, 200, "document")?;
+        self.check_allocation_is_new((*account, *instrument, *kind), document)?;
         if *kind == AllocationKind::PreAllocation
             && self.may_pre_allocate(*account, *instrument).is_some_and(|may| tonnes > may)
         {
@@ -242,8 +244,9 @@ impl Model {
         };
         let tonnes = self.check_registered(account, instrument, quantity)?;
         check_text(document, 200, "document")?;
-        self.post(account, instrument, Position::Registered, -tonnes);
         let kind = AllocationKind::Recall;
+        self.check_allocation_is_new((account, instrument, kind), document)?;
+        self.post(account, instrument, Position::Registered, -tonnes);
         Ok(self.add_allocation(province, account, instrument, kind, quantity, document))
     }
 
@@ -360,7 +363,7 @@ impl Model {
     /// What an account may still carry over into a vintage.
     pub(super) fn may_carry(&self, account: AccountId, to: InstrumentCode, sold: i128) -> i128 {
         let into = of_year(vintage(to).unwrap_or_default());
-        let base = i128::from(written::tonnes(&self.parameter_today(Name::CarryOverBase, into)));
+        let base = self.carry_over_base(account, Sector::Power, to);
         let share = match self.plants(Planted::CarryOverRoundedUp) {
             true => {
                 let share = written::hundredths(&self.parameter_today(Name::CarryOverShare, into));
@@ -431,7 +434,8 @@ impl Model {
         }
         let tonnes = self.check_registered(*account, *from, *quantity)?;
         let sold = self.net_sold(*account, new, *sold_from, *sold_to);
-        if tonnes > self.may_carry(*account, *to, sold) {
+        let by_repo = self.held_by_repo(*account, *to, (*sold_from, *sold_to));
+        if tonnes > self.may_carry(*account, *to, sold - by_repo) {
             return refuse(Reason::CarryOverLimit, QUANTITY);
         }
         if self.has_ninth_rules() {

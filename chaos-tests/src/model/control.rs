@@ -113,6 +113,7 @@ impl Model {
                 )
                 | Command::Freeze(_)
                 | Command::Holder(_)
+                | Command::Controls(_)
                 | Command::Pledge(
                     PledgeCommand::Activate { .. }
                         | PledgeCommand::ReleaseByCourt { .. }
@@ -124,8 +125,10 @@ impl Model {
         if !needs_two {
             return refuse(Reason::Malformed, "content");
         }
+        self.check_two_persons([&waiting.maker, checker], command)?;
         self.check_deciders(&waiting.maker, checker, command)?;
         let receipt = self.decide(checker, command)?;
+        self.note_closing_event(None);
         self.forget(approval.proposal)?;
         Ok(receipt)
     }

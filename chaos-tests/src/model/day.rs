@@ -66,6 +66,8 @@ pub(super) struct Day {
     pub(super) previous_closes: BTreeMap<InstrumentCode, Price>,
     pub(super) suspended_from: Option<DayState>,
     pub(super) dispute_reason: String,
+    /// The sides of the repo legs in the day's payment instructions. Payments are negative.
+    pub(super) repo_sides: Vec<(AccountId, BankId, i128)>,
 }
 
 /// Price times quantity; exact in fen.
@@ -272,6 +274,7 @@ impl Model {
             previous_closes: BTreeMap::new(),
             suspended_from: None,
             dispute_reason: String::new(),
+            repo_sides: Vec::new(),
         };
         self.days.insert(date, day);
         self.day_receipt(date)

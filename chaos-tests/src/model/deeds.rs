@@ -165,7 +165,8 @@ impl Model {
         let officer_cancels = deed.kind == DeedKind::Cancellation
             && is_officer(actor)
             && !self.plants(Planted::OfficerCancelsAlone);
-        if officer_cancels || self.is_beyond_limits(&deed) {
+        if officer_cancels || self.needs_second_person(actor, &deed) || self.is_beyond_limits(&deed)
+        {
             return refuse(Reason::SecondPersonNeeded, "account_id");
         }
         let receipt = self.carry_out(actor, command)?;

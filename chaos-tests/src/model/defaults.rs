@@ -43,6 +43,10 @@ impl Model {
         let Some(goods) = draw(self.sources_of_tonnes(trade), tonnes) else {
             return TradeStatus::Failed(short);
         };
+        let lent = goods.iter().filter(|(giver, _)| *giver != trade.seller).map(|(_, it)| it).sum();
+        if !self.may_lend(date, trade, lent, fen) {
+            return TradeStatus::Failed(short);
+        }
         let Some(money) = draw(self.sources_of_money(trade), fen) else {
             return match self.is_on(Name::MustCover) {
                 true => TradeStatus::Held(short),
@@ -62,7 +66,11 @@ impl Model {
             self.cash.claims.push((trade.buyer, trade.buyer_bank, fen));
         }
         self.deliver(trade).expect("a covered trade lacks nothing");
-        if fen > 0 { TradeStatus::Covered } else { TradeStatus::Delivered }
+        if fen == 0 {
+            return TradeStatus::Delivered;
+        }
+        self.secure(trade);
+        TradeStatus::Covered
     }
 
     /// The last moment of a buyer's or a seller's own deadline.

@@ -88,10 +88,11 @@ impl Model {
             }
         }
         let now = self.now;
-        let day = self.day_mut(date);
+        let day = self.days.get_mut(&date).expect("the day was checked to exist");
         day.cursor = day.cursor.max(end);
         if day.cursor == all && day.state == DayState::Confirmed {
             day.state = DayState::Delivered;
+            day.repo_sides = std::mem::take(&mut self.repo_sides);
             day.topup_deadline = Some(LedgerTime(now.0 + day.topup_window_ms));
         }
         let results = day.deals[first..end].iter().map(result).collect();

@@ -42,10 +42,11 @@ impl Model {
             price_date,
             value: Fen(i64::try_from(value).unwrap_or(i64::MAX)),
             loan_to_value_bp: rounded_up.and_then(|bp| u32::try_from(bp).ok()),
+            ceiling: self.controls.ceilings.get(&contract.id).copied(),
         }
     }
 
-    /// What pledges and offers say that they hold, and what orders say that they froze.
+    /// What pledges, offers and securities say that they hold, and what orders say that they froze.
     fn encumbered(&self) -> BTreeMap<(AccountId, InstrumentCode), (i128, i128)> {
         let mut sums = BTreeMap::<_, (i128, i128)>::new();
         for contract in &self.pledges.contracts {
@@ -54,6 +55,10 @@ impl Model {
             if let Some(other) = contract.other {
                 sums.entry(of(other.instrument)).or_default().0 += i128::from(other.quantity.0);
             }
+        }
+        for trade in self.controls.collateral.iter().map(|it| it.trade) {
+            sums.entry((trade.buyer, trade.instrument)).or_default().0 +=
+                i128::from(trade.quantity.0);
         }
         for order in self.standing() {
             let shown = order.shown();

@@ -1,7 +1,8 @@
 //! Fees for trades, and how the registry's own money leaves the market.
 
 use registry_ledger::{
-    AccountId, BankId, Date, DayState, Fen, MarketReceipt, ParameterName, Reason, Receipt, Scope,
+    AccountId, BankId, Date, DayState, Fen, MarketReceipt, ParameterName, Reason, Receipt,
+    Reversible, Scope,
 };
 
 use super::calendar::day_number;
@@ -21,6 +22,11 @@ impl Model {
         let rate = self.parameter(ParameterName::TradingFee, Scope::All, day_number(day.date));
         let half = if self.plants(Planted::FeeRoundedDown) { 0 } else { 5_000 };
         (own.map(amount).sum::<i128>() * written::hundredths(&rate) + half) / 10_000
+    }
+
+    pub(super) fn has_unpaid_fees(&self, account: AccountId) -> bool {
+        let paid = self.fees_paid_through.get(&account).copied();
+        self.days.values().any(|day| paid < Some(day.date) && self.fee_of_day(account, day) > 0)
     }
 
     pub(super) fn charge_trading_fees(
@@ -46,6 +52,9 @@ impl Model {
         }
         self.positions.post_cash(account, bank, -fen);
         self.post_to(bank, ControlAccount::Fees, fen);
+        if fen > 0 {
+            self.note_booking(Reversible::Fee { account, bank, amount: Fen(fits(fen)) }, None);
+        }
         self.fees_paid_through.insert(account, through);
         let balance = self.cash_balance(account, bank);
         Ok(MarketReceipt::FeesCharged { fee: Fen(fits(fen)), bank, balance }.into())

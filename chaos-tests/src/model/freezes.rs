@@ -116,7 +116,11 @@ impl Model {
 
     /// All that a court gets hold of: what is free, offered or pledged.
     fn reach(&self, account: AccountId, instrument: InstrumentCode) -> i128 {
-        let pledged = self.positions.goods(account, instrument, Position::Pledged);
+        let secured = self.controls.collateral.iter().map(|it| it.trade);
+        let secured = secured.filter(|it| (it.buyer, it.instrument) == (account, instrument));
+        // The reserve's security is no pledge that a court could stay.
+        let pledged = self.positions.goods(account, instrument, Position::Pledged)
+            - secured.map(|it| i128::from(it.quantity.0)).sum::<i128>();
         self.free_tonnes(account, instrument).iter().sum::<i128>() + pledged
     }
 

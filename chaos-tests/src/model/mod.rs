@@ -23,6 +23,7 @@ mod compare;
 mod compliance;
 mod consents;
 mod control;
+mod controls;
 mod day;
 mod deeds;
 mod defaults;
@@ -73,6 +74,7 @@ use carry_over::CarryOverBook;
 use cash::CashBook;
 use compliance::ComplianceBook;
 use control::Waiting;
+use controls::ControlsBook;
 use day::Day;
 use deeds::LimitBook;
 use freezes::Order;
@@ -155,6 +157,9 @@ pub struct Model {
     /// The last day of each that was not ended.
     consents: BTreeMap<(AccountId, BankId), Date>,
     proofs: ProofBook,
+    controls: ControlsBook,
+    /// The sides of repo legs that no delivered day has instructed yet. Payments are negative.
+    repo_sides: Vec<(AccountId, BankId, i128)>,
 }
 
 /// An account without its positions; its number is its place, from 1.
@@ -191,11 +196,12 @@ impl Model {
     pub fn apply(&mut self, entry: &Entry) -> Answer {
         if calendar::beijing_day(entry.proposed_at) > calendar::beijing_day(self.now) {
             self.note_holdings_of_today();
+            self.note_balances(calendar::beijing_day(self.now));
         }
         self.now = self.now.max(entry.proposed_at);
         self.log_index = entry.log_index;
         let Some(request) = &entry.request else {
-            let outcome = self.decide(&entry.actor, &entry.command);
+            let outcome = self.decide_entry(entry);
             return self.answer(entry, outcome);
         };
         if let Err(no_id) = check_request_id(&request.id) {
@@ -216,7 +222,7 @@ impl Model {
             }
             return self.answer(entry, refuse(Reason::RequestIdReused, "request_id"));
         }
-        let outcome = self.decide(&entry.actor, &entry.command);
+        let outcome = self.decide_entry(entry);
         let answer = self.answer(entry, outcome);
         if self.bootstrapped
             && (answer.outcome.is_ok() || !self.plants(Planted::RejectionsForgotten))
@@ -233,6 +239,11 @@ impl Model {
             ledger_time: self.now,
             outcome: outcome.map_err(|(reason, field)| Rejection::new(reason, field, "")),
         }
+    }
+
+    fn decide_entry(&mut self, entry: &Entry) -> Outcome {
+        self.check_sender(&entry.actor, &entry.command)?;
+        self.decide(&entry.actor, &entry.command)
     }
 
     fn decide(&mut self, actor: &str, command: &Command) -> Outcome {
@@ -356,7 +367,7 @@ impl Model {
                 self.repay_reserve(*account, *bank, *amount)
             }
             Command::ReportBalance { bank, as_of, balance } => {
-                self.report_balance(*bank, *as_of, *balance)
+                self.report_balance(actor, *bank, *as_of, *balance)
             }
             Command::Compliance(command) => self.comply(command),
             Command::Pledge(command) => self.decide_pledge(actor, command),
@@ -371,6 +382,7 @@ impl Model {
             Command::CarryOver(command) => self.decide_carry_over(command),
             Command::Lock(command) => self.decide_lock(command),
             Command::Proof(command) => self.decide_proof(actor, command),
+            Command::Controls(command) => self.decide_controls(actor, command),
             Command::AnnounceAuction { notice, province } => self.announce(notice, *province),
             Command::SetPreviousClose { date, instrument, price, document } => {
                 self.set_previous_close(*date, *instrument, *price, document)
@@ -404,6 +416,10 @@ impl Model {
             return refuse(Reason::RulesVersion, "rules_version");
         }
         self.later_rules += 1;
+        if version == 12 {
+            // All earlier dates have the balances with which this version begins.
+            self.note_balances(i64::MIN);
+        }
         Ok(Receipt::Done)
     }
 

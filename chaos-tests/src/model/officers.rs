@@ -84,6 +84,7 @@ impl Model {
         }
         let day = self.day_mut(date);
         day.state = DayState::Final;
+        self.set_margin_prices(date);
         self.day_receipt(date)
     }
 

@@ -28,11 +28,11 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
     let year = if let Scope::Year(year) = scope { year.year() } else { 0 };
     match (name, year) {
         (Name::ListedBand | Name::MinimumGroup, _) => "10".to_owned(),
-        (Name::BlockBand, _) => "30".to_owned(),
+        (Name::BlockBand | Name::GraceDays, _) => "30".to_owned(),
         (Name::BlockThreshold | Name::CarryOverBaseIndustry, _) => "100000".to_owned(),
         (Name::ListedHours | Name::BlockHours, _) => "00:00-24:00".to_owned(),
         (Name::ClosedDays, _) => "none".to_owned(),
-        (Name::CcerShare, _) => "5".to_owned(),
+        (Name::CcerShare | Name::RepaymentDays, _) => "5".to_owned(),
         (Name::SurrenderDeadline, 2019 | 2020) => "2021-12-31".to_owned(),
         (Name::SurrenderDeadline, 2021 | 2022) => "2023-12-31".to_owned(),
         (Name::SurrenderDeadline, _) => format!("{}-12-31", year + 1),
@@ -65,6 +65,11 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
         (Name::CarryOverDeadline, 2025) => "2026-06-10".to_owned(),
         (Name::CarryOverCutOff | Name::CarryOverDeadline, _) => format!("{year}-12-31"),
         (Name::CarryOverYears, _) => format!("{}-{}", (year - 2).max(2019), (year - 1).max(2019)),
+        (Name::Controls, _) => "basic".to_owned(),
+        (Name::CoverLimit, _) => "10000000".to_owned(),
+        (Name::MarginVolume, _) => "1000".to_owned(),
+        (Name::PreAllocationShareIndustry, ..=2025) => "70".to_owned(),
+        (Name::PreAllocationShareIndustry, _) => "50".to_owned(),
         (Name::IndexWeights, _) => match date_of(day).map_or(0, Date::yyyymmdd) {
             ..20_230_828 => "2020=100".to_owned(),
             20_260_105.. => "2025=100".to_owned(),
@@ -112,6 +117,9 @@ impl Model {
         if setting.name() >= Name::CcerBridge {
             self.check_ninth_rules()?;
         }
+        if setting.name() >= Name::Controls {
+            self.check_twelfth_rules()?;
+        }
         if setting.name() == Name::ReserveAccount
             && let Some(account) = written::account(&setting.value().to_string())
         {
@@ -126,10 +134,17 @@ impl Model {
             return refuse(Reason::WrongInstrument, "instrument");
         }
         check_text(document, 200, "document")?;
-        let free = self.first_free_day(setting.name()).unwrap_or(i64::MIN);
+        let mut free = self.first_free_day(setting.name()).unwrap_or(i64::MIN);
+        let relaxes = setting.value().to_string() == "basic" && self.is_strict();
+        if relaxes && !self.plants(Planted::ControlsRelaxedToday) {
+            free += 1;
+        }
         let begins = valid_from.map_or(free.max(beijing_day(self.now)), day_number);
         if begins < free {
             return refuse(Reason::ParameterInUse, "valid_from_date");
+        }
+        if self.is_implausible(setting, begins) {
+            return refuse(Reason::Implausible, "value");
         }
         if self.parameters.len() >= 2_000 {
             return refuse(Reason::TooLong, "name");
@@ -201,8 +216,17 @@ impl Model {
             TradeKind::Listed => Name::ListedBand,
             TradeKind::Block | TradeKind::Auction => Name::BlockBand,
         };
-        let band = written::hundredths(&self.parameter_of_trades(name, of, date)) as i64;
-        let close = self.close_before(of, date).0;
+        self.around(self.close_before(of, date), &self.parameter_of_trades(name, of, date))
+    }
+
+    /// The lowest and the highest price of a repo under `strict`, in fen.
+    pub(super) fn repo_band(&self, of: InstrumentCode) -> (i64, i64) {
+        let band = self.parameter_today(Name::BlockBand, Scope::Instrument(of));
+        self.around(self.last_close(of).0, &band)
+    }
+
+    fn around(&self, Price(close): Price, band: &str) -> (i64, i64) {
+        let band = written::hundredths(band) as i64;
         let half = if self.plants(Planted::LimitsRoundedDown) { 0 } else { 5_000 };
         let of_close = |hundredths: i64| (close * hundredths + half) / 10_000;
         (of_close(10_000 - band), of_close(10_000 + band))
@@ -249,8 +273,14 @@ fn scopes(model: &Model, name: Name) -> Vec<Scope> {
         | Name::MustCover
         | Name::TradingFee
         | Name::IndexWeights
+        | Name::Controls
+        | Name::CoverLimit
+        | Name::RepaymentDays
+        | Name::GraceDays
         | Name::MinimumGroup => vec![Scope::All],
-        _ if name != Name::ClosedDays && BY_TRADE_DATE.contains(&name) => {
+        _ if name == Name::MarginVolume
+            || name != Name::ClosedDays && BY_TRADE_DATE.contains(&name) =>
+        {
             model.instruments.keys().copied().map(Scope::Instrument).chain([Scope::All]).collect()
         }
         _ => (2019..=2027).map(of_year).collect(),

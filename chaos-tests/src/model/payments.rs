@@ -59,6 +59,7 @@ impl Model {
             return refuse(Reason::PaymentBooked, "bank_reference");
         }
         let receipt = self.decide(actor, booking)?;
+        self.note_closing_event(Some(reference));
         let (reference, booked_at) = (reference.clone(), self.now);
         self.payments.push(Paid { bank, reference, booked_at, booked_as, given: Vec::new() });
         Ok(receipt)

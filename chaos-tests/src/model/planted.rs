@@ -169,6 +169,50 @@ pub enum Planted {
     FeeTakesOwedMoney,
     /// An offer that was made before a restriction is still accepted.
     RestrictedOfferAccepted,
+    /// Under `strict`, one officer gives a command that needs two.
+    OfficerActsAlone,
+    /// Under `strict`, anybody books a receipt or reports a balance.
+    OfficerBooksReceipt,
+    /// Under `strict`, one person commits an account that has no limits.
+    RepresentativeActsAlone,
+    /// Two identities of one person are maker and checker.
+    OnePersonIsTwo,
+    /// The return from `strict` to `basic` takes effect on the same day.
+    ControlsRelaxedToday,
+    /// Under `strict`, the reserve covers any price and any amount.
+    CoverWithoutBounds,
+    /// Under `strict`, a covered purchase is not locked.
+    CoverWithoutSecurity,
+    /// Under `strict`, a debtor of the reserve pledges, locks and gives allowances.
+    DebtorGivesAway,
+    /// Under `strict`, a repo has prices outside the block band.
+    RepoAtAnyPrice,
+    /// A pledgee claims more than the maximum secured amount.
+    ClaimBeyondCeiling,
+    /// Failed trades count for the margin price.
+    FailedTradeSetsMargin,
+    /// Under `strict`, one document supports two issuances.
+    DocumentUsedTwice,
+    /// An event is reversed a second time.
+    ReversedTwice,
+    /// The reference of a reversed deposit cannot be booked again.
+    ReferenceStaysUsed,
+    /// A returned excess still counts as surrendered.
+    ReturnedExcessStillCounts,
+    /// A shortened top-up window leaves the parties no notice period.
+    ShortenedWithoutNotice,
+    /// Recorded sectors change no limit.
+    SectorsIgnored,
+    /// A bank's report for an earlier date is compared with today's books.
+    ReportComparedWithToday,
+    /// Payment instructions omit the legs of repos.
+    RepoLegNotInstructed,
+    /// Corrected emissions are due on the year's deadline.
+    CorrectionWithoutGrace,
+    /// Today's purchases cannot be surrendered.
+    PurchasesNotSurrendered,
+    /// A parameter contradicts another parameter or the calendar.
+    ImplausibleValueAccepted,
 }
 
 impl Planted {
@@ -257,5 +301,27 @@ impl Planted {
         Self::ProvinceSellsFreely,
         Self::FeeTakesOwedMoney,
         Self::RestrictedOfferAccepted,
+        Self::OfficerActsAlone,
+        Self::OfficerBooksReceipt,
+        Self::RepresentativeActsAlone,
+        Self::OnePersonIsTwo,
+        Self::ControlsRelaxedToday,
+        Self::CoverWithoutBounds,
+        Self::CoverWithoutSecurity,
+        Self::DebtorGivesAway,
+        Self::RepoAtAnyPrice,
+        Self::ClaimBeyondCeiling,
+        Self::FailedTradeSetsMargin,
+        Self::DocumentUsedTwice,
+        Self::ReversedTwice,
+        Self::ReferenceStaysUsed,
+        Self::ReturnedExcessStillCounts,
+        Self::ShortenedWithoutNotice,
+        Self::SectorsIgnored,
+        Self::ReportComparedWithToday,
+        Self::RepoLegNotInstructed,
+        Self::CorrectionWithoutGrace,
+        Self::PurchasesNotSurrendered,
+        Self::ImplausibleValueAccepted,
     ];
 }

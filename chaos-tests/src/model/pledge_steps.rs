@@ -234,6 +234,9 @@ impl Model {
         only(actor, &pledgee_of(self.contract(id)?))?;
         let contract = self.seen_before(id, version, &RUNNING)?;
         check_positive(claim.0, "claim_yuan")?;
+        if i128::from(claim.0) > self.largest_claim(contract) {
+            return refuse(Reason::ClaimExceeded, "claim_yuan");
+        }
         let due_day_ends = beijing_midnight_ms(contract.terms.maturity) + DAY_MS;
         let matured = due_day_ends + contract.terms.cure_period_ms;
         let called = contract.cure_deadline.map(|deadline| deadline.0);

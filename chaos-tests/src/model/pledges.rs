@@ -343,11 +343,13 @@ impl Model {
         }
         check_positive(quantity.0, "quantity_tco2e")?;
         self.check_terms(offer).map_err(|(reason, field)| (reason, format!("terms.{field}")))?;
+        self.check_offered_ceiling(offer)?;
         check_time(offer.time_to_live_ms, MONTH_MS, "time_to_live_ms")?;
         self.check_free(pledgor, instrument, from, quantity, "quantity_tco2e")?;
         let id = PledgeId(self.pledges.contracts.len() as u64 + 1);
         let tonnes = i128::from(quantity.0);
         self.shift(pledgor, instrument, tonnes, (free(from), Position::Pledged));
+        self.controls.ceilings.extend(offer.ceiling.map(|ceiling| (id, ceiling)));
         self.pledges.contracts.push(Contract {
             id,
             pledgor,
@@ -457,10 +459,15 @@ impl Model {
         }
     }
 
-    /// Holds a contract against the last close: calls for more, or takes that back.
     pub(super) fn watch(&mut self, id: PledgeId) {
+        if let Some(price) = self.contract(id).ok().and_then(|it| self.price_to_watch(it)) {
+            self.watch_at(id, price);
+        }
+    }
+
+    /// Compares a contract with a price, and makes or ends a margin call.
+    pub(super) fn watch_at(&mut self, id: PledgeId, close: Price) {
         let Ok(contract) = self.contract(id) else { return };
-        let close = self.last_close(contract.instrument).0;
         let agreed = contract.agreed_tonnes * i128::from(contract.terms.warning_price.0);
         let short = contract.tonnes * i128::from(close.0) < agreed;
         let cure_ends = LedgerTime(self.now.0 + contract.terms.cure_period_ms);
@@ -479,9 +486,9 @@ impl Model {
         }
     }
 
-    /// After a manifest: every contract, whatever it is of.
+    /// Checks every contract after a manifest. Under `strict` that waits for the final day.
     pub(super) fn watch_all(&mut self) {
-        if self.plants(Planted::MarginCallMissed) {
+        if self.is_strict() || self.plants(Planted::MarginCallMissed) {
             return;
         }
         let all: Vec<_> = self.pledges.contracts.iter().map(|contract| contract.id).collect();

@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, InstrumentCode,
-    OpeningBooks, OpeningHolding, ParameterName, Price, Quantity, Reason, Receipt,
+    OpeningBooks, OpeningHolding, ParameterName, Price, Quantity, Reason, Receipt, Reversible,
 };
 
 use super::planted::Planted;
@@ -234,6 +234,7 @@ impl Model {
             return refuse(Reason::OutOfRange, "amount_yuan");
         }
         self.credit(account, bank, amount);
+        self.note_booking(Reversible::Deposit { account, bank, amount }, None);
         Ok(Receipt::Cash(bank, self.cash_balance(account, bank)))
     }
 
@@ -278,6 +279,7 @@ impl Model {
         self.check_issued_here(instrument, "instrument")?;
         check_positive(quantity.0, "quantity_tco2e")?;
         check_text(document, 200, "document")?;
+        self.check_issuance_is_new(account, instrument, document)?;
         let tonnes = i128::from(quantity.0);
         // What went for good counts as well.
         if self.issued(instrument) + tonnes > i128::from(i64::MAX) {
@@ -285,6 +287,7 @@ impl Model {
         }
         self.positions.post_goods(account, instrument, Position::Registered, tonnes);
         self.issues.push((instrument, tonnes));
+        self.note_booking(Reversible::Issuance { account, instrument, quantity }, Some(document));
         Ok(Receipt::Holding(instrument, self.positions.holding(account, instrument)))
     }
 

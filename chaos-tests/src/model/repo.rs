@@ -63,6 +63,7 @@ impl Model {
                 return refuse(Reason::OutOfRange, field);
             }
         }
+        self.check_repo_band(terms)?;
         check_span(terms.grace_ms, "grace_ms")?;
         self.check_return_date(terms)?;
         if day_number(terms.return_date) - beijing_day(self.now) > 366 {
@@ -86,6 +87,19 @@ impl Model {
         };
         self.repos.push(repo);
         Ok(Receipt::Repo(Box::new(repo)))
+    }
+
+    /// Under `strict`, both prices lie in today's block band around the last close.
+    fn check_repo_band(&self, terms: &RepoTerms) -> Result<(), Refused> {
+        if !self.is_strict() || self.plants(Planted::RepoAtAnyPrice) {
+            return Ok(());
+        }
+        let (low, high) = self.repo_band(terms.instrument);
+        match [terms.opening_price, terms.return_price].map(|it| low <= it.0 && it.0 <= high) {
+            [false, _] => refuse(Reason::PriceLimit, "opening_price_yuan"),
+            [_, false] => refuse(Reason::PriceLimit, "return_price_yuan"),
+            _ => Ok(()),
+        }
     }
 
     fn check_repos_on(&self) -> Result<(), Refused> {
@@ -158,6 +172,7 @@ impl Model {
             return refuse(Reason::ReturnDatePassed, "return_date");
         }
         self.check_repos_on()?;
+        self.check_repo_band(&repo.terms)?;
         let terms = &repo.terms;
         let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
         let (seller, buyer) = sides(terms);
@@ -229,6 +244,9 @@ impl Model {
         self.positions.post_goods(taker, code, Position::Trading, tonnes);
         self.positions.post_cash(taker, taker_bank, -fen);
         self.positions.post_cash(giver, giver_bank, fen);
+        if self.has_twelfth_rules() && !self.plants(Planted::RepoLegNotInstructed) {
+            self.repo_sides.extend([(taker, taker_bank, -fen), (giver, giver_bank, fen)]);
+        }
         if giver_bank != taker_bank {
             let known = "a repo's banks were checked when it was proposed";
             self.banks.get_mut(&taker_bank).expect(known).interbank.push(-fen);

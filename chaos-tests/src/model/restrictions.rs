@@ -110,7 +110,12 @@ impl Model {
             DeedKind::RepoOffer => Act::SellInRepo,
             DeedKind::RepoAcceptance => Act::BuyInRepo,
         };
-        self.check_allowed(deed.account, act, "account_id")
+        self.check_allowed(deed.account, act, "account_id")?;
+        match deed.kind {
+            // A debt blocks a withdrawal in both modes, which `check_commitments` has checked.
+            DeedKind::Withdrawal => Ok(()),
+            _ => self.check_no_debt(deed.account, "account_id"),
+        }
     }
 
     pub(super) fn check_may_move_to_trading(
@@ -130,7 +135,8 @@ impl Model {
             Command::Compliance(ComplianceCommand::Transfer { cause, from, .. })
                 if cause != TransferCause::Court =>
             {
-                self.check_allowed(from, Act::GiveUnits, "from_account_id")
+                self.check_allowed(from, Act::GiveUnits, "from_account_id")?;
+                self.check_no_debt(from, "from_account_id")
             }
             _ => Ok(()),
         }
@@ -181,9 +187,10 @@ impl Model {
         Ok(Receipt::Account(account))
     }
 
-    /// A restriction has the number of its event, and the model writes no events: it has to
-    /// be told after every command. That it is the event's is for the auditor to see.
+    /// Restrictions and reversible entries are known by their event numbers. The model writes no
+    /// events, so it reads these numbers after every command. The auditor checks that they are right.
     pub fn learn_numbers(&mut self, ledger: &Ledger) {
+        self.learn_booking_event(ledger);
         if let Some((account, newest)) = self.restrictions.last_mut()
             && newest.number == UNNUMBERED
             && let Some(found) = ledger.holder(*account).and_then(|it| it.restrictions.last())

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, ComplianceReceipt, ComplianceYear, Date, EntryFilter, Giver, Holding,
+    AccountId, ComplianceReceipt, ComplianceYear, Date, DayState, EntryFilter, Giver, Holding,
     InstructionKind, InstrumentCode, Ledger, Means, Obligation, ParameterName as Name, Percent,
     ProvinceCode, Quantity, Reason, Scope, Surrender, SurrenderState, SurrenderTerms, Vintages,
 };
@@ -25,7 +25,7 @@ pub(super) const WAITING: [SurrenderState; 3] =
     [SurrenderState::Asked, SurrenderState::Pending, SurrenderState::Confirming];
 
 /// Whose tonnes an entry is about.
-fn source(entry: &Surrender) -> AccountId {
+pub(super) fn source(entry: &Surrender) -> AccountId {
     match entry.giver {
         Some(Giver::Helper { account } | Giver::Province { account, .. }) => account,
         Some(Giver::OtherRegistry { .. }) | None => entry.account,
@@ -98,9 +98,12 @@ impl Model {
         }
     }
 
-    /// Whether the deadline is over, and less than the obligation was applied for by then and
-    /// not declined.
+    /// Before version 12 of the rules: whether the deadline is over, and less than the obligation
+    /// was applied for by then and not declined.
     pub(super) fn missed_deadline(&self, account: AccountId, year: ComplianceYear) -> bool {
+        if self.has_twelfth_rules() {
+            return self.was_ever_behind(account, year);
+        }
         let deadline = day_number(self.surrender_deadline(year));
         let in_time = self.surrenders().iter().filter(|it| {
             (it.account, it.year) == (account, year)
@@ -187,15 +190,29 @@ impl Model {
     ) -> Outcome {
         let province = self.firm_province(account)?;
         self.check_own_will(account, "account_id")?;
-        let tonnes = self.check_registered(account, instrument, quantity)?;
+        let has = |position| self.positions.goods(account, instrument, position);
+        let tonnes = i128::from(quantity.0);
+        let bought = (tonnes - has(Position::Registered)).max(0);
+        if !(1..=has(Position::PendingIn)).contains(&bought) || !self.may_surrender_purchases() {
+            self.check_registered(account, instrument, quantity)?;
+        }
         self.check_taken(year, instrument)?;
         self.check_given(account, year, instrument, &COUNTED, quantity, QUANTITY)?;
-        self.post(account, instrument, Position::Registered, -tonnes);
+        self.post(account, instrument, Position::Registered, bought - tonnes);
+        self.post(account, instrument, Position::PendingIn, -bought);
         self.post(account, instrument, Position::PendingOut, tonnes);
         let entry = self.application(account, province, year, instrument, quantity);
         let number = entry.number;
         self.compliance.surrenders.push(entry);
         self.surrender_receipt(number, account)
+    }
+
+    /// Purchases can be surrendered once no day accepts trades.
+    pub(super) fn may_surrender_purchases(&self) -> bool {
+        let is_open = |day: &super::Day| day.suspended_from.unwrap_or(day.state) == DayState::Open;
+        self.has_twelfth_rules()
+            && !self.days.values().any(is_open)
+            && !self.plants(Planted::PurchasesNotSurrendered)
     }
 
     /// An application that this province has to decide.
@@ -310,7 +327,9 @@ fn compare_standing(model: &Model, ledger: &Ledger, line: &Obligation) -> Result
         by_instrument.entry(entry.instrument).or_default().0 += entry.quantity.0;
     }
     let deadline = day_number(model.surrender_deadline(line.year));
-    let in_time = approved().filter(|entry| beijing_day(entry.applied_at) <= deadline);
+    let is_punctual = model.has_twelfth_rules() && !model.missed_deadline(line.account, line.year);
+    let in_time =
+        approved().filter(|entry| is_punctual || beijing_day(entry.applied_at) <= deadline);
     let open = sum(approved().map(|entry| &entry.quantity)) < i128::from(line.verified.0);
     let expected = (
         by_instrument.into_iter().collect::<Vec<_>>(),

@@ -41,6 +41,10 @@ impl Model {
             interbank: Fen(fits(bank.interbank.iter().sum())),
             control_accounts: self.control_accounts(*id),
             reported: self.reported(*id),
+            expected_as_reported: self
+                .reported(*id)
+                .map(|it| Fen(fits(self.had_to_hold(*id, it.as_of)))),
+            reported_by: self.controls.reporters.get(id).cloned(),
             proceeds: Fen(fits(self.proceeds(*id))),
         };
         self.banks.iter().map(view).collect()

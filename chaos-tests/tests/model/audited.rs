@@ -43,6 +43,7 @@ fn needs_checker(command: &Command) -> bool {
             | ProofCommand::Demand { .. },
         )
         | Command::Holder(_)
+        | Command::Controls(_)
         | Command::Freeze(_) => true,
         Command::Pledge(command) => matches!(
             command,
@@ -309,6 +310,16 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "SurrenderCertified",
         "SigningKeyRegistered",
         "SigningKeyRevoked",
+        "Reversed",
+        "ExcessReturned",
+        "CoverSecured",
+        "SecurityReleased",
+        "SecurityTaken",
+        "TopupsShortened",
+        "PledgeCeilingSet",
+        "MarginPricesSet",
+        "SectorsSet",
+        "PersonRegistered",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

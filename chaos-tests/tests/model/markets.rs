@@ -138,6 +138,18 @@ const CASES: &[&str] = &[
     "ChargeTradingFees: done",
     "PayOut: done",
     "objection to a final day: done",
+    "controls Order: done",
+    "controls Reverse: done",
+    "controls ReturnExcess: done",
+    "controls TakeSecurity: done",
+    "controls ShortenTopups: done",
+    "controls SetPledgeCeiling: done",
+    "controls SetSectors: done",
+    "controls RegisterPerson: done",
+    "controls Order: MALFORMED",
+    "controls TakeSecurity: CURE_PERIOD_OPEN",
+    "controls RegisterPerson: SELF_APPROVAL",
+    "closure with unverified emissions: ACCOUNT_IN_USE",
 ];
 
 /// Comparing says something only about answers that were given.

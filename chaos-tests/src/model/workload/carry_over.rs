@@ -41,11 +41,15 @@ impl Workload {
             cut_off = model.days.values().rfind(|day| day.state == DayState::Final)?.date;
             let sold_from = date_of(day_number(first) - self.rng.between(0, 1))?;
             let deadline = date_of(today + *self.rng.pick(&[0, 3, 400, 400, 400])?)?;
-            let dates = [
+            let mut dates = [
                 (Name::CarryOverCutOff, cut_off),
                 (Name::CarryOverSalesFrom, sold_from),
                 (Name::CarryOverDeadline, deadline),
             ];
+            // The cut-off may never lie before the first day of sales.
+            if cut_off < model.date_today(Name::CarryOverSalesFrom, into(to)) {
+                dates.swap(0, 1);
+            }
             rows.extend(dates.map(|(name, date)| row(name, into(to), &date.to_string())));
             sold_from
         } else {

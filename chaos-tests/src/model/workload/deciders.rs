@@ -14,7 +14,7 @@ use crate::model::deeds::{Deed, DeedKind};
 /// Maker and checker.
 type Two = [String; 2];
 
-fn officers() -> Two {
+pub(super) fn officers() -> Two {
     ["registry/officer-1", "registry/officer-2"].map(str::to_owned)
 }
 
@@ -36,7 +36,12 @@ impl Workload {
         let Some(deed) = model.deed(&command) else {
             return (self.representative(actor, 40), command);
         };
-        if self.rng.chance(if model.is_beyond_limits(&deed) { 50 } else { 6 }) {
+        let percent = match model.needs_second_person(&actor, &deed) {
+            true => 85,
+            false if model.is_beyond_limits(&deed) => 50,
+            false => 6,
+        };
+        if self.rng.chance(percent) {
             return self.order(model, &deed, command);
         }
         let by_holder = deed.kind == DeedKind::Cancellation && self.rng.chance(80);

@@ -52,11 +52,7 @@ impl Workload {
                         document: self.document(),
                     }
                 }
-                None => {
-                    let account =
-                        self.some_account_of_kind(model, AccountKind::Institution, false)?;
-                    switch(Name::ReserveAccount, &account.0.to_string())
-                }
+                None => return self.name_reserve_account(model),
             },
             4 => {
                 let lacks = amount(&trade) - model.positions.cash(trade.buyer, trade.buyer_bank);
@@ -75,6 +71,11 @@ impl Workload {
             _ => return None,
         };
         Some((self.officer(), command))
+    }
+
+    pub(super) fn name_reserve_account(&mut self, model: &Model) -> Option<Asked> {
+        let account = self.some_account_of_kind(model, AccountKind::Institution, false)?;
+        Some((self.officer(), switch(Name::ReserveAccount, &account.0.to_string())))
     }
 
     /// Who owes the reserve tonnes gives some back, gets some for that, or tries to withdraw.

@@ -11,6 +11,7 @@ mod closure;
 mod compliance;
 mod compliance_faults;
 mod control;
+mod corrections;
 mod day_faults;
 mod day_steps;
 mod deciders;
@@ -36,6 +37,7 @@ mod publication;
 mod real_market;
 mod repo;
 mod restrictions;
+mod strict;
 mod trade_faults;
 mod trades;
 
@@ -143,6 +145,7 @@ impl Workload {
 
     fn ask(&mut self, model: &Model) -> Asked {
         let asked = self.choose(model);
+        let asked = self.under_controls(model, asked);
         self.handed_in(model, asked)
     }
 
@@ -165,6 +168,9 @@ impl Workload {
             return asked;
         }
         if let Some(asked) = self.ninth_rules_call(model) {
+            return asked;
+        }
+        if let Some(asked) = self.twelfth_rules_call(model) {
             return asked;
         }
         if self.rng.below(1_000) < if model.has_eleventh_rules() { 30 } else { 1 }

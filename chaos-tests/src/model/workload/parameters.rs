@@ -12,6 +12,7 @@ const HOURS: [&str; 4] =
 const VINTAGES: [&str; 5] = ["2019-2020", "2020-2021", "2021-2025", "2025-2025", "2019-2099"];
 pub(super) const DATES: [&str; 6] =
     ["2015-06-01", "2017-03-13", "2017-03-14", "2021-01-01", "2024-01-21", "2024-01-22"];
+pub(super) const COVER_LIMITS: [&str; 4] = ["0", "50000", "10000000", "4294967295"];
 const CLOSED_DAYS: &str = "01-01..01-03,02-15..02-23,04-04..04-06,05-01..05-05,10-01..10-07";
 
 fn setting(name: Name, scope: Scope, text: &str) -> Setting {
@@ -65,7 +66,10 @@ impl Workload {
         let again = self.rng.pick(&model.parameters).filter(|_| self.rng.chance(30));
         let name = match again {
             Some(row) => row.setting.name(),
-            None if model.has_ninth_rules() || self.rng.chance(10) => *self.rng.pick(Name::ALL)?,
+            None if model.has_twelfth_rules() || self.rng.chance(10) => {
+                *self.rng.pick(Name::ALL)?
+            }
+            None if model.has_ninth_rules() => *self.rng.pick(&Name::ALL[..34])?,
             None => *self.rng.pick(&Name::ALL[..16])?,
         };
         let for_all = self.rng.chance(50);
@@ -85,7 +89,9 @@ impl Workload {
                 return Some(setting(name, year, &deadline.to_string()));
             }
             Name::Vintages | Name::ArrearsVintages | Name::CarryOverYears => (year, &VINTAGES),
-            Name::PreAllocationShare => (or_all(year), &["0", "33.33", "70", "100"]),
+            Name::PreAllocationShare | Name::PreAllocationShareIndustry => {
+                (or_all(year), &["0", "33.33", "70", "100"])
+            }
             Name::CarryOverBase | Name::CarryOverBaseIndustry => {
                 (or_all(year), &["0", "777", "10000", "25000"])
             }
@@ -117,6 +123,10 @@ impl Workload {
                 (Scope::All, &["2020=100", "2020=33.33,2025=66.67", "2021=100", "none"])
             }
             Name::MinimumGroup => (Scope::All, &["3", "3", "4", "10"]),
+            Name::Controls => (Scope::All, &["basic", "strict"]),
+            Name::CoverLimit => (Scope::All, &COVER_LIMITS),
+            Name::RepaymentDays | Name::GraceDays => (Scope::All, &["1", "2", "30"]),
+            Name::MarginVolume => (instrument, &["1", "1000", "200000"]),
         };
         Some(setting(name, scope, self.rng.pick(values)?))
     }
@@ -130,6 +140,7 @@ impl Workload {
         let text = match self.rng.below(6) {
             0 => "none".to_owned(),
             1 => CLOSED_DAYS.to_owned(),
+            2 if self.rng.chance(30) => "02-29".to_owned(),
             _ if first == last || year(first) != year(last) => day(first),
             _ => format!("{}..{}", day(first), day(last)),
         };
@@ -158,6 +169,10 @@ pub(super) fn hostile(rng: &mut Rng, date: Date) -> Command {
         (Name::ReserveAccount, Scope::All, "4294967295"),
         (Name::SellerDeadline, Scope::All, "10080"),
         (Name::TradingFee, Scope::All, "10"),
+        (Name::Controls, Scope::All, "strict"),
+        (Name::CoverLimit, Scope::All, "4294967295"),
+        (Name::GraceDays, Scope::All, "365"),
+        (Name::MarginVolume, Scope::All, MOST),
     ];
     let (name, scope, text) = *rng.pick(&ends).expect("some ends");
     Command::SetParameter {

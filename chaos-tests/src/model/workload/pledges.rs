@@ -77,7 +77,7 @@ impl Workload {
         let lent = i64::try_from(value * i128::from(loan_to_value_bp) / 10_000).ok()?;
         let lent = if self.rng.chance(60) { lent } else { self.rng.between(1, lent.max(1)) };
         let (warning_price, disposal_price) = self.lines(close);
-        let terms = PledgeTerms {
+        let mut terms = PledgeTerms {
             contract: self.text(200),
             principal: Fen(lent.max(1)),
             maturity: self.maturity(model)?,
@@ -90,8 +90,25 @@ impl Workload {
         };
         let pledgee = self.some_bank(model)?;
         let time_to_live_ms = self.time_to(30);
-        let offer =
-            PledgeOffer { pledgor, pledgee, instrument, quantity, from, terms, time_to_live_ms };
+        if model.is_strict() && self.rng.chance(90) {
+            terms.cure_period_ms = terms.cure_period_ms.max(DAY_MS);
+        }
+        let percent = match model.is_strict() {
+            true => 93,
+            false if model.has_twelfth_rules() => 30,
+            false => 1,
+        };
+        let ceiling = self.rng.chance(percent).then(|| self.some_ceiling(terms.principal));
+        let offer = PledgeOffer {
+            pledgor,
+            pledgee,
+            instrument,
+            quantity,
+            from,
+            terms,
+            ceiling,
+            time_to_live_ms,
+        };
         let propose = PledgeCommand::Propose(Box::new(offer));
         Some((format!("firm/{}", pledgor.0), Command::Pledge(propose)))
     }
@@ -207,7 +224,10 @@ impl Workload {
             _ if overdue || self.rng.chance(40) => {
                 let value = contract.tonnes * i128::from(model.last_close(contract.instrument).0.0);
                 let most = i64::try_from(value.min(i128::from(i64::MAX / 2))).ok()?;
-                let claim = Fen(self.rng.between(1, most.max(1) / 2 * 3 + 1));
+                let claim = self.rng.between(1, most.max(1) / 2 * 3 + 1);
+                let largest =
+                    model.largest_claim(contract).saturating_add(self.rng.chance(25).into());
+                let claim = Fen(i64::try_from(largest).map_or(claim, |largest| claim.min(largest)));
                 let evidence_sha256 = self.hash();
                 (pledgee, PledgeCommand::Default { pledge, version, claim, evidence_sha256 })
             }

@@ -81,6 +81,12 @@ impl Workload {
         let return_date = date_of(beijing_day(model.now) + days)?;
         let passed = (model.now.0 - beijing_midnight_ms(return_date)).max(0);
         let hour = DAY_MS / 24;
+        let (low, high) = if model.is_strict() { model.repo_band(instrument) } else { (1, 5_000) };
+        let [opening_price, return_price] = [(); 2].map(|()| match self.rng.below(40) {
+            0 => Price((low - 1).max(1)),
+            1 => Price(high + 1),
+            _ => Price(self.rng.between(low.max(1), high)),
+        });
         Some(RepoTerms {
             seller,
             buyer,
@@ -88,8 +94,8 @@ impl Workload {
             buyer_bank: self.some_bank(model)?,
             instrument,
             quantity: Quantity(self.rng.between(1, most)),
-            opening_price: Price(self.rng.between(1, 5_000)),
-            return_price: Price(self.rng.between(1, 5_000)),
+            opening_price,
+            return_price,
             return_date,
             // The clock may be a little ahead of what the model has seen.
             grace_ms: passed + self.rng.between(hour / 2, 3 * hour),

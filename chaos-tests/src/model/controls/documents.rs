@@ -1,0 +1,52 @@
+//! Under `strict`, one document supports one issuance or allocation.
+
+use registry_ledger::{AccountId, AllocationKind, InstrumentCode, Reason, Reversible};
+
+use crate::model::{Model, Planted, Refused, refuse};
+
+/// Whether two texts differ only in spaces, case and the width of their characters.
+fn is_same_document(one: &str, other: &str) -> bool {
+    let plain = |text: &str| -> String {
+        let narrowed = text.split_whitespace().flat_map(str::chars).map(|letter| match letter {
+            '！'..='～' => char::from(b'!' + (letter as u32 - '！' as u32) as u8),
+            _ => letter,
+        });
+        narrowed.collect()
+    };
+    plain(one).eq_ignore_ascii_case(&plain(other))
+}
+
+impl Model {
+    fn refuse_used(&self, is_used: bool) -> Result<(), Refused> {
+        if is_used && self.is_strict() && !self.plants(Planted::DocumentUsedTwice) {
+            return refuse(Reason::DocumentUsed, "document");
+        }
+        Ok(())
+    }
+
+    /// Only the latest issuance under the document counts, and only if it is not reversed.
+    pub(in crate::model) fn check_issuance_is_new(
+        &self,
+        to: AccountId,
+        of: InstrumentCode,
+        document: &str,
+    ) -> Result<(), Refused> {
+        let latest = self.controls.bookings.iter().rfind(|it| {
+            matches!(it.figures, Reversible::Issuance { account, instrument, .. }
+                if (account, instrument) == (to, of))
+                && it.document.as_ref().is_some_and(|earlier| is_same_document(earlier, document))
+        });
+        self.refuse_used(latest.is_some_and(|it| !it.is_reversed))
+    }
+
+    pub(in crate::model) fn check_allocation_is_new(
+        &self,
+        entry: (AccountId, InstrumentCode, AllocationKind),
+        document: &str,
+    ) -> Result<(), Refused> {
+        self.refuse_used(self.compliance.allocations.iter().any(|it| {
+            (it.account, it.instrument, it.kind) == entry
+                && is_same_document(&it.document, document)
+        }))
+    }
+}

@@ -1,0 +1,115 @@
+//! The financial controls of version 12 of the rules, one topic in each file.
+
+mod balances;
+mod ceilings;
+mod documents;
+mod excess;
+mod identities;
+mod margin_prices;
+mod plausibility;
+mod procedure;
+mod punctuality;
+mod reversals;
+mod sectors;
+mod security;
+mod topups;
+
+use std::collections::BTreeMap;
+
+use registry_ledger::{
+    AccountId, BankId, ControlsCommand, Date, Fen, InstrumentCode, Ledger, MarketReceipt,
+    ParameterName, PledgeId, Price, Reason, Scope, Sector,
+};
+
+use super::calendar::beijing_day;
+use super::compare::{Difference, same};
+use super::{Model, Outcome, Refused, refuse};
+
+pub(super) use procedure::{bank_of_receipt, needs_second_officer};
+use reversals::Booking;
+use security::Collateral;
+
+/// Everything that the financial controls have recorded.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ControlsBook {
+    /// Every deposit, fee and issuance, the oldest first.
+    pub(super) bookings: Vec<Booking>,
+    /// The number of events in the ledger's journal after the last command.
+    events: u64,
+    pub(super) collateral: Vec<Collateral>,
+    pub(super) ceilings: BTreeMap<PledgeId, Fen>,
+    margin_prices: Vec<(InstrumentCode, Date, Price)>,
+    sectors: Vec<(AccountId, Vec<Sector>)>,
+    /// The identities of each person.
+    pub(super) persons: BTreeMap<String, Vec<String>>,
+    /// What each bank had to hold at the end of a day, by the day's number.
+    balances: Vec<(i64, BTreeMap<BankId, i128>)>,
+    pub(super) reporters: BTreeMap<BankId, String>,
+}
+
+/// The model writes no events, so the receipt's event number is not compared.
+fn recorded() -> Outcome {
+    Ok(MarketReceipt::Recorded { event: 0 }.into())
+}
+
+impl Model {
+    pub(super) fn is_strict(&self) -> bool {
+        self.was_strict_on(beijing_day(self.now))
+    }
+
+    fn was_strict_on(&self, day: i64) -> bool {
+        self.parameter(ParameterName::Controls, Scope::All, day) == "strict"
+    }
+
+    pub(super) fn check_twelfth_rules(&self) -> Result<(), Refused> {
+        if self.has_twelfth_rules() {
+            Ok(())
+        } else {
+            refuse(Reason::RulesVersion, "rules_version")
+        }
+    }
+
+    pub(super) fn decide_controls(&mut self, actor: &str, command: &ControlsCommand) -> Outcome {
+        self.check_twelfth_rules()?;
+        match command {
+            ControlsCommand::Order(command) => self.execute_officers_order(actor, command),
+            ControlsCommand::Reverse { event, document, .. } => self.reverse(*event, document),
+            ControlsCommand::ReturnExcess { surrender, quantity, document } => {
+                self.return_excess(*surrender, *quantity, document)
+            }
+            ControlsCommand::TakeSecurity { account, bank, document } => {
+                self.take_security(*account, *bank, document)
+            }
+            ControlsCommand::ShortenTopups { date, deadline, document } => {
+                self.shorten_topups(*date, *deadline, document)
+            }
+            ControlsCommand::SetPledgeCeiling { pledge, ceiling, document } => {
+                self.set_ceiling(*pledge, *ceiling, document)
+            }
+            ControlsCommand::SetSectors { account, sectors, document } => {
+                self.set_sectors(*account, sectors, document)
+            }
+            ControlsCommand::RegisterPerson { person, identities, document } => {
+                self.register_person(person, identities, document)
+            }
+        }
+    }
+}
+
+/// Compares the mode, and each account's sectors and security.
+pub(super) fn compare_controls(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
+    same(|| "strict controls".to_owned(), &model.is_strict(), &ledger.is_strict())?;
+    for account in (1..=model.last_account().0).map(AccountId) {
+        let found = ledger.sectors_of(account).to_vec();
+        same(|| format!("sectors of {}", account.0), &model.sectors_of(account), &found)?;
+        for bank in model.banks.keys().copied() {
+            let (expected, found) = (model.security(account, bank), ledger.security(account, bank));
+            same(
+                || format!("security of {} at {}", account.0, bank.0),
+                &expected.as_ref(),
+                &found,
+            )?;
+        }
+    }
+    Ok(())
+}

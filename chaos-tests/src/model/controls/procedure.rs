@@ -1,0 +1,96 @@
+//! Who may give a command under `strict`.
+
+use registry_ledger::{BankId, CarryOverCommand, Command, ComplianceCommand, Reason};
+
+use super::recorded;
+use crate::model::actors::is_officer;
+use crate::model::calendar::{DAY_MS, date_of, day_number};
+use crate::model::deeds::{Deed, DeedKind};
+use crate::model::{Model, Outcome, Planted, Refused, refuse};
+
+fn without_reference(command: &Command) -> &Command {
+    if let Command::Payment { booking, .. } = command {
+        without_reference(booking)
+    } else {
+        command
+    }
+}
+
+/// The bank at which a command books money from outside.
+pub(in crate::model) fn bank_of_receipt(command: &Command) -> Option<BankId> {
+    match without_reference(command) {
+        Command::Deposit { bank, .. }
+        | Command::DepositToSuspense { bank, .. }
+        | Command::FundReserve { bank, .. } => Some(*bank),
+        _ => None,
+    }
+}
+
+/// Whether `strict` forbids one officer to give a command.
+pub(in crate::model) fn needs_second_officer(model: &Model, command: &Command) -> bool {
+    match without_reference(command) {
+        Command::OpenDay { date, topup_window_ms } => {
+            let next = model.days.keys().next_back().map_or(i64::MAX, |last| day_number(*last) + 1);
+            let mut skipped = (next..day_number(*date)).filter_map(date_of);
+            *topup_window_ms > DAY_MS || skipped.any(|date| model.is_trading_day(date))
+        }
+        Command::OpenBank { .. }
+        | Command::RegisterInstrument { .. }
+        | Command::SetUsableUntil { .. }
+        | Command::SetHolidays(_)
+        | Command::ChargeFee { .. }
+        | Command::AllocateSuspense { .. }
+        | Command::ReturnSuspense { .. }
+        | Command::CarryOver(CarryOverCommand::Decline { .. })
+        | Command::Compliance(ComplianceCommand::AssignProvince { .. })
+        | Command::Compliance(ComplianceCommand::RecordEmissions { .. }) => true,
+        _ => false,
+    }
+}
+
+impl Model {
+    /// Checks a command that was given directly, without an order.
+    pub(in crate::model) fn check_sender(
+        &self,
+        actor: &str,
+        command: &Command,
+    ) -> Result<(), Refused> {
+        if !self.is_strict() {
+            return Ok(());
+        }
+        if is_officer(actor)
+            && needs_second_officer(self, command)
+            && !self.plants(Planted::OfficerActsAlone)
+        {
+            return refuse(Reason::SecondOfficerNeeded, "");
+        }
+        let receiving = bank_of_receipt(command);
+        let reporting =
+            if let Command::ReportBalance { bank, .. } = command { Some(*bank) } else { None };
+        let is_other = receiving.or(reporting).is_some_and(|it| format!("bank/{}", it.0) != actor);
+        if is_other && !self.plants(Planted::OfficerBooksReceipt) {
+            return refuse(Reason::BankMustConfirm, "bank_id");
+        }
+        if receiving.is_some() && !matches!(command, Command::Payment { .. }) {
+            return refuse(Reason::FieldMissing, "bank_reference");
+        }
+        Ok(())
+    }
+
+    /// Whether `strict` forbids this person to commit an account alone.
+    pub(in crate::model) fn needs_second_person(&self, actor: &str, deed: &Deed) -> bool {
+        let is_bounded =
+            deed.kind == DeedKind::Surrender || self.own_limits(deed.account).is_some();
+        self.is_strict()
+            && !(is_bounded && self.acts_for(actor, deed.account))
+            && !self.plants(Planted::RepresentativeActsAlone)
+    }
+
+    pub(super) fn execute_officers_order(&mut self, checker: &str, command: &Command) -> Outcome {
+        if !matches!(command, Command::OpenDay { .. }) && !needs_second_officer(self, command) {
+            return refuse(Reason::Malformed, "order");
+        }
+        self.decide(checker, command)?;
+        recorded()
+    }
+}

@@ -1,0 +1,40 @@
+//! Switches between `basic` and `strict`, and hands commands to those whom `strict` demands.
+
+use registry_ledger::{BankReference, Command, ControlsCommand, ParameterName as Name};
+
+use super::deciders::officers;
+use super::parameters::switch;
+use super::{Asked, Workload};
+use crate::model::Model;
+use crate::model::actors::is_officer;
+use crate::model::controls::{bank_of_receipt, needs_second_officer};
+
+impl Workload {
+    /// A period of either mode lasts several hundred commands, so that defaults and pledges run
+    /// their course in it, and some of them cross a switch.
+    pub(super) fn switch_controls(&mut self, model: &Model) -> Option<Asked> {
+        let (value, per_mille) = if model.is_strict() { ("basic", 1) } else { ("strict", 3) };
+        (self.rng.below(1_000) < per_mille).then(|| (self.officer(), switch(Name::Controls, value)))
+    }
+
+    /// Mostly lets the bank book a receipt, and two officers order what one may not do.
+    pub(super) fn under_controls(&mut self, model: &Model, (actor, command): Asked) -> Asked {
+        if !self.rng.chance(if model.is_strict() { 88 } else { 2 }) {
+            return (actor, command);
+        }
+        if is_officer(&actor) && needs_second_officer(model, &command) {
+            let order = Command::Controls(ControlsCommand::Order(Box::new(command)));
+            return self.by_two(model, officers(), order);
+        }
+        let Some(bank) = bank_of_receipt(&command) else { return (actor, command) };
+        let command = match command {
+            Command::Payment { .. } => command,
+            booking => {
+                let reference = BankReference::parse(&format!("receipt {}", self.requests));
+                let reference = reference.expect("a reference");
+                Command::Payment { reference, booking: Box::new(booking) }
+            }
+        };
+        (format!("bank/{}", bank.0), command)
+    }
+}
