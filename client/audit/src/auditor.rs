@@ -9,10 +9,12 @@ use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
 use super::cluster::{
-    ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, OUTFLOWS_GATED, PROOFS, WHOLE_MARKET,
+    ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, OUTFLOWS_GATED, PROOFS,
+    WHOLE_MARKET,
 };
 use super::code::{Date, HolderKind, ParameterName, beijing_days};
-use super::compliance::{self, Compliance, InForce};
+use super::compliance::{self, Compliance, in_force};
+use super::controls::Controls;
 use super::cut_offs::CutOffs;
 use super::day::{Day, State};
 use super::day_trades::hashed;
@@ -109,7 +111,7 @@ pub struct Auditor {
     /// Root when as many events as the checkpoint's were taken.
     pub(crate) root_then: Option<[u8; 32]>,
     log_index: u64,
-    ledger_time_ms: i64,
+    pub(crate) ledger_time_ms: i64,
     pub(crate) holidays: BTreeSet<Date>,
     /// Of all days only the last can be other than final.
     pub(crate) day: Option<Day>,
@@ -119,7 +121,7 @@ pub struct Auditor {
     counts: AuditCounts,
     proposals: Proposals,
     pub(crate) dues: Dues,
-    payments: Payments,
+    pub(crate) payments: Payments,
     pub(crate) compliance: Compliance,
     pub(crate) pledges: Pledges,
     pub(crate) freezes: Freezes,
@@ -134,13 +136,14 @@ pub struct Auditor {
     pub(crate) past_days: PastDays,
     pub(crate) auctions: Auctions,
     pub(crate) just_held: Option<JustHeld>,
-    fees: Fees,
+    pub(crate) fees: Fees,
     pub(crate) locks: Locks,
     pub(crate) cut_offs: CutOffs,
     pub(crate) lists: Lists,
     policies: Policies,
     signatures: Signatures,
     pub(crate) cancellations: Cancellations,
+    pub(crate) controls: Controls,
 }
 
 kept!(
@@ -150,6 +153,7 @@ kept!(
     added past_days, auctions, fees, locks, cut_offs;
     then lists;
     lastly policies, signatures, cancellations;
+    newest controls;
     without checkpoint, root_then, selling, following, just_held
 );
 
@@ -284,6 +288,7 @@ impl Auditor {
         self.check(event, trades).map_err(|wrong| wrong.at(event.number, event.what.name()))?;
         self.lists.note(event, &self.compliance);
         self.cancellations.note(event);
+        self.note_for_controls(event);
         self.tree.push(leaf_hash(bytes));
         if self.checkpoint.is_some_and(|noted| noted.event_count == self.tree.leaves()) {
             self.root_then = Some(self.tree.root());
@@ -313,7 +318,10 @@ impl Auditor {
             self.check_outflow(event)?;
         }
         self.signatures.take(event, self.cluster.id(), (&self.pledges, &self.proposals))?;
-        let mut follows = Vec::new();
+        let mut follows = match rules_version >= FINANCIAL_CONTROLS {
+            true => self.check_procedure(event)?,
+            false => Vec::new(),
+        };
         match &event.what {
             EventKind::Founded { cluster_id, .. } => self.cluster.found(cluster_id)?,
             EventKind::Restored {
@@ -404,7 +412,9 @@ impl Auditor {
                 for (instrument, close_fen) in closes {
                     self.books.close(*date, *instrument, *close_fen)?;
                 }
-                follows = self.pledges.watched(closes, &self.books);
+                if !self.is_strict(event) {
+                    follows.extend(self.pledges.watched(closes));
+                }
             }
             EventKind::DayCleared { date, clearing_sha256 } => {
                 self.day(*date)?.clear(clearing_sha256)?
@@ -440,6 +450,7 @@ impl Auditor {
             EventKind::DayFinal { date } => {
                 self.day(*date)?.finish()?;
                 if let Some(day) = self.day.take() {
+                    follows.extend(self.margin_prices_of(event, &day));
                     self.past_days.finish(&day);
                     self.fees.finish(&day, self.parameters.trading_fee_bp(*date));
                 }
@@ -450,7 +461,8 @@ impl Auditor {
                 self.day(*date)?.suspend(event.ledger_time_ms, topups_wait)?;
             }
             EventKind::DayResumed { date } => self.day(*date)?.resume(event.ledger_time_ms)?,
-            EventKind::Approved { .. } => {
+            EventKind::Approved { maker, .. } => {
+                self.controls.identities.check_approval(maker, &event.actor)?;
                 self.proposals.approve(event, awaited.as_ref())?;
                 if let Some(Awaited::MaybeOrder(deed)) = &awaited {
                     self.holders.uncount(deed);
@@ -473,10 +485,10 @@ impl Auditor {
                 self.dues.take(event)?;
             }
             EventKind::ReserveUsed { .. } => {
-                let approval = self.use_reserve(event, awaited.as_ref(), just_held.as_ref())?;
+                let follows = self.use_reserve(event, awaited.as_ref(), just_held.as_ref())?;
                 self.counts.delivered += 1;
                 // Its postings are in the books.
-                self.following.add(event, approval.into_iter().collect());
+                self.following.add(event, follows);
                 return Ok(());
             }
             EventKind::FeeCharged { .. } => self.books.must_be_free(&event.postings)?,
@@ -518,8 +530,9 @@ impl Auditor {
                 {
                     self.check_sold_days(sold_from, sold_to)?;
                 }
+                self.check_surrendered_purchase(event)?;
                 let open_day = self.day.as_ref().map(|day| day.date);
-                let in_force = InForce::at(event, rules_version, &self.parameters, &self.pledges);
+                let in_force = in_force!(self, event);
                 self.compliance.take(event, &self.books, open_day, in_force)?;
                 follows.extend(compliance::publication_of(event, rules_version));
             }
@@ -550,7 +563,12 @@ impl Auditor {
                 if rules_version >= MATURITY_ENDS_OFFERS {
                     self.pledges.check_maturity(event)?;
                 }
-                follows = self.pledges.take(event, awaited.as_ref(), &self.books, rules_version)?;
+                follows.extend(self.pledges.take(
+                    event,
+                    awaited.as_ref(),
+                    &self.books,
+                    rules_version,
+                )?);
             }
             EventKind::InclusiveQuotaGranted { .. }
             | EventKind::InclusiveAccountsOpened { .. }
@@ -585,7 +603,7 @@ impl Auditor {
             | EventKind::OffsetApplied { .. }
             | EventKind::OffsetInstructed { .. }
             | EventKind::OffsetAnswered { .. } => {
-                let in_force = InForce::at(event, rules_version, &self.parameters, &self.pledges);
+                let in_force = in_force!(self, event);
                 let accounts = (&self.books, &self.holders);
                 follows.extend(self.compliance.take_offset(
                     event,
@@ -601,7 +619,7 @@ impl Auditor {
             EventKind::CarryOverApplied { .. }
             | EventKind::CarryOverProcessed { .. }
             | EventKind::CarryOverDeclined { .. } => {
-                let in_force = InForce::at(event, rules_version, &self.parameters, &self.pledges);
+                let in_force = in_force!(self, event);
                 follows.extend(self.compliance.take_application(
                     event,
                     awaited.as_ref(),
@@ -622,6 +640,18 @@ impl Auditor {
             | EventKind::SigningKeyRevoked { .. }
             | EventKind::SignaturesDemanded { .. }
             | EventKind::RequestSigned { .. } => {}
+            EventKind::Reversed { .. }
+            | EventKind::ExcessReturned { .. }
+            | EventKind::CoverSecured { .. }
+            | EventKind::SecurityReleased { .. }
+            | EventKind::SecurityTaken { .. }
+            | EventKind::TopupsShortened { .. }
+            | EventKind::PledgeCeilingSet { .. }
+            | EventKind::MarginPricesSet { .. }
+            | EventKind::SectorsSet { .. }
+            | EventKind::PersonRegistered { .. } => {
+                follows.extend(self.take_control(event, awaited.as_ref())?)
+            }
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
             EventKind::RepoProposed { .. }
             | EventKind::RepoOpened { .. }
@@ -659,6 +689,10 @@ impl Auditor {
     /// Ledger time has come to an event that is not in the books yet.
     fn pass_days(&mut self, ledger_time_ms: i64) {
         let ended = beijing_days(self.ledger_time_ms)..beijing_days(ledger_time_ms);
+        self.books.strict_day = Some(ended.end).filter(|today| self.parameters.is_strict(*today));
+        if self.cluster.rules_version() >= FINANCIAL_CONTROLS {
+            self.controls.balances.advance(ended.start, ended.end, &self.books);
+        }
         if !ended.is_empty() && self.parameters.has_cut_off_in(&ended) {
             self.cut_offs.pass(ended, &self.books, &self.locks);
         }
@@ -668,6 +702,19 @@ impl Auditor {
     fn check_in_force(&self, what: &EventKind) -> Checked {
         let since = match what {
             EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
+            EventKind::ParameterSet { name, .. } if *name >= ParameterName::Controls => {
+                FINANCIAL_CONTROLS
+            }
+            EventKind::Reversed { .. }
+            | EventKind::ExcessReturned { .. }
+            | EventKind::CoverSecured { .. }
+            | EventKind::SecurityReleased { .. }
+            | EventKind::SecurityTaken { .. }
+            | EventKind::TopupsShortened { .. }
+            | EventKind::PledgeCeilingSet { .. }
+            | EventKind::MarginPricesSet { .. }
+            | EventKind::SectorsSet { .. }
+            | EventKind::PersonRegistered { .. } => FINANCIAL_CONTROLS,
             EventKind::ParameterSet { name, .. } if *name >= ParameterName::CcerBridge => {
                 WHOLE_MARKET
             }

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::cluster::needed_for;
-use super::code::{AllocationKind, ClusterChange, TransferCause};
+use super::code::{AllocationKind, ClusterChange, Date, Instrument, TransferCause};
 use super::compliance::is_published;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
@@ -32,7 +32,7 @@ pub(crate) enum Awaited {
     /// The approval of a deed that one person may not do.
     SecondPerson(Deed),
     /// That of a deed which one person may do, and which has counted against the limits.
-    /// It alone need not come.
+    /// It need not come.
     MaybeOrder(Deed),
     /// All tonnes of a pledge whose claim is paid go back.
     Release { pledge: u64 },
@@ -48,6 +48,30 @@ pub(crate) enum Awaited {
     Refusal { offset: u64 },
     /// Tonnes of 2019 become those of 2020 at once.
     Conversion { application: u64 },
+    /// The approval of a command that one officer may give, and that two can order.
+    MaybeApproval,
+    /// The bank's reference of a payment. `strict` requires it for a receipt.
+    Reference { is_required: bool },
+    /// The maximum secured amount that an offer states. `strict` requires it.
+    Ceiling { pledge: u64, is_required: bool },
+    /// The allowances of a trade that the reserve paid for are locked.
+    Security { trade: u64 },
+    /// The security for a repaid debt is unlocked.
+    SecurityRelease { account: u64, bank: u64 },
+    /// A final day's prices for margin calls.
+    MarginPrices { date: Date, prices: Vec<(Instrument, i64)> },
+}
+
+impl Awaited {
+    fn is_optional(&self) -> bool {
+        matches!(
+            self,
+            Self::MaybeOrder(_)
+                | Self::MaybeApproval
+                | Self::Reference { is_required: false }
+                | Self::Ceiling { is_required: false, .. }
+        )
+    }
 }
 
 /// Everything that must follow, the first first, in one log entry and by one person.
@@ -68,12 +92,6 @@ impl Following {
     /// That the event is the next that must follow, if one must.
     pub(crate) fn take(&mut self, event: &Event, trades: &[TradeLine]) -> Checked<Option<Awaited>> {
         let Some(next) = self.queue.pop_front() else { return Ok(None) };
-        if matches!(next, Awaited::MaybeOrder(_))
-            && !(matches!(event.what, EventKind::Approved { .. })
-                && (self.log_index, &self.actor) == (event.log_index, &event.actor))
-        {
-            return self.take(event, trades);
-        }
         let comes = match (&next, &event.what) {
             (Awaited::Margin { pledge, called: true }, EventKind::MarginCalled { parties, .. })
             | (Awaited::Margin { pledge, called: false }, EventKind::MarginCured { parties, .. })
@@ -106,6 +124,14 @@ impl Following {
                 Awaited::Conversion { application: of },
                 EventKind::CarryOverProcessed { application, .. },
             ) => of == application,
+            (Awaited::Ceiling { pledge, .. }, EventKind::PledgeCeilingSet { parties, .. }) => {
+                parties.pledge == *pledge
+            }
+            (Awaited::Security { trade: of }, EventKind::CoverSecured { trade, .. }) => of == trade,
+            (
+                Awaited::SecurityRelease { account: of, bank: at },
+                EventKind::SecurityReleased { account, bank },
+            ) => (of, at) == (account, bank),
             (Awaited::RestOfOrder { kind }, what) if what.name() == *kind => true,
             (
                 Awaited::Approval { .. }
@@ -113,9 +139,12 @@ impl Following {
                 | Awaited::ApprovalForExchange
                 | Awaited::ApprovalForProvince { .. }
                 | Awaited::SecondPerson(_)
-                | Awaited::MaybeOrder(_),
+                | Awaited::MaybeOrder(_)
+                | Awaited::MaybeApproval,
                 EventKind::Approved { .. },
             )
+            | (Awaited::Reference { .. }, EventKind::PaymentReferenced { .. })
+            | (Awaited::MarginPrices { .. }, EventKind::MarginPricesSet { .. })
             | (
                 Awaited::Reason,
                 EventKind::PledgeDeclined { .. }
@@ -125,6 +154,10 @@ impl Following {
             ) => true,
             _ => false,
         };
+        let is_same_entry = (self.log_index, &self.actor) == (event.log_index, &event.actor);
+        if next.is_optional() && !(comes && is_same_entry) {
+            return self.take(event, trades);
+        }
         if !comes {
             let found = format!("{} of event {}", event.what.name(), event.number);
             return Err(Wrong::new("what follows", format!("{next:?}"), found));
@@ -136,7 +169,7 @@ impl Following {
 
     /// That nothing is missing at the end of a log entry.
     pub(crate) fn nothing(&self) -> Checked {
-        match self.queue.iter().find(|next| !matches!(next, Awaited::MaybeOrder(_))) {
+        match self.queue.iter().find(|next| !next.is_optional()) {
             None => Ok(()),
             Some(next) => Err(Wrong::new("what follows", format!("{next:?}"), "nothing")),
         }
@@ -205,10 +238,21 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::SigningKeyRegistered { .. }
         | EventKind::SigningKeyRevoked { .. }
         | EventKind::SignaturesDemanded { .. }
+        | EventKind::Reversed { .. }
+        | EventKind::ExcessReturned { .. }
+        | EventKind::SecurityTaken { .. }
+        | EventKind::TopupsShortened { .. }
+        | EventKind::SectorsSet { .. }
+        | EventKind::PersonRegistered { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needed_for(*change),
         // A court orders it with a document; the pledgee alone needs none.
         EventKind::PledgeReleased { document, .. } => !document.is_empty(),
+        // A court's ruling has a document. An amount that the offer states has none.
+        EventKind::PledgeCeilingSet { document, .. } => !document.is_empty(),
+        EventKind::CoverSecured { .. }
+        | EventKind::SecurityReleased { .. }
+        | EventKind::MarginPricesSet { .. } => false,
         // Who proposes depends on whose restriction it is: `holders` awaits these approvals,
         // and those of deeds.
         EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,

@@ -28,10 +28,16 @@ pub(crate) struct Books {
     pub(crate) trading_day: Option<Date>,
     /// Loaded accounts that have another credit code or name since, as they were loaded.
     pub(crate) loaded_as: BTreeMap<u64, Called>,
+    /// Each instrument's latest price for margin calls under `strict`, with its day.
+    pub(crate) margin_prices: BTreeMap<Instrument, (Date, i64)>,
+    /// The day of the event that is being checked, if `strict` is in force on it.
+    pub(crate) strict_day: Option<i64>,
 }
 
 kept!(
-    Books: accounts, instruments, banks, pending_in, frozen, interbank_fen, trading_day, loaded_as
+    Books: accounts, instruments, banks, pending_in, frozen, interbank_fen, trading_day, loaded_as;
+    added margin_prices;
+    without strict_day
 );
 
 /// One account.
@@ -97,6 +103,12 @@ kept!(BankBooks: name, pots_fen, money_fen, reported);
 impl BankBooks {
     pub(crate) fn pot(&self, pot: CashPot) -> i64 {
         self.pots_fen[pot as usize]
+    }
+
+    /// What the bank must hold: the money of all accounts, and the control accounts kept there.
+    pub(crate) fn balance_fen(&self) -> i64 {
+        let kept = [CashPot::Fees, CashPot::Reserve, CashPot::Suspense, CashPot::Proceeds];
+        kept.into_iter().fold(self.money_fen, |sum, pot| sum.saturating_add(self.pot(pot)))
     }
 }
 
@@ -204,6 +216,11 @@ impl Books {
         let books = self.instrument_mut(code)?;
         (books.last_close_fen, books.last_close_date) = (close_fen, Some(date));
         Ok(())
+    }
+
+    /// An instrument's last close, or its reference price.
+    pub(crate) fn last_close_fen(&self, code: Instrument) -> i64 {
+        self.instruments.get(&code).map_or(0, |books| books.last_close_fen)
     }
 
     /// The last close of every instrument, or its reference price.

@@ -45,6 +45,10 @@ pub(crate) const PROOFS: u32 = 11;
 /// of collateral.
 pub(crate) const OUTFLOWS_GATED: u32 = 12;
 
+/// Since this version, the parameter `controls` exists, mistakes can be corrected, a bank's report
+/// has a date, and a firm has periods of grace.
+pub(crate) const FINANCIAL_CONTROLS: u32 = 12;
+
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
 

@@ -333,6 +333,18 @@ codes! {
         IndexWeights = 33 "index-weights";
         /// The fewest firms whose sums are published.
         MinimumGroup = 34 "minimum-group";
+        /// Whether the stricter procedures apply.
+        Controls = 35 "controls";
+        /// Under `strict`, the most that one account may owe the reserve.
+        CoverLimit = 36 "cover-limit";
+        /// The days after which the security for a debt can be taken.
+        RepaymentDays = 37 "repayment-days";
+        /// Under `strict`, the least delivered volume that can cause margin calls.
+        MarginVolume = 38 "margin-volume";
+        /// The days that a firm has after its emissions rose or an application was declined.
+        GraceDays = 39 "grace-days";
+        /// The pre-allocation share of steel, cement and aluminium.
+        PreAllocationShareIndustry = 40 "pre-allocation-share-industry";
     }
     /// How a trade was made.
     TradeWay {
@@ -422,9 +434,9 @@ impl From<FreePart> for PositionPart {
     }
 }
 
-const DAY_MS: i64 = 86_400_000;
+pub(crate) const DAY_MS: i64 = 86_400_000;
 /// Beijing is eight hours ahead of UTC.
-const BEIJING_MS: i64 = 8 * 3_600_000;
+pub(crate) const BEIJING_MS: i64 = 8 * 3_600_000;
 /// Julian day of 1970-01-01.
 const EPOCH_JULIAN_DAY: i64 = 2_440_588;
 

@@ -50,6 +50,7 @@ impl Comparison {
         }
         self.hash_loaded(auditor, found)?;
         auditor.holders.compare(found)?;
+        auditor.compliance.compare_sectors(found)?;
         if auditor.compliance.allocators.contains(&id) {
             same(format!("kind of account {id}"), HolderKind::Province, kind_of(found))?;
         }
@@ -138,10 +139,7 @@ impl Auditor {
             same(what("fen interbank"), pot(CashPot::Interbank).saturating_neg(), interbank)?;
             same(what("fen withdrawn"), pot(CashPot::Withdrawn), withdrawn)?;
             same(what("fen of proceeds"), pot(CashPot::Proceeds), proceeds)?;
-            let pots = [CashPot::Fees, CashPot::Reserve, CashPot::Suspense, CashPot::Proceeds];
-            let held = pots.into_iter().map(|of| i128::from(pot(of))).sum::<i128>();
-            let all = i128::from(books.money_fen) + held;
-            same(what("fen of all accounts and pots"), all, balance.into())?;
+            same(what("fen of all accounts and pots"), books.balance_fen(), balance)?;
         }
         Ok(())
     }
@@ -167,6 +165,7 @@ impl Auditor {
             let found = (&bank.reported_as_of_date, &bank.reported_yuan, bank.reported_at_ms);
             let expected = format!("{:?}", (&as_of, &yuan, at_ms));
             same(format!("what bank {id} reported"), expected, format!("{found:?}"))?;
+            self.compare_dated_report(*id, bank)?;
         }
         Ok(())
     }

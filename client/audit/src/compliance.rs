@@ -4,10 +4,13 @@
 mod allocation;
 mod carry_over;
 mod entrusted;
+mod excess;
 mod help;
 mod in_force;
 mod offsets;
+mod punctuality;
 mod reorganisation;
+mod sectors;
 mod standing;
 mod surrender;
 
@@ -16,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use registry_proto::registry::Obligation;
 
 use self::carry_over::Applications;
-pub(crate) use self::in_force::InForce;
+pub(crate) use self::in_force::{InForce, in_force};
 use self::offsets::Offsets;
 pub(crate) use self::reorganisation::{is_published, publication_of};
 use self::surrender::Application;
@@ -57,12 +60,18 @@ pub(crate) struct Compliance {
     declined: BTreeSet<u64>,
     offsets: Offsets,
     to_carry: Applications,
+    sectors: BTreeMap<u64, Vec<Sector>>,
+    /// The province's account behind each entrusted surrender, by the surrender's number.
+    entrusted_from: BTreeMap<u64, u64>,
+    /// The first surrender that was audited with `entrusted_from`.
+    givers_known_from: Option<u64>,
 }
 
 kept!(
     Compliance: provinces, allocators, allocations, emissions, surrenders, cancellations,
     carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help;
-    added applied_on, declined, offsets, to_carry
+    added applied_on, declined, offsets, to_carry;
+    then sectors, entrusted_from, givers_known_from
 );
 
 /// Allowances first, then reductions.
@@ -228,14 +237,10 @@ impl Compliance {
             self.check_may_carry(account, vintage, books, in_force)?;
             self.check_within_limit((account, to), burned.saturating_neg())?;
         }
+        let sales = (sold, (*sold_from, *sold_to));
+        let limit = self.carry_over_limit((account, Sector::Power), vintage, sales, in_force);
         let carried = self.carried.entry((account, to)).or_default();
         *carried += i128::from(burned.saturating_neg());
-        let limit = in_force.parameters.carry_over_limit_tonnes(
-            vintage,
-            Sector::Power,
-            sold,
-            in_force.today,
-        );
         if *carried <= limit {
             return Ok(());
         }

@@ -6,10 +6,13 @@ use std::fmt;
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{Date, Instrument, TradeStatus};
 use super::day_trades::hashed;
-use super::finding::{Checked, Wrong, same};
+use super::finding::{Checked, Wrong, between, same};
 use super::kept::kept_variants;
 use super::trade::TradeLine;
 use registry_core::formats::{FormatError, TradesHasher};
+
+/// The least time that the parties have left when a top-up window is shortened.
+const NOTICE_MS: i64 = 30 * 60_000;
 
 /// Where a day stands. A final day is not kept: nothing may be about it again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -216,6 +219,27 @@ impl Day {
 
     fn begin_topups(&mut self, ledger_time_ms: i64) {
         self.topup_deadline_ms = Some(ledger_time_ms.saturating_add(self.topup_window_ms));
+    }
+
+    pub(crate) fn shorten_topups(
+        &mut self,
+        now_ms: i64,
+        deadline_ms: i64,
+        parties: &[u64],
+    ) -> Checked {
+        self.must_be(&[State::Delivered])?;
+        // An empty day has no event that tells when its window began.
+        let latest = self.topup_deadline_ms.map_or(i64::MAX, |current| current.saturating_sub(1));
+        between(
+            "end of the top-up window, ms",
+            (now_ms.saturating_add(NOTICE_MS), latest),
+            deadline_ms,
+        )?;
+        let held: BTreeSet<_> = self.waiting().flat_map(|it| [it.buyer, it.seller]).collect();
+        let held = Vec::from_iter(held);
+        same("parties of the held trades", format!("{held:?}"), format!("{parties:?}"))?;
+        self.topup_deadline_ms = Some(deadline_ms);
+        Ok(())
     }
 
     /// When the time for top-ups began, if it is over.

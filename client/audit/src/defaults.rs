@@ -10,6 +10,7 @@ use crate::cluster::{OUTFLOWS_GATED, WHOLE_MARKET};
 use crate::code::{
     CashPot, Date, ParameterName as Name, PositionPart, RestrictionScope, TradeStatus, beijing_days,
 };
+use crate::controls::CreditTerms;
 use crate::day::State;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, between, same};
@@ -33,6 +34,8 @@ pub(crate) struct DefaultTerms {
     /// `None` if the account is frozen, restricted or closed.
     reserve_account: Option<u64>,
     must_cover: bool,
+    /// `None` under `basic`.
+    credit: Option<CreditTerms>,
 }
 
 /// What becomes of a held trade.
@@ -104,6 +107,9 @@ impl DefaultTerms {
         let Some(tonnes) = Drawn::of(tonnes, &self.seller_cover, has) else {
             return Outcome::Fails;
         };
+        if self.credit.as_ref().is_some_and(|terms| !terms.allow(trade, tonnes.reserve, fen)) {
+            return Outcome::Fails;
+        }
 
         let pot = |pot| books.banks.get(&trade.buyer_bank.into()).map_or(0, |bank| bank.pot(pot));
         let has = Drawn { own: pot(CashPot::Fees), reserve: pot(CashPot::Reserve) };
@@ -164,6 +170,7 @@ impl Auditor {
             },
             reserve_account: parameters.reserve_account(today).filter(gives),
             must_cover: parameters.must_cover(today),
+            credit: self.credit_terms(today),
         })
     }
 
@@ -267,16 +274,16 @@ impl Auditor {
         }
     }
 
-    /// The reserve pays for a buyer, and the trade delivers. Outside a default that needs the
-    /// approval which it returns.
+    /// The reserve pays for a buyer, and the trade delivers. Returns what must follow: the
+    /// security under `strict`, and an approval outside a default.
     pub(crate) fn use_reserve(
         &mut self,
         event: &Event,
         awaited: Option<&Awaited>,
         just_held: Option<&JustHeld>,
-    ) -> Checked<Option<Awaited>> {
+    ) -> Checked<Vec<Awaited>> {
         let EventKind::ReserveUsed { date, trade, document, .. } = &event.what else {
-            return Ok(None);
+            return Ok(Vec::new());
         };
         let rules_version = self.cluster.rules_version();
         let is_in_default = rules_version >= WHOLE_MARKET
@@ -290,11 +297,13 @@ impl Auditor {
             same("fees that go into the reserve first, fen", fen.own, 0)?;
         }
         let covered = self.day(*date)?.trade(*trade)?;
+        let security = self.check_credit(event, &covered)?;
         self.dues.lend(event, &covered, self.books.shortfall(&covered))?;
         self.books.post_all(&event.postings)?;
         let (day, books) = self.day_and_books(*date)?;
         day.cover(*trade, books)?;
-        Ok(approval_of(&event.what, rules_version).filter(|_| !is_in_default))
+        let approval = approval_of(&event.what, rules_version).filter(|_| !is_in_default);
+        Ok(security.into_iter().chain(approval).collect())
     }
 
     pub(crate) fn return_tonnes(&mut self, event: &Event) -> Checked {

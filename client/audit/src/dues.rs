@@ -5,7 +5,9 @@ use std::ops::Bound;
 
 use registry_proto::registry::{ReserveClaim, Withdrawal};
 
+use super::books::Books;
 use super::code::{CashPart, Instrument};
+use super::controls::Security;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same, same_page};
 use super::kept::kept;
@@ -81,6 +83,24 @@ impl Dues {
             || self.tonnes.keys().any(|(of, _)| *of == account)
     }
 
+    pub(crate) fn fen_owed(&self, account_and_bank: (u64, u64)) -> i64 {
+        self.claims.get(&account_and_bank).copied().unwrap_or_default()
+    }
+
+    /// What each debtor owes all reserves, with allowances at their last close.
+    pub(crate) fn debts_fen(&self, books: &Books) -> BTreeMap<u64, i128> {
+        let money = self.claims.iter().map(|((account, _), fen)| (*account, i128::from(*fen)));
+        let goods = self.tonnes.iter().map(|((account, of), tonnes)| {
+            (*account, i128::from(*tonnes) * i128::from(books.last_close_fen(*of)))
+        });
+        let mut debts = BTreeMap::<u64, i128>::new();
+        for (account, fen) in money.chain(goods) {
+            let debt = debts.entry(account).or_default();
+            *debt = debt.saturating_add(fen);
+        }
+        debts
+    }
+
     pub(crate) fn tonnes_owed(&self, account: u64, instrument: Instrument) -> i64 {
         self.tonnes.get(&(account, instrument)).copied().unwrap_or_default()
     }
@@ -93,7 +113,7 @@ impl Dues {
         };
     }
 
-    fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> Checked {
+    pub(crate) fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> Checked {
         let before = self.claims.remove(&who).unwrap_or_default();
         let owed = before.saturating_add(more_fen);
         let what = format!("fen that account {} owes the reserve of bank {}", who.0, who.1);
@@ -128,16 +148,22 @@ impl Dues {
     /// A page of what accounts owe the reserves, which begins after an account and bank.
     pub(crate) fn compare_claims(
         &self,
+        securities: &BTreeMap<(u64, u64), Security>,
         after: (u64, u64),
         found: &[ReserveClaim],
         is_last: bool,
     ) -> Checked {
         let behind = (Bound::Excluded(after), Bound::Unbounded);
-        let expected = self.claims.range(behind).map(|((account_id, bank), fen)| ReserveClaim {
-            account_id: *account_id,
-            bank_id: u32::try_from(*bank).unwrap_or(u32::MAX),
-            claim_yuan: format_fen(*fen),
-            ..ReserveClaim::default()
+        let expected = self.claims.range(behind).map(|(debt @ (account_id, bank), fen)| {
+            let security = securities.get(debt);
+            let locked = security.into_iter().flat_map(|it| it.tonnes.values().copied());
+            ReserveClaim {
+                account_id: *account_id,
+                bank_id: u32::try_from(*bank).unwrap_or(u32::MAX),
+                claim_yuan: format_fen(*fen),
+                security_tco2e: locked.fold(0, i64::saturating_add),
+                repay_by_date: security.map(|it| it.repay_by.to_string()).unwrap_or_default(),
+            }
         });
         same_page("claims of the reserve on the node", expected, found, is_last)
     }

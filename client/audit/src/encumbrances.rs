@@ -45,10 +45,10 @@ impl Auditor {
                 pledgor_account pledgee_bank instrument quantity_tco2e contract_quantity_tco2e
                 from terms status version expires_at_ms filing_reference activated_log_index
                 cure_deadline_ms court_stays claim_yuan proceeds_yuan substitution);
-            let expected = value(pledge, &self.books);
+            let expected = value(pledge, self.controls.ceilings.get(&id).copied(), &self.books);
             let found = with_value.value.clone().unwrap_or_default();
             same_fields!(what, expected, found;
-                price_yuan price_date value_yuan loan_to_value_bp);
+                price_yuan price_date value_yuan loan_to_value_bp max_secured_yuan);
         }
         Ok(id)
     }
@@ -139,7 +139,7 @@ fn substitution(other: &OtherTonnes) -> wire::Substitution {
 }
 
 /// At the last settled close.
-fn value(pledge: &Pledge, books: &Books) -> wire::PledgeValue {
+fn value(pledge: &Pledge, ceiling_fen: Option<i64>, books: &Books) -> wire::PledgeValue {
     let known = books.instruments.get(&pledge.instrument).copied().unwrap_or_default();
     let value_fen = i128::from(pledge.tonnes) * i128::from(known.last_close_fen);
     let lent = i128::from(pledge.terms.principal_fen) * 10_000;
@@ -149,7 +149,7 @@ fn value(pledge: &Pledge, books: &Books) -> wire::PledgeValue {
         _ => u32::try_from((lent + value_fen - 1) / value_fen).unwrap_or(0),
     };
     wire::PledgeValue {
-        max_secured_yuan: String::new(),
+        max_secured_yuan: ceiling_fen.map(format_fen).unwrap_or_default(),
         price_yuan: format_fen(known.last_close_fen),
         price_date: known.last_close_date.map(|date| date.to_string()).unwrap_or_default(),
         value_yuan: format_fen(i64::try_from(value_fen).unwrap_or(i64::MAX)),

@@ -3,8 +3,8 @@
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
     AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, InstructionKind,
-    Instrument, OffsetRefusal, ParameterName, PledgeState, RestrictionScope, Shortage, SigningRole,
-    TradeStatus, TransferCause,
+    Instrument, OffsetRefusal, ParameterName, PledgeState, RestrictionScope, Sector, Shortage,
+    SigningRole, TradeStatus, TransferCause,
 };
 use super::posting::Posting;
 use super::repos::RepoTerms;
@@ -449,4 +449,24 @@ kinds! {
         operation: u32, request: Vec<u8>, request_sha256: [u8; 32], key: [u8; 32],
         signature: [u8; 64],
     }
+    /// The postings are the opposite of those of an earlier deposit, fee or issuance.
+    170 Reversed { reversed: u64, document: String, }
+    /// Allowances that were surrendered beyond the corrected emissions went back.
+    171 ExcessReturned { surrender: u64, account: u64, document: String, }
+    /// The allowances of a trade that the reserve paid for are locked as security.
+    172 CoverSecured { date: Date, trade: u64, account: u64, bank: u64, repay_by: Date, }
+    /// A debt to the reserve is repaid, and its security is unlocked.
+    173 SecurityReleased { account: u64, bank: u64, }
+    /// The reserve's account took the security for an overdue debt.
+    174 SecurityTaken { account: u64, bank: u64, claim_fen: i64, document: String, }
+    /// A day's top-up window ends earlier.
+    175 TopupsShortened { date: Date, deadline_ms: i64, parties: Vec<u64>, document: String, }
+    /// A pledge has a maximum secured amount.
+    176 PledgeCeilingSet { parties: PledgeParties, ceiling_fen: i64, document: String, }
+    /// A final day's prices for margin calls.
+    177 MarginPricesSet { date: Date, prices: Vec<(Instrument, i64)>, }
+    /// A firm's sectors were recorded.
+    178 SectorsSet { account: u64, sectors: Vec<Sector>, document: String, }
+    /// These identities, and no others, belong to one person.
+    179 PersonRegistered { person: String, identities: Vec<String>, document: String, }
 }

@@ -42,6 +42,14 @@ impl Fees {
         }
     }
 
+    /// What an account has not paid yet, with its fee for a day that is not final.
+    pub(crate) fn unpaid_fen(&self, account: u64, open: Option<&Day>, fee_bp: i64) -> i128 {
+        let mut of_open_day = Self::default();
+        open.into_iter().for_each(|day| of_open_day.finish(day, fee_bp));
+        let all = self.due_fen.iter().chain(&of_open_day.due_fen);
+        all.filter(|((of, _), _)| *of == account).map(|(_, fen)| fen).sum()
+    }
+
     /// The event's day is final, and its postings have the right places already.
     pub(crate) fn charge(&mut self, event: &Event) -> Checked {
         let EventKind::TradingFeesCharged { account, through, fen } = event.what else {

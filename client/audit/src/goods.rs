@@ -32,9 +32,17 @@ pub(crate) fn fits(what: &EventKind, postings: &[Posting]) -> bool {
             moves(&lines, REGISTERED, Place::Pot(GoodsPot::Recalled), true)
         }
         EventKind::Allocated { .. } => moves(&lines, REGISTERED, REGISTERED, false),
-        EventKind::SurrenderApplied { .. } | EventKind::HelpGiven { .. } => {
-            moves(&lines, REGISTERED, PENDING_OUT, true)
+        EventKind::SurrenderApplied { .. } => {
+            let bought = Place::Account(PositionPart::PendingIn);
+            let sets_aside = |from, lines: &[Line]| moves(lines, from, PENDING_OUT, true);
+            match lines[..] {
+                [first, second, waits] => {
+                    sets_aside(REGISTERED, &[first, waits]) && sets_aside(bought, &[second, waits])
+                }
+                _ => sets_aside(REGISTERED, &lines) || sets_aside(bought, &lines),
+            }
         }
+        EventKind::HelpGiven { .. } => moves(&lines, REGISTERED, PENDING_OUT, true),
         EventKind::SurrenderApproved { .. } | EventKind::HelpApproved { .. } => {
             moves(&lines, PENDING_OUT, Place::Pot(GoodsPot::Surrendered), true)
         }

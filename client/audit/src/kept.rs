@@ -10,7 +10,8 @@ use super::bytes::{DecodeError, Reader, Wire};
 /// Says how a struct of the books is kept: its mark, then these fields. Those behind
 /// `without` are at their defaults between two log entries. Those behind `added` are at their
 /// defaults in books from before version 9 of the rules, so a default must accuse nobody. Those
-/// behind `then` came later still, and those behind `lastly` with version 11.
+/// behind `then` came later still, and those behind `lastly` with version 11, and those behind
+/// `newest` with version 12.
 macro_rules! kept {
     ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
         impl $crate::bytes::Wire for $name {
@@ -28,7 +29,7 @@ macro_rules! kept {
     };
     (
         $name:ident: $($field:ident),+; added $($added:ident),+ $(; then $($later:ident),+)?
-        $(; lastly $($last:ident),+)? $(; without $($other:ident),+)?
+        $(; lastly $($last:ident),+)? $(; newest $($new:ident),+)? $(; without $($other:ident),+)?
     ) => {
         impl $crate::bytes::Wire for $name {
             fn read(
@@ -38,27 +39,37 @@ macro_rules! kept {
                 let first = Mark::of(stringify!($name $($field)+));
                 let second = Mark::of(stringify!($name $($field)+ $($added)+));
                 let third = Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?));
-                let whole = stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?);
-                let whole = Mark::of(whole);
-                let mark = Mark::one_of(&[first, second, third, whole], from)?;
+                let fourth = stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?);
+                let fourth = Mark::of(fourth);
+                let whole = Mark::of(stringify!(
+                    $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
+                ));
+                let mark = Mark::one_of(&[first, second, third, fourth, whole], from)?;
                 Ok(Self {
                     $($field: from.read()?,)+
                     $($added: if mark != first { from.read()? } else { Default::default() },)+
-                    $($($later: match mark == third || mark == whole {
+                    $($($later: match [third, fourth, whole].contains(&mark) {
                         true => from.read()?,
                         false => Default::default(),
                     },)+)?
-                    $($($last: if mark == whole { from.read()? } else { Default::default() },)+)?
+                    $($($last: match [fourth, whole].contains(&mark) {
+                        true => from.read()?,
+                        false => Default::default(),
+                    },)+)?
+                    $($($new: if mark == whole { from.read()? } else { Default::default() },)+)?
                     $($($other: Default::default(),)+)?
                 })
             }
             fn put(&self, to: &mut Vec<u8>) {
-                let whole = stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?);
+                let whole = stringify!(
+                    $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
+                );
                 $crate::kept::Mark::of(whole).put(to);
                 $(self.$field.put(to);)+
                 $(self.$added.put(to);)+
                 $($(self.$later.put(to);)+)?
                 $($(self.$last.put(to);)+)?
+                $($(self.$new.put(to);)+)?
             }
         }
     };

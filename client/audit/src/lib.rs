@@ -26,6 +26,7 @@ mod cluster;
 mod code;
 mod compare;
 mod compliance;
+mod controls;
 mod cut_offs;
 mod day;
 mod day_trades;

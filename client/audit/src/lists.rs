@@ -1,7 +1,7 @@
 //! What a node must list of emissions, surrenders, offsets, applications to carry over, locks,
 //! consents and parameters: each row with all its fields, as the events leave it.
 //!
-//! Only certificates are judged by these rows. Books that an earlier program kept have none, so of a row
+//! Only certificates and punctuality are judged by these rows. Books that an earlier program kept have none, so of a row
 //! that was made before them only its place in the list is compared.
 
 mod compliance;

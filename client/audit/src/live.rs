@@ -14,6 +14,7 @@ use registry_core::error::ClientError;
 
 use crate::auditor::{AuditCounts, Auditor};
 use crate::checkpoint::Checkpoint;
+use crate::cluster::FINANCIAL_CONTROLS;
 use crate::compare::Comparison;
 use crate::event::Event;
 use crate::finding::{AuditError, Checked, Finding, Wrong, same, same_hash};
@@ -436,6 +437,10 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
                 let (lines, next) = (&page.obligations, page.next_after_account_id);
                 let compliance = &self.auditor.compliance;
                 self.check(compliance.compare(year, after_account_id, lines, next == 0))?;
+                // Under earlier rules, the node may be of a release that lists no excess.
+                if self.auditor.cluster.rules_version() >= FINANCIAL_CONTROLS {
+                    self.check(compliance.compare_excess(year, lines))?;
+                }
                 compared += lines.len() as u64;
                 if next <= after_account_id {
                     break;

@@ -3,7 +3,9 @@
 //! Days are counted from 1970-01-01, shares and bands in basis points. Without rows, as
 //! before version 7 of the rules, everything has its default.
 
+mod controls;
 mod market;
+mod plausibility;
 mod value;
 
 use std::collections::BTreeMap;
@@ -141,28 +143,35 @@ impl Parameters {
     }
 
     /// How much of a firm's last emissions it may get in advance.
-    pub(crate) fn pre_allocation_share_bp(&self, vintage: u64, today: i64) -> i64 {
-        let default = if vintage <= 2024 { 7_000 } else { 5_000 };
-        self.number(Name::PreAllocationShare, (None, Some(vintage)), today).unwrap_or(default)
+    pub(crate) fn pre_allocation_share_bp(&self, vintage: u64, sector: Sector, today: i64) -> i64 {
+        let (name, last_at_70) = match sector {
+            Sector::Power => (Name::PreAllocationShare, 2024),
+            Sector::Steel | Sector::Cement | Sector::Aluminium => {
+                (Name::PreAllocationShareIndustry, 2025)
+            }
+        };
+        let default = if vintage <= last_at_70 { 7_000 } else { 5_000 };
+        self.number(name, (None, Some(vintage)), today).unwrap_or(default)
     }
 
     /// The most that a firm which sold so much net carries over into a vintage.
     pub(crate) fn carry_over_limit_tonnes(
         &self,
         vintage: u64,
-        sector: Sector,
+        sectors: &[Sector],
         sold: i128,
         today: i64,
     ) -> i128 {
         let scope = (None, Some(vintage));
-        let base = match sector {
+        let base = |sector: &Sector| match sector {
             Sector::Power => self.number(Name::CarryOverBase, scope, today).unwrap_or(10_000),
             Sector::Steel | Sector::Cement | Sector::Aluminium => {
                 self.number(Name::CarryOverBaseIndustry, scope, today).unwrap_or(100_000)
             }
         };
         let share_bp = self.number(Name::CarryOverShare, scope, today).unwrap_or(15_000);
-        i128::from(base) + share_rounded_down(sold.max(0), share_bp)
+        sectors.iter().map(base).map(i128::from).sum::<i128>()
+            + share_rounded_down(sold.max(0), share_bp)
     }
 
     /// No repo is offered or opened while they are switched off.
@@ -215,6 +224,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
         | Name::BlockBand
         | Name::BlockThreshold
         | Name::ListedHours
+        | Name::MarginVolume
         | Name::BlockHours => ("an instrument, or all", year.is_none()),
         Name::ClosedDays
         | Name::SurrenderDeadline
@@ -227,6 +237,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
         | Name::CarryOverYears => ("a year", instrument.is_none() && year.is_some()),
         Name::CcerShare
         | Name::PreAllocationShare
+        | Name::PreAllocationShareIndustry
         | Name::CarryOverBase
         | Name::CarryOverShare
         | Name::CarryOverBaseIndustry => ("a year, or all", instrument.is_none()),
@@ -244,6 +255,10 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
         | Name::MustCover
         | Name::TradingFee
         | Name::IndexWeights
+        | Name::Controls
+        | Name::CoverLimit
+        | Name::RepaymentDays
+        | Name::GraceDays
         | Name::MinimumGroup => ("none", (instrument, year) == ALL),
     };
     if fits {

@@ -3,11 +3,21 @@
 
 use std::collections::BTreeMap;
 
+use sha2::{Digest as _, Sha256};
+
 use super::code::CashPot;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::kept::kept;
 use super::posting::Posting;
+
+/// The tag of a deposit that has no reference.
+pub(crate) const NO_REFERENCE: [u8; 8] = [0; 8];
+
+/// A short hash by which a reversal finds its deposit's reference.
+pub(crate) fn reference_tag(reference: &str) -> [u8; 8] {
+    Sha256::digest(reference).first_chunk().copied().unwrap_or(NO_REFERENCE)
+}
 
 /// What an event did with money that can be a payment's.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,12 +42,15 @@ struct Last {
 pub(crate) struct Payments {
     /// What waits in suspense of each, by bank and reference.
     waiting_fen: BTreeMap<(u64, String), i64>,
+    /// By bank: reversed deposits whose references the books of an older release do not know.
+    /// Each allows one reference to be booked again.
+    unknown_freed: BTreeMap<u64, u64>,
     /// The last event, if a reference may follow it.
     last: Option<Last>,
 }
 
 // What follows an event about a payment does so in the same log entry.
-kept!(Payments: waiting_fen; without last);
+kept!(Payments: waiting_fen; added unknown_freed; without last);
 
 impl Payments {
     /// Keeps in mind what the next event may be about.
@@ -46,6 +59,17 @@ impl Payments {
             let (log_index, actor) = (event.log_index, event.actor.clone());
             Last { log_index, actor, bank, done }
         });
+    }
+
+    /// Frees the reference of a reversed deposit. `tag` is `None` if the deposit is not known.
+    pub(crate) fn free(&mut self, bank: u64, tag: Option<[u8; 8]>) {
+        match tag {
+            Some(NO_REFERENCE) => {}
+            Some(tag) => {
+                self.waiting_fen.retain(|(at, it), _| *at != bank || reference_tag(it) != tag)
+            }
+            None => *self.unknown_freed.entry(bank).or_default() += 1,
+        }
     }
 
     /// Takes the reference of the payment that the event before was about.
@@ -58,6 +82,12 @@ impl Payments {
         same("actor of a payment's reference", &last.actor, &event.actor)?;
         same("bank of a payment's reference", last.bank, bank)?;
         let payment = (bank, reference.to_owned());
+        if let Some(freed @ 1..) = self.unknown_freed.get_mut(&bank)
+            && matches!(last.done, Done::Came { .. })
+            && self.waiting_fen.remove(&payment).is_some()
+        {
+            *freed -= 1;
+        }
         match (last.done, self.waiting_fen.get(&payment)) {
             (Done::Came { suspense_fen }, None) => {
                 self.waiting_fen.insert(payment, suspense_fen);

@@ -75,7 +75,7 @@ pub(crate) struct Pledges {
     pub(crate) all: Vec<Pledge>,
     /// Numbers of each account's.
     pub(crate) by_pledgor: BTreeMap<u64, Vec<u64>>,
-    /// Tonnes that pledges and offers hold.
+    /// Tonnes that pledges, offers and the reserve's securities hold.
     held: BTreeMap<(u64, Instrument), i64>,
     pub(crate) usable_until: BTreeMap<Instrument, Date>,
 }
@@ -298,7 +298,7 @@ impl Pledges {
             }
             EventKind::MarginCalled { parties, price_fen, date, cure_deadline_ms } => {
                 let pledge = self.in_stage(parties, &[Stage::Active])?;
-                at_close(books, pledge.instrument, *price_fen, *date)?;
+                at_watched_price(books, pledge.instrument, *price_fen, *date)?;
                 holds("more needed", pledge.needs_more(*price_fen))?;
                 let ends = now_ms.saturating_add(pledge.terms.cure_period_ms);
                 same("end of the time to cure, ms", ends, *cure_deadline_ms)?;
@@ -307,7 +307,7 @@ impl Pledges {
             }
             EventKind::MarginCured { parties, price_fen, date } => {
                 let pledge = self.in_stage(parties, &[Stage::MarginCall])?;
-                at_close(books, pledge.instrument, *price_fen, *date)?;
+                at_watched_price(books, pledge.instrument, *price_fen, *date)?;
                 holds("enough again", !pledge.needs_more(*price_fen))?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Active, None);
                 must_post(event, &[])?;
@@ -562,15 +562,17 @@ impl Pledges {
         Ok(Awaited::Proceeds { pledge: parties.pledge, fen, disposed })
     }
 
-    /// Which margin calls and cures the closes of a day demand.
-    pub(crate) fn watched(&self, closes: &[(Instrument, i64)], books: &Books) -> Vec<Awaited> {
-        let closed = |pledge: &&Pledge| {
-            closes.iter().any(|(instrument, _)| *instrument == pledge.instrument)
+    /// Which margin calls and cures a day's closes or margin prices demand.
+    pub(crate) fn watched(&self, prices: &[(Instrument, i64)]) -> Vec<Awaited> {
+        let demanded = |pledge: &Pledge| {
+            let (_, fen) =
+                prices.iter().find(|(instrument, _)| *instrument == pledge.instrument)?;
+            margin_at(pledge, *fen)
         };
-        self.all.iter().filter(closed).flat_map(|pledge| margin(pledge, books)).collect()
+        self.all.iter().filter_map(demanded).collect()
     }
 
-    fn hold(&mut self, account: u64, instrument: Instrument, tonnes: i64) {
+    pub(crate) fn hold(&mut self, account: u64, instrument: Instrument, tonnes: i64) {
         let held = self.held.entry((account, instrument)).or_default();
         *held = held.saturating_add(tonnes);
     }
@@ -595,19 +597,38 @@ impl Pledges {
     }
 }
 
-/// What the last settled close demands of a pledge now.
+/// What the latest price demands of a pledge that has changed. Under `strict`, only a recent
+/// margin price can cause a call, while a cure rests on the latest margin price, or else the close.
 fn margin(pledge: &Pledge, books: &Books) -> Vec<Awaited> {
-    let Some(known) = books.instruments.get(&pledge.instrument) else { return Vec::new() };
-    if known.last_close_date.is_none() {
-        return Vec::new();
-    }
-    let called = pledge.needs_more(known.last_close_fen);
-    match (pledge.stage, called) {
-        (Stage::Active, true) | (Stage::MarginCall, false) => {
-            vec![Awaited::Margin { pledge: pledge.parties.pledge, called }]
+    let known = books.instruments.get(&pledge.instrument);
+    let close_fen = known.filter(|it| it.last_close_date.is_some()).map(|it| it.last_close_fen);
+    let price_fen = match (books.strict_day, books.margin_prices.get(&pledge.instrument)) {
+        (None, _) => close_fen,
+        (Some(_), None) => close_fen.filter(|_| pledge.stage == Stage::MarginCall),
+        (Some(today), Some((date, fen))) => {
+            let is_recent = today - date.days() <= PRICE_LIFE_DAYS;
+            (is_recent || pledge.stage == Stage::MarginCall).then_some(*fen)
         }
-        _ => Vec::new(),
-    }
+    };
+    price_fen.and_then(|fen| margin_at(pledge, fen)).into_iter().collect()
+}
+
+fn margin_at(pledge: &Pledge, price_fen: i64) -> Option<Awaited> {
+    let called = pledge.needs_more(price_fen);
+    matches!((pledge.stage, called), (Stage::Active, true) | (Stage::MarginCall, false))
+        .then_some(Awaited::Margin { pledge: pledge.parties.pledge, called })
+}
+
+/// The price of a margin call or a cure.
+fn at_watched_price(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> Checked {
+    let Some((day, fen)) = books.strict_day.and(books.margin_prices.get(&instrument)) else {
+        return at_close(books, instrument, price_fen, date);
+    };
+    same(
+        format!("margin price of {instrument}"),
+        format!("{day} {fen}"),
+        format!("{date} {price_fen}"),
+    )
 }
 
 /// The pledge whose version an event makes grow.

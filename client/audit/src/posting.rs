@@ -53,6 +53,14 @@ impl Posting {
         }
     }
 
+    /// Returns `None` for a posting of goods.
+    pub(crate) fn bank(&self) -> Option<u64> {
+        match *self {
+            Self::Cash { bank, .. } | Self::CashPot { bank, .. } => Some(bank),
+            Self::Goods { .. } | Self::GoodsPot { .. } => None,
+        }
+    }
+
     /// The account that it takes from, if it does.
     pub(crate) fn giver(&self) -> Option<u64> {
         let takes = matches!(self, Self::Goods { tonnes: ..0, .. } | Self::Cash { fen: ..0, .. });

@@ -159,6 +159,11 @@ fn fits(event: &Event) -> bool {
         | EventKind::SignaturesDemanded { .. }
         | EventKind::PolicyHandedOver { .. }
         | EventKind::RequestSigned { .. }
+        | EventKind::TopupsShortened { .. }
+        | EventKind::PledgeCeilingSet { .. }
+        | EventKind::MarginPricesSet { .. }
+        | EventKind::SectorsSet { .. }
+        | EventKind::PersonRegistered { .. }
         | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
         // Which exactly follows from the books that judge them.
         EventKind::TonnesCovered { .. }
@@ -169,6 +174,11 @@ fn fits(event: &Event) -> bool {
         | EventKind::LockTaken { .. }
         | EventKind::CarryOverApplied { .. }
         | EventKind::CarryOverProcessed { .. }
+        | EventKind::Reversed { .. }
+        | EventKind::ExcessReturned { .. }
+        | EventKind::CoverSecured { .. }
+        | EventKind::SecurityReleased { .. }
+        | EventKind::SecurityTaken { .. }
         | EventKind::CarryOverDeclined { .. } => true,
         // Which exactly, `pledges.rs` and `freezes.rs` say.
         EventKind::PledgeProposed { .. }

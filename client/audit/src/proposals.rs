@@ -36,7 +36,7 @@ impl Proposals {
                     decides("first person", maker)
                 }
             }
-            Awaited::RestOfOrder { .. } => {
+            Awaited::RestOfOrder { .. } | Awaited::MaybeApproval => {
                 an_officer("second person", checker)?;
                 an_officer("first person", maker)
             }
@@ -65,6 +65,11 @@ impl Proposals {
             | Awaited::Refusal { .. }
             | Awaited::Conversion { .. }
             | Awaited::Release { .. }
+            | Awaited::Reference { .. }
+            | Awaited::Ceiling { .. }
+            | Awaited::Security { .. }
+            | Awaited::SecurityRelease { .. }
+            | Awaited::MarginPrices { .. }
             | Awaited::Publication { .. } => Ok(()),
         }
     }

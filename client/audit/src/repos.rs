@@ -205,6 +205,25 @@ impl Repos {
         Some(&self.0.get(usize::try_from(repo.checked_sub(1)?).ok()?)?.terms)
     }
 
+    /// The tonnes of earlier vintages that a buyer had not returned at the end of a period. A failed
+    /// repo counts only if it opened within the period.
+    pub(crate) fn held_by(&self, buyer: u64, before: u64, (first, last): (Date, Date)) -> i128 {
+        let end_ms = last.midnight_ms() + DAY_MS;
+        let is_held = |repo: &&RepoBooks| {
+            let is_unreturned = match repo.mark {
+                RepoState::Open => true,
+                RepoState::Failed if repo.opened_at_ms >= first.midnight_ms() => true,
+                RepoState::Returned | RepoState::Failed => repo.closed_at_ms >= end_ms,
+                RepoState::Proposed | RepoState::Declined | RepoState::Expired => false,
+            };
+            is_unreturned
+                && repo.opened_at_ms < end_ms
+                && repo.terms.buyer == buyer
+                && repo.terms.instrument.vintage().is_some_and(|vintage| vintage < before)
+        };
+        self.0.iter().filter(is_held).map(|repo| i128::from(repo.terms.tonnes)).sum()
+    }
+
     /// Whether a repo of the account is offered or open.
     pub(crate) fn has_running(&self, account: u64) -> bool {
         self.0.iter().any(|RepoBooks { terms, mark, .. }| {

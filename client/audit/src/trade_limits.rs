@@ -76,7 +76,7 @@ impl<'p> Limits<'p> {
 }
 
 /// A share of a price, to the fen.
-fn rounded_half_up(fen: i64, share_bp: i64) -> i64 {
+pub(crate) fn rounded_half_up(fen: i64, share_bp: i64) -> i64 {
     let whole = i128::from(WHOLE_BP);
     let rounded = (i128::from(fen) * i128::from(share_bp) + whole / 2) / whole;
     i64::try_from(rounded).unwrap_or(i64::MAX)

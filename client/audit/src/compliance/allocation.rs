@@ -3,7 +3,7 @@
 use super::{Compliance, InForce, next};
 use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
-use crate::code::{AllocationKind, HolderKind, Instrument};
+use crate::code::{AllocationKind, HolderKind, Instrument, Sector};
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
 use crate::parameters::share_rounded_down;
@@ -71,7 +71,11 @@ impl Compliance {
         let limited = instrument.vintage().filter(|_| in_force.rules_version >= DATED_PARAMETERS);
         let Some(vintage) = limited else { return Ok(()) };
         let Some(emitted) = self.last_emissions_before(vintage, account) else { return Ok(()) };
-        let share_bp = in_force.parameters.pre_allocation_share_bp(vintage, in_force.today);
+        // A firm in several sectors has the highest of their shares.
+        let share =
+            |sector| in_force.parameters.pre_allocation_share_bp(vintage, sector, in_force.today);
+        let share_bp =
+            self.sectors_or(account, Sector::Power).into_iter().map(share).fold(0, i64::max);
         let limit = share_rounded_down(emitted.into(), share_bp);
         if sum <= limit {
             return Ok(());

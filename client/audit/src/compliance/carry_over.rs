@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{Compliance, InForce, next};
+use super::{Compliance, InForce, in_force, next};
 use crate::actors::{by_officer_or, principal};
 use crate::auditor::Auditor;
 use crate::awaited::Awaited;
 use crate::books::Books;
+use crate::cluster::FINANCIAL_CONTROLS;
 use crate::code::{Date, GoodsPot, HolderKind, Instrument, PositionPart, beijing_days};
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, between, same};
@@ -88,8 +89,7 @@ impl Auditor {
             cut_off.days() < today && self.day.as_ref().is_none_or(|day| day.date > cut_off);
         same(format!("whether all days up to {cut_off} are over and final"), true, is_over)?;
         self.check_sold_days(sold_from, cut_off)?;
-        let in_force =
-            InForce::at(event, self.cluster.rules_version(), &self.parameters, &self.pledges);
+        let in_force = in_force!(self, event);
         self.compliance.check_may_carry(account, vintage, &self.books, in_force)?;
 
         let (held, sold) = (i128::from(limit.held_tonnes), i128::from(limit.net_sold_tonnes));
@@ -104,7 +104,9 @@ impl Auditor {
             let own = self.cut_offs.held(account, vintage, cut_off.days());
             same(what, own.unwrap_or(held), held)?;
         }
-        let most = self.parameters.carry_over_limit_tonnes(vintage, limit.sector, sold, today);
+        let sales = (sold, (sold_from, cut_off));
+        let most =
+            self.compliance.carry_over_limit((account, limit.sector), vintage, sales, in_force);
         same(
             format!("limit of account {account}, tonnes"),
             most.min(held),
@@ -187,7 +189,11 @@ impl Compliance {
         let InForce { parameters, today, .. } = in_force;
         books.must_be_of_kind(account, HolderKind::Emitter)?;
         let mut years = parameters.carry_over_years(vintage, today);
-        match years.find(|year| self.has_missed(account, *year, parameters, today)) {
+        let has_missed = |year: &u64| match in_force.rules_version >= FINANCIAL_CONTROLS {
+            true => self.was_late(account, *year, in_force) == Some(true),
+            false => self.has_missed(account, *year, parameters, today),
+        };
+        match years.find(has_missed) {
             None => Ok(()),
             Some(year) => {
                 Err(Wrong::new(format!("deadlines that account {account} missed"), "none", year))

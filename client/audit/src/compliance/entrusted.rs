@@ -33,6 +33,7 @@ impl Compliance {
         let (helper, stage) = (None, Stage::Decided);
         let new = Application { account, helper, province, year, instrument, tonnes, stage };
         self.add_surrender(surrender, new)?;
+        self.entrusted_from.insert(surrender, giver);
         in_force.check_allowance_serves(instrument, year)?;
 
         let owed = self.owed_for(&new)?;

@@ -3,36 +3,45 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::DATED_PARAMETERS;
-use crate::code::{Date, Instrument, beijing_days};
-use crate::event::Event;
+use crate::code::{Date, Instrument};
 use crate::finding::{Checked, Wrong, same};
+use crate::lists::Lists;
 use crate::parameters::Parameters;
-use crate::pledges::Pledges;
+use crate::repos::Repos;
 
 /// Since this version of the rules a last usable day binds surrenders and carry-overs.
 const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
 
-/// Rules, parameters and last usable days, on a day.
+/// Rules, parameters and last usable days on a day, with the entries and repos until then.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct InForce<'a> {
     pub(crate) rules_version: u32,
     pub(crate) parameters: &'a Parameters,
     pub(crate) usable_until: &'a BTreeMap<Instrument, Date>,
+    pub(crate) lists: &'a Lists,
+    pub(crate) repos: &'a Repos,
     /// In Beijing, since 1970-01-01.
     pub(crate) today: i64,
 }
 
-impl<'a> InForce<'a> {
-    pub(crate) fn at(
-        event: &Event,
-        rules_version: u32,
-        parameters: &'a Parameters,
-        pledges: &'a Pledges,
-    ) -> Self {
-        let (usable_until, today) = (&pledges.usable_until, beijing_days(event.ledger_time_ms));
-        Self { rules_version, parameters, usable_until, today }
-    }
+/// What is in force at an event. This is a macro so that it borrows only these parts of the
+/// auditor, and the books of compliance can change meanwhile.
+macro_rules! in_force {
+    ($auditor:ident, $event:ident) => {
+        $crate::compliance::InForce {
+            rules_version: $auditor.cluster.rules_version(),
+            parameters: &$auditor.parameters,
+            usable_until: &$auditor.pledges.usable_until,
+            lists: &$auditor.lists,
+            repos: &$auditor.repos,
+            today: $crate::code::beijing_days($event.ledger_time_ms),
+        }
+    };
+}
 
+pub(crate) use in_force;
+
+impl InForce<'_> {
     /// That the instrument's last usable day is not over.
     pub(super) fn check_usable(&self, instrument: Instrument) -> Checked {
         let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;

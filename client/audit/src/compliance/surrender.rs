@@ -1,8 +1,11 @@
 //! Surrenders: each is decided once, with what was set aside, and never more than is owed.
 
 use super::{Compliance, InForce, Owed};
+use crate::auditor::Auditor;
+use crate::cluster::FINANCIAL_CONTROLS;
 use crate::code::{Instrument, PositionPart};
-use crate::event::Event;
+use crate::day::State;
+use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
 use crate::kept::{kept, kept_variants};
 use crate::parameters::share_rounded_down;
@@ -72,7 +75,7 @@ impl Application {
     }
 
     /// 0 for an allowance, 1 for a reduction.
-    fn kind(&self) -> usize {
+    pub(super) fn kind(&self) -> usize {
         usize::from(self.instrument.vintage().is_none())
     }
 }
@@ -129,6 +132,7 @@ impl Compliance {
         same("number of a new surrender", self.surrenders.len() as u64 + 1, number)?;
         let what = format!("province of account {}", new.account);
         same(what, self.province_of(new.account)?, new.province)?;
+        self.givers_known_from.get_or_insert(number);
         self.surrenders.push(new);
         Ok(())
     }
@@ -182,6 +186,25 @@ impl Compliance {
             owed.surrendered[asked.kind()] += i128::from(asked.tonnes);
         }
         Ok(())
+    }
+}
+
+impl Auditor {
+    /// A surrender takes today's purchases only when no day accepts trades, and only after all of
+    /// the registered position.
+    pub(crate) fn check_surrendered_purchase(&self, event: &Event) -> Checked {
+        let purchase = event.postings.iter().find_map(|posting| match *posting {
+            Posting::Goods { part: PositionPart::PendingIn, tonnes, .. } => Some(tonnes),
+            _ => None,
+        });
+        let (EventKind::SurrenderApplied { .. }, Some(less)) = (&event.what, purchase) else {
+            return Ok(());
+        };
+        let (account, instrument, tonnes) = set_aside(event)?;
+        let is_allowed = self.cluster.rules_version() >= FINANCIAL_CONTROLS
+            && self.day.as_ref().is_none_or(|day| day.state != State::Open)
+            && self.books.tonnes(account, instrument, PositionPart::Registered) == tonnes + less;
+        same("whether today's purchases can be surrendered", true, is_allowed)
     }
 }
 

@@ -71,6 +71,7 @@ impl Holders {
             EventKind::AccountChanged { account, .. }
             | EventKind::AccountRestricted { account, .. }
             | EventKind::LimitsSet { account, .. }
+            | EventKind::SectorsSet { account, .. }
             | EventKind::AccountClosed { account, .. }
             | EventKind::Frozen { account, .. }
             | EventKind::ProvinceAssigned { account, .. }

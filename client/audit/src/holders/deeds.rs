@@ -7,6 +7,7 @@ use super::Holders;
 use crate::actors::{is_of_firm, is_officer};
 use crate::awaited::Awaited;
 use crate::code::beijing_days;
+use crate::compliance::set_aside;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong};
 use crate::kept::kept;
@@ -38,9 +39,12 @@ impl Deed {
     /// The event's postings have the right places already.
     fn of(event: &Event) -> Option<Self> {
         let open_to_officers = match &event.what {
-            EventKind::SurrenderApplied { .. }
-            | EventKind::UnitsCancelled { .. }
-            | EventKind::WithdrawalRequested { .. } => true,
+            // Its tonnes can come from two positions.
+            EventKind::SurrenderApplied { .. } => {
+                let (account, _, tonnes) = set_aside(event).ok()?;
+                return Some(Self { account, tonnes, fen: 0, open_to_officers: true });
+            }
+            EventKind::UnitsCancelled { .. } | EventKind::WithdrawalRequested { .. } => true,
             EventKind::OffsetApplied { account, tonnes, .. } => {
                 return Some(Self {
                     account: *account,
@@ -134,6 +138,14 @@ impl Holders {
             return Some(Awaited::SecondPerson(deed));
         }
         let today = beijing_days(event.ledger_time_ms);
+        let is_bounded = self.limited.contains_key(&deed.account)
+            || matches!(
+                event.what,
+                EventKind::SurrenderApplied { .. } | EventKind::OffsetApplied { .. }
+            );
+        if parameters.is_strict(today) && !(is_bounded && is_of_firm(&event.actor, deed.account)) {
+            return Some(Awaited::SecondPerson(deed));
+        }
         let one_may = match self.limited.get_mut(&deed.account) {
             Some(limited) => limited.count(&deed, today),
             None => !parameters.needs_second_person(today),

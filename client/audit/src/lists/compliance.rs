@@ -8,8 +8,13 @@ use super::{Lists, narrow};
 use crate::code::Instrument;
 use crate::compliance::{Compliance, set_aside};
 use crate::event::{Event, EventKind};
+use crate::goods::in_account;
 
 impl Lists {
+    pub(crate) fn emissions(&self, number: u64) -> Option<&Emissions> {
+        self.emissions.get(number)
+    }
+
     pub(crate) fn surrender(&self, number: u64) -> Option<&Surrender> {
         self.surrenders.get(number)
     }
@@ -69,6 +74,10 @@ impl Lists {
             }),
             EventKind::SurrenderApproved { surrender }
             | EventKind::HelpApproved { surrender, .. } => self.decide(surrender, None, now_ms),
+            EventKind::ExcessReturned { surrender, .. } => {
+                let tonnes = in_account(&event.postings).map_or(0, |(.., tonnes)| tonnes);
+                self.surrenders.change(surrender, |row| row.quantity_tco2e -= tonnes);
+            }
             EventKind::SurrenderDeclined { surrender, ref reason }
             | EventKind::HelpDeclined { surrender, ref reason, .. } => {
                 self.decide(surrender, Some(reason), now_ms);

@@ -48,8 +48,8 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
             let next = (page.next_after_account_id, page.next_after_bank_id);
             let is_last = next <= after;
             let compared_after = (after.0, after.1.into());
-            let dues = &self.auditor.dues;
-            self.check(dues.compare_claims(compared_after, &page.claims, is_last))?;
+            let (dues, securities) = (&self.auditor.dues, &self.auditor.controls.securities);
+            self.check(dues.compare_claims(securities, compared_after, &page.claims, is_last))?;
             compared += page.claims.len() as u64;
             if is_last {
                 return Ok(compared);

@@ -11,7 +11,8 @@ const LEAP_YEAR: u32 = 2000;
 /// What a row says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Value {
-    /// Basis points, tonnes, minutes, firms, an account, a day since 1970, or 0 for off and 1 for on.
+    /// Basis points, tonnes, yuan, minutes, days, firms, an account, or a day since 1970. A switch
+    /// is 1 for `on` or `strict`, and otherwise 0.
     Number(i64),
     /// Seconds of a day, days of a year as MMDD, or vintages. Of a cover the sources in
     /// their order, 1 for the reserve and 0 for the other; of an index vintage and weight.
@@ -24,9 +25,22 @@ impl Value {
         let share = |least, most| basis_points(text).filter(|bp| (least..=most).contains(bp));
         Some(match name {
             Name::ListedBand | Name::BlockBand => Self::Number(share(1, WHOLE_BP - 1)?),
-            Name::CcerShare | Name::PreAllocationShare => Self::Number(share(0, WHOLE_BP)?),
+            Name::CcerShare | Name::PreAllocationShare | Name::PreAllocationShareIndustry => {
+                Self::Number(share(0, WHOLE_BP)?)
+            }
             Name::CarryOverShare => Self::Number(share(0, 10 * WHOLE_BP)?),
-            Name::BlockThreshold => Self::Number(whole(text).filter(|tonnes| *tonnes >= 1)?),
+            Name::Controls => Self::Number(match text {
+                "basic" => 0,
+                "strict" => 1,
+                _ => return None,
+            }),
+            Name::CoverLimit => Self::Number(whole(text).filter(|yuan| *yuan <= u32::MAX.into())?),
+            Name::RepaymentDays | Name::GraceDays => {
+                Self::Number(whole(text).filter(|days| (1..=365).contains(days))?)
+            }
+            Name::BlockThreshold | Name::MarginVolume => {
+                Self::Number(whole(text).filter(|tonnes| *tonnes >= 1)?)
+            }
             Name::TradingFee => Self::Number(share(0, WHOLE_BP / 10)?),
             Name::BuyerDeadline | Name::SellerDeadline => {
                 Self::Number(whole(text).filter(|minutes| *minutes <= WEEK_MINUTES)?)

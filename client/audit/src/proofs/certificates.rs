@@ -6,7 +6,9 @@ use std::fmt::Debug;
 use registry_proto::registry::SurrenderState;
 
 use crate::auditor::Auditor;
+use crate::cluster::FINANCIAL_CONTROLS;
 use crate::code::{Instrument, PledgeState, beijing_days};
+use crate::compliance::in_force;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
 use crate::kept::kept;
@@ -161,6 +163,13 @@ impl Auditor {
         }
         let said = surrendered.iter().map(|(of, tonnes)| (of.to_string(), i128::from(*tonnes)));
         equal("certified surrenders", &by_instrument, &said.collect())?;
+        if self.cluster.rules_version() >= FINANCIAL_CONTROLS {
+            match self.compliance.was_late(account, year, in_force!(self, event)) {
+                Some(true) => {}
+                Some(false) => timely = total,
+                None => return Ok(()),
+            }
+        }
         deadline.map_or(Ok(()), |_| same("certified tonnes in time", timely, in_time.into()))
     }
 

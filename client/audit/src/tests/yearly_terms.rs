@@ -93,8 +93,13 @@ fn a_pre_allocation_is_a_share_of_the_latest_earlier_emissions() {
     let earlier = activated(story(6, &[pre(1, 70)]), 7);
     caught("with one under earlier rules", &after(earlier, &[pre(2, 1)]), limit);
     let today = super::story::date(DAY).days();
-    let share =
-        |vintage| crate::parameters::Parameters::default().pre_allocation_share_bp(vintage, today);
+    let share = |vintage| {
+        crate::parameters::Parameters::default().pre_allocation_share_bp(
+            vintage,
+            crate::code::Sector::Power,
+            today,
+        )
+    };
     assert_eq!([2024, 2025].map(share), [7_000, 5_000]);
 }
 

@@ -1,0 +1,65 @@
+//! Allowances that were surrendered beyond the corrected emissions go back to their holder.
+
+use registry_proto::registry::Obligation;
+
+use super::surrender::Stage;
+use super::{Compliance, Owed, goods_of};
+use crate::code::{GoodsPot, PositionPart};
+use crate::event::Event;
+use crate::finding::{Checked, Wrong, between, same};
+use crate::pledges::must_post;
+use crate::posting::Posting;
+
+impl Owed {
+    fn excess(&self) -> i128 {
+        (self.surrendered.iter().sum::<i128>() - i128::from(self.tonnes)).max(0)
+    }
+}
+
+impl Compliance {
+    pub(crate) fn return_excess(&mut self, event: &Event, number: u64, firm: u64) -> Checked {
+        let is_returnable = !self.declined.contains(&number) && !self.offsets.has_surrender(number);
+        let place = usize::try_from(number.wrapping_sub(1)).unwrap_or(usize::MAX);
+        let found =
+            self.surrenders.get(place).filter(|it| is_returnable && it.stage == Stage::Decided);
+        let none = || Wrong::new("surrender", "an approved one of units kept here", number);
+        let approved = *found.ok_or_else(none)?;
+        same(format!("who owes surrender {number}"), approved.account, firm)?;
+
+        let (receiver, _, tonnes) = goods_of(&event.postings)?;
+        let account = match self.entrusted_from.get(&number) {
+            Some(province) => *province,
+            // Books of an older release do not know from which account a surrender was entrusted.
+            None if self.allocators.contains(&receiver) && self.may_be_entrusted(number) => {
+                receiver
+            }
+            None => approved.helper.unwrap_or(firm),
+        };
+        let (instrument, part) = (approved.instrument, PositionPart::Registered);
+        let owed = self.owed_for(&approved)?;
+        let most = owed.excess().min(approved.tonnes.into());
+        between(format!("tonnes returned of surrender {number}"), (1, most), tonnes.into())?;
+        must_post(
+            event,
+            &[
+                Posting::Goods { account, instrument, part, tonnes },
+                Posting::GoodsPot { instrument, pot: GoodsPot::Surrendered, tonnes: -tonnes },
+            ],
+        )?;
+        owed.surrendered[approved.kind()] -= i128::from(tonnes);
+        self.surrenders[place].tonnes -= tonnes;
+        Ok(())
+    }
+
+    fn may_be_entrusted(&self, number: u64) -> bool {
+        self.givers_known_from.is_none_or(|first| number < first)
+    }
+
+    pub(crate) fn compare_excess(&self, year: u64, found: &[Obligation]) -> Checked {
+        found.iter().try_for_each(|line| {
+            let excess = self.owed.get(&(year, line.account_id)).map_or(0, Owed::excess);
+            let what = format!("excess of account {} in {year}, tonnes", line.account_id);
+            same(what, excess, line.excess_tco2e.into())
+        })
+    }
+}

@@ -1,0 +1,79 @@
+//! Since version 12 of the rules, a firm is judged by what it could do in time. An increase of its
+//! emissions and a declined application each give it a period of grace.
+
+use registry_proto::registry::{Surrender, SurrenderState};
+
+use super::{Compliance, InForce};
+use crate::code::{BEIJING_MS, DAY_MS, beijing_days};
+
+/// An application, with the time from which and before which it counts.
+struct Span {
+    tonnes: i128,
+    applied_ms: i64,
+    declined_ms: Option<i64>,
+}
+
+impl Compliance {
+    /// Whether a firm fell short on a day before today. The answer is `None` if the books come from
+    /// an older release and lack some of the firm's entries.
+    pub(crate) fn was_late(&self, account: u64, year: u64, in_force: InForce<'_>) -> Option<bool> {
+        let InForce { parameters, lists, today, .. } = in_force;
+        let deadline = parameters.surrender_deadline(year, today).filter(|last| *last < today);
+        let Some((owed, deadline)) = self.owed.get(&(year, account)).zip(deadline) else {
+            return Some(false);
+        };
+        // From the latest entry of emissions back to the first: due day, and tonnes still owed.
+        let (mut demands, mut next, mut least) = (Vec::new(), owed.emissions, i128::MAX);
+        while next > 0 {
+            let entry = lists.emissions(next)?;
+            let day = beijing_days(entry.recorded_at_ms);
+            next = entry.corrects_emissions_id;
+            least = least.min(entry.verified_tco2e.into());
+            let has_grace = next > 0 || parameters.is_strict(day);
+            let due = if has_grace { deadline.max(parameters.end_of_grace(day)) } else { deadline };
+            demands.push((due, least));
+        }
+        let own =
+            (1..).zip(&self.surrenders).filter(|(_, it)| (it.account, it.year) == (account, year));
+        let rows: Vec<_> = own.map(|(number, _)| lists.surrender(number)).collect::<Option<_>>()?;
+        let spans: Vec<_> = rows.into_iter().filter_map(Span::of).collect();
+        let declines = || spans.iter().filter_map(|span| span.declined_ms);
+        let grace_ends = |declined_ms| parameters.end_of_grace(beijing_days(declined_ms));
+
+        let days = demands.iter().map(|(due, _)| *due).chain(declines().map(grace_ends));
+        Some(days.filter(|day| *day < today).any(|day| {
+            let last_ms = end_of_day_ms(day);
+            let in_grace = declines().filter(|at| *at <= last_ms && day < grace_ends(*at));
+            let before_declines = in_grace.map(|at| tonnes_applied(&spans, at, at));
+            let applied =
+                before_declines.fold(tonnes_applied(&spans, last_ms, last_ms + 1), i128::max);
+            demands.iter().any(|(due, tonnes)| *due <= day && *tonnes > applied)
+        }))
+    }
+}
+
+impl Span {
+    /// Help counts only while the helper's allowances are set aside or surrendered.
+    fn of(row: &Surrender) -> Option<Self> {
+        let is_declined = row.state() == SurrenderState::Declined;
+        let is_void =
+            row.state() == SurrenderState::Asked || (is_declined && row.helper_account_id > 0);
+        (!is_void).then_some(Self {
+            tonnes: row.quantity_tco2e.into(),
+            applied_ms: row.applied_at_ms,
+            declined_ms: is_declined.then_some(row.decided_at_ms),
+        })
+    }
+}
+
+/// The applications that were made by one time and not declined before another.
+fn tonnes_applied(spans: &[Span], made_by_ms: i64, valid_ms: i64) -> i128 {
+    let counts = |span: &&Span| {
+        span.applied_ms <= made_by_ms && span.declined_ms.is_none_or(|at| at >= valid_ms)
+    };
+    spans.iter().filter(counts).map(|span| span.tonnes).sum()
+}
+
+fn end_of_day_ms(day: i64) -> i64 {
+    (day + 1) * DAY_MS - BEIJING_MS - 1
+}

@@ -1,0 +1,46 @@
+//! A firm's sectors decide its share of a pre-allocation and the base of its carry-over.
+
+use registry_proto::registry::Account;
+
+use super::{Compliance, InForce};
+use crate::code::{Date, Sector};
+use crate::finding::{Checked, same};
+
+impl Compliance {
+    pub(crate) fn set_sectors(&mut self, account: u64, sectors: &[Sector]) -> Checked {
+        let is_list = !sectors.is_empty() && sectors.is_sorted_by(|one, next| one < next);
+        same("whether there are sectors, each once and in order", true, is_list)?;
+        self.sectors.insert(account, sectors.to_vec());
+        Ok(())
+    }
+
+    pub(super) fn sectors_or(&self, account: u64, otherwise: Sector) -> Vec<Sector> {
+        self.sectors.get(&account).cloned().unwrap_or_else(|| vec![otherwise])
+    }
+
+    /// The limit of a carry-over before the holding bounds it. Under `strict`, allowances that the
+    /// firm took back by repo reduce its net sales.
+    pub(super) fn carry_over_limit(
+        &self,
+        (account, named): (u64, Sector),
+        vintage: u64,
+        (sold, period): (i128, (Date, Date)),
+        in_force: InForce<'_>,
+    ) -> i128 {
+        let InForce { parameters, repos, today, .. } = in_force;
+        let bought =
+            if parameters.is_strict(today) { repos.held_by(account, vintage, period) } else { 0 };
+        let sectors = self.sectors_or(account, named);
+        parameters.carry_over_limit_tonnes(vintage, &sectors, sold - bought, today)
+    }
+
+    pub(crate) fn compare_sectors(&self, found: &Account) -> Checked {
+        let recorded = self.sectors.get(&found.account_id);
+        if recorded.is_none() && found.sectors.is_empty() {
+            return Ok(());
+        }
+        let names: Vec<_> = recorded.into_iter().flatten().map(Sector::to_string).collect();
+        let what = format!("sectors of account {}", found.account_id);
+        same(what, format!("{names:?}"), format!("{:?}", found.sectors))
+    }
+}

@@ -1,0 +1,89 @@
+//! The financial controls of version 12 of the rules: what `strict` demands, and corrections.
+
+mod balances;
+mod ceilings;
+mod documents;
+mod identities;
+mod margins;
+mod procedure;
+mod reversals;
+mod security;
+
+use std::collections::BTreeMap;
+
+use self::balances::DatedBalances;
+use self::documents::Documents;
+use self::identities::Identities;
+use self::reversals::Reversals;
+pub(crate) use self::security::{CreditTerms, Security};
+use crate::auditor::Auditor;
+use crate::awaited::Awaited;
+use crate::code::{HolderKind, beijing_days};
+use crate::event::{Event, EventKind};
+use crate::finding::Checked;
+use crate::kept::kept;
+
+/// What the events have recorded for the financial controls.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Controls {
+    reversals: Reversals,
+    documents: Documents,
+    pub(crate) identities: Identities,
+    /// By account and bank.
+    pub(crate) securities: BTreeMap<(u64, u64), Security>,
+    /// The maximum secured amount in fen, by pledge.
+    pub(crate) ceilings: BTreeMap<u64, i64>,
+    pub(crate) balances: DatedBalances,
+}
+
+kept!(Controls: reversals, documents, identities, securities, ceilings, balances);
+
+impl Auditor {
+    pub(crate) fn is_strict(&self, event: &Event) -> bool {
+        self.parameters.is_strict(beijing_days(event.ledger_time_ms))
+    }
+
+    /// Checks one of the events 170 to 179, and returns the events that must follow it.
+    pub(crate) fn take_control(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+    ) -> Checked<Vec<Awaited>> {
+        match &event.what {
+            EventKind::Reversed { reversed, .. } => self.reverse(event, *reversed)?,
+            EventKind::ExcessReturned { surrender, account, .. } => {
+                self.compliance.return_excess(event, *surrender, *account)?;
+            }
+            EventKind::CoverSecured { .. } => self.secure_cover(event, awaited)?,
+            EventKind::SecurityReleased { account, bank } => {
+                self.release_security(event, (*account, *bank), awaited)?;
+            }
+            EventKind::SecurityTaken { account, bank, claim_fen, .. } => {
+                self.take_security(event, (*account, *bank), *claim_fen)?;
+            }
+            EventKind::TopupsShortened { date, deadline_ms, parties, .. } => {
+                self.day(*date)?.shorten_topups(event.ledger_time_ms, *deadline_ms, parties)?;
+            }
+            EventKind::PledgeCeilingSet { .. } => self.set_ceiling(event, awaited)?,
+            EventKind::MarginPricesSet { date, prices } => {
+                return self.set_margin_prices(*date, prices, awaited);
+            }
+            EventKind::SectorsSet { account, sectors, .. } => {
+                self.books.must_be_of_kind(*account, HolderKind::Emitter)?;
+                self.compliance.set_sectors(*account, sectors)?;
+            }
+            EventKind::PersonRegistered { person, identities, .. } => {
+                self.controls.identities.announce(person, identities)?;
+            }
+            _ => {}
+        }
+        Ok(Vec::new())
+    }
+
+    /// Remembers a sound event that a later one may reverse, repeat or be compared with.
+    pub(crate) fn note_for_controls(&mut self, event: &Event) {
+        self.controls.reversals.note(event);
+        self.controls.documents.note(event, self.cluster.rules_version());
+        self.controls.balances.note_reporter(event, self.cluster.rules_version());
+    }
+}

@@ -1,0 +1,75 @@
+//! What each bank had to hold at the end of each day, and who gave its last report.
+
+use std::collections::BTreeMap;
+
+use registry_core::amount::format_fen;
+use registry_proto::registry::Reconciliation;
+
+use crate::auditor::Auditor;
+use crate::books::Books;
+use crate::cluster::FINANCIAL_CONTROLS;
+use crate::code::beijing_days;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, same};
+use crate::kept::kept;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct DatedBalances {
+    /// Fen by bank, at the end of each day that had an event. The first entry has the balances
+    /// with which version 12 of the rules began, and it stands for all earlier days.
+    ends_of_days: BTreeMap<i64, BTreeMap<u64, i64>>,
+    /// By bank.
+    reporters: BTreeMap<u64, String>,
+}
+
+kept!(DatedBalances: ends_of_days, reporters);
+
+impl DatedBalances {
+    /// Called before each event under version 12, with its day and the previous event's day.
+    pub(crate) fn advance(&mut self, previous: i64, today: i64, books: &Books) {
+        let balances = || books.banks.iter().map(|(id, bank)| (*id, bank.balance_fen())).collect();
+        if self.ends_of_days.is_empty() {
+            self.ends_of_days.insert(i64::MIN, balances());
+        }
+        if previous < today {
+            self.ends_of_days.insert(previous, balances());
+        }
+    }
+
+    pub(super) fn note_reporter(&mut self, event: &Event, rules_version: u32) {
+        if let EventKind::BalanceReported { bank, .. } = event.what
+            && rules_version >= FINANCIAL_CONTROLS
+        {
+            self.reporters.insert(bank, event.actor.clone());
+        }
+    }
+}
+
+impl Auditor {
+    /// Compares a bank's reporter, and the balance with which the node compares its report. Under
+    /// earlier rules, the node may be of a release that lists neither.
+    pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> Checked {
+        let is_dated = self.cluster.rules_version() >= FINANCIAL_CONTROLS;
+        let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };
+        let DatedBalances { ends_of_days, reporters } = &self.controls.balances;
+        let reporter = reporters.get(&bank).map_or("", String::as_str);
+        same(format!("who reported for bank {bank}"), reporter, &found.reported_by)?;
+        let [expected, difference] =
+            books.reported.map_or_else(Default::default, |(date, fen, _)| {
+                let is_over = date.days() < beijing_days(self.ledger_time_ms);
+                let held = match ends_of_days.range(..=date.days()).next_back().filter(|_| is_over)
+                {
+                    Some((_, balances)) => balances.get(&bank).copied().unwrap_or_default(),
+                    None => books.balance_fen(),
+                };
+                [held, fen.saturating_sub(held)].map(format_fen)
+            });
+        let what = format!("balance of bank {bank} on the date of its report");
+        same(what, &expected, &found.expected_as_reported_yuan)?;
+        same(
+            format!("difference of the report of bank {bank}"),
+            &difference,
+            &found.difference_yuan,
+        )
+    }
+}

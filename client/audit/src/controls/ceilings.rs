@@ -1,0 +1,48 @@
+//! The maximum secured amount of a pledge bounds the pledgee's claim.
+
+use crate::auditor::Auditor;
+use crate::awaited::Awaited;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, between, same};
+use crate::pledges::Stage;
+
+impl Auditor {
+    /// The offer states the amount without a document. A later amount needs a court's document.
+    pub(super) fn set_ceiling(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
+        let EventKind::PledgeCeilingSet { parties, ceiling_fen, document } = &event.what else {
+            return Ok(());
+        };
+        let (number, pledge) = (parties.pledge, self.pledges.get(parties.pledge)?);
+        let (own, named) = (format!("{:?}", pledge.parties), format!("{parties:?}"));
+        same(format!("parties of pledge {number}"), own, named)?;
+        let is_of_offer = awaited.is_some();
+        same(
+            "whether the offer states the maximum secured amount",
+            document.is_empty(),
+            is_of_offer,
+        )?;
+        if !is_of_offer && !matches!(pledge.stage, Stage::Active | Stage::MarginCall) {
+            let found = format!("{:?}", pledge.stage);
+            return Err(Wrong::new(
+                format!("state of pledge {number}"),
+                "[Active, MarginCall]",
+                found,
+            ));
+        }
+        let what = format!("maximum secured amount of pledge {number}, fen");
+        between(&what, (pledge.terms.principal_fen, i64::MAX), *ceiling_fen)?;
+        match self.controls.ceilings.insert(number, *ceiling_fen) {
+            None => Ok(()),
+            Some(first) => Err(Wrong::new(what, first, ceiling_fen)),
+        }
+    }
+
+    /// Without a maximum, `strict` allows twice the principal.
+    pub(super) fn check_claim(&self, event: &Event, pledge: u64, claim_fen: i64) -> Checked {
+        let principal_fen = self.pledges.get(pledge)?.terms.principal_fen;
+        let otherwise =
+            if self.is_strict(event) { principal_fen.saturating_mul(2) } else { i64::MAX };
+        let most = self.controls.ceilings.get(&pledge).copied().unwrap_or(otherwise);
+        between(format!("claim on pledge {pledge}, fen"), (1, most), claim_fen)
+    }
+}

@@ -1,0 +1,75 @@
+//! Under `strict`, a document issues or allocates an instrument to an account only once.
+
+use std::collections::BTreeMap;
+
+use sha2::{Digest as _, Sha256};
+
+use crate::bytes::Wire as _;
+use crate::cluster::FINANCIAL_CONTROLS;
+use crate::code::AllocationKind;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong};
+use crate::kept::kept;
+use crate::posting::Posting;
+
+/// The first bytes of a hash over the kind of entry, the account, the instrument and the document.
+type Key = [u8; 16];
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Documents {
+    /// The latest event that used each document.
+    used_by: BTreeMap<Key, u64>,
+}
+
+kept!(Documents: used_by);
+
+impl Documents {
+    pub(super) fn check_unused(&self, event: &Event) -> Checked {
+        let is_bound = matches!(event.what, EventKind::Issued { .. } | EventKind::Allocated { .. });
+        match key_of(event).filter(|_| is_bound).and_then(|key| self.used_by.get(&key)) {
+            None => Ok(()),
+            Some(earlier) => Err(Wrong::new("earlier event with this document", "none", earlier)),
+        }
+    }
+
+    /// The ledger does not know the documents of issuances before version 12 of the rules.
+    pub(super) fn note(&mut self, event: &Event, rules_version: u32) {
+        if rules_version >= FINANCIAL_CONTROLS || !matches!(event.what, EventKind::Issued { .. }) {
+            self.used_by.extend(key_of(event).map(|key| (key, event.number)));
+        }
+    }
+
+    pub(super) fn free(&mut self, reversed: u64) {
+        self.used_by.retain(|_, event| *event != reversed);
+    }
+}
+
+fn key_of(event: &Event) -> Option<Key> {
+    let (kind, document) = match &event.what {
+        EventKind::Issued { document } => (None, document),
+        EventKind::Allocated { allocated, document, .. } => (Some(*allocated), document),
+        EventKind::SurrenderEntrusted { document, .. } => (Some(AllocationKind::TrueUp), document),
+        _ => return None,
+    };
+    // The entry is about the account that receives, unless it is a recall.
+    let is_recall = kind == Some(AllocationKind::Recall);
+    let subject = event.postings.iter().find_map(|posting| match *posting {
+        Posting::Goods { account, instrument, tonnes, .. } if (tonnes < 0) == is_recall => {
+            Some((account, instrument))
+        }
+        _ => None,
+    })?;
+    let mut bytes = Vec::new();
+    (kind, subject).put(&mut bytes);
+    bytes.extend(document.chars().filter_map(compared_form).collect::<String>().into_bytes());
+    Sha256::digest(bytes).first_chunk().copied()
+}
+
+/// Documents are compared like banks' references: without spaces, in capitals, and narrow.
+fn compared_form(letter: char) -> Option<char> {
+    match u32::from(letter) {
+        0x20 | 0xa0 | 0x2000..=0x200a | 0x202f | 0x3000 => None,
+        wide @ 0xff01..=0xff5e => compared_form(char::from_u32(wide - 0xff01 + 0x21)?),
+        _ => Some(letter.to_ascii_uppercase()),
+    }
+}

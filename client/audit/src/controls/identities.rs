@@ -1,0 +1,49 @@
+//! A maker and a checker are two persons, whatever identities they use.
+
+use std::collections::BTreeMap;
+
+use crate::finding::{Checked, Wrong, between};
+use crate::kept::kept;
+
+const MAX_IDENTITIES: usize = 20;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Identities {
+    /// The person who holds each identity.
+    holders: BTreeMap<String, String>,
+    /// A registration whose approval is the next event.
+    announced: Option<(String, Vec<String>)>,
+}
+
+kept!(Identities: holders; without announced);
+
+impl Identities {
+    pub(super) fn announce(&mut self, person: &str, identities: &[String]) -> Checked {
+        between(format!("identities of {person}"), (0, MAX_IDENTITIES), identities.len())?;
+        for identity in identities {
+            if let Some(holder) = self.holders.get(identity).filter(|holder| *holder != person) {
+                return Err(Wrong::new(format!("person who holds {identity}"), holder, person));
+            }
+        }
+        self.announced = Some((person.to_owned(), identities.to_vec()));
+        Ok(())
+    }
+
+    /// The deciders must be two persons both before and after a registration that they approve.
+    pub(crate) fn check_approval(&mut self, maker: &str, checker: &str) -> Checked {
+        self.check_two_persons(maker, checker)?;
+        let Some((person, identities)) = self.announced.take() else { return Ok(()) };
+        self.holders.retain(|_, holder| *holder != person);
+        self.holders.extend(identities.into_iter().map(|identity| (identity, person.clone())));
+        self.check_two_persons(maker, checker)
+    }
+
+    fn check_two_persons(&self, maker: &str, checker: &str) -> Checked {
+        match self.holders.get(maker).filter(|person| self.holders.get(checker) == Some(person)) {
+            None => Ok(()),
+            Some(person) => {
+                Err(Wrong::new("second person", format!("another than {person}"), checker))
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! Under `strict`, margin calls rest on the listed trades that a final day delivered.
+
+use std::collections::BTreeMap;
+
+use crate::auditor::Auditor;
+use crate::awaited::Awaited;
+use crate::code::{Date, Instrument, TradeStatus, TradeWay, beijing_days};
+use crate::day::Day;
+use crate::event::Event;
+use crate::finding::{Checked, Wrong, same};
+
+impl Auditor {
+    /// The margin prices that must follow the event by which a day becomes final.
+    pub(crate) fn margin_prices_of(&self, event: &Event, day: &Day) -> Option<Awaited> {
+        if !self.is_strict(event) {
+            return None;
+        }
+        let mut sums: BTreeMap<Instrument, (i128, i128)> = BTreeMap::new();
+        let delivered =
+            day.trades(|it| matches!(it, TradeStatus::Delivered | TradeStatus::Covered));
+        for trade in delivered.filter(|trade| trade.way == TradeWay::Listed) {
+            let (tonnes, fen) = sums.entry(trade.instrument).or_default();
+            *tonnes += i128::from(trade.tonnes);
+            *fen += i128::from(trade.tonnes) * i128::from(trade.price_fen);
+        }
+        let today = beijing_days(event.ledger_time_ms);
+        sums.retain(|of, (tonnes, _)| *tonnes >= self.parameters.margin_tonnes(*of, today).into());
+        let prices = sums.into_iter().map(|(of, (tonnes, fen))| {
+            (of, i64::try_from((2 * fen + tonnes) / (2 * tonnes)).unwrap_or(i64::MAX))
+        });
+        let prices: Vec<_> = prices.collect();
+        (!prices.is_empty()).then_some(Awaited::MarginPrices { date: day.date, prices })
+    }
+
+    pub(super) fn set_margin_prices(
+        &mut self,
+        date: Date,
+        prices: &[(Instrument, i64)],
+        awaited: Option<&Awaited>,
+    ) -> Checked<Vec<Awaited>> {
+        let Some(Awaited::MarginPrices { date: final_day, prices: expected }) = awaited else {
+            return Err(Wrong::new("margin prices", "after a final day", "without one"));
+        };
+        same("margin prices", listed(*final_day, expected), listed(date, prices))?;
+        self.books.margin_prices.extend(prices.iter().map(|(of, fen)| (*of, (date, *fen))));
+        Ok(self.pledges.watched(prices))
+    }
+}
+
+fn listed(date: Date, prices: &[(Instrument, i64)]) -> String {
+    prices.iter().fold(date.to_string(), |text, (of, fen)| format!("{text}, {of} {fen}"))
+}

@@ -1,0 +1,133 @@
+//! What version 12 of the rules demands of events that existed before it.
+
+use crate::actors::is_officer;
+use crate::auditor::Auditor;
+use crate::awaited::Awaited;
+use crate::code::{DAY_MS, Date, TransferCause, beijing_days};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, between, same};
+use crate::posting::Posting;
+use crate::repos::RepoTerms;
+
+/// The first year that can have emissions.
+const FIRST_YEAR: u64 = 2019;
+
+impl Auditor {
+    /// Checks an event before it changes the books, and returns the events that follow it.
+    pub(crate) fn check_procedure(&self, event: &Event) -> Checked<Vec<Awaited>> {
+        let is_strict = self.is_strict(event);
+        if is_strict {
+            self.check_under_strict(event)?;
+        }
+        // Two officers can order these in both modes. Under `strict`, an officer has to.
+        let order = |is_risky: bool| match is_strict && is_risky && is_officer(&event.actor) {
+            true => Awaited::Approval { province: None, by_operators: false },
+            false => Awaited::MaybeApproval,
+        };
+        Ok(match &event.what {
+            EventKind::Deposited {}
+            | EventKind::SuspenseDeposited { .. }
+            | EventKind::ReserveFunded { .. } => {
+                vec![Awaited::Reference { is_required: is_strict }]
+            }
+            EventKind::SuspenseAllocated { .. } | EventKind::SuspenseReturned { .. } => {
+                vec![Awaited::Reference { is_required: false }, order(true)]
+            }
+            EventKind::DayOpened { date, topup_window_ms } => {
+                vec![order(*topup_window_ms > DAY_MS || self.skips_a_trading_day(*date))]
+            }
+            EventKind::BankOpened { .. }
+            | EventKind::InstrumentRegistered { .. }
+            | EventKind::UsableUntilSet { .. }
+            | EventKind::HolidaysSet { .. }
+            | EventKind::FeeCharged { .. }
+            | EventKind::ProvinceAssigned { .. }
+            | EventKind::EmissionsRecorded { .. }
+            | EventKind::CarryOverDeclined { .. } => vec![order(true)],
+            EventKind::PledgeProposed { pledge, .. } => {
+                vec![Awaited::Ceiling { pledge: *pledge, is_required: is_strict }]
+            }
+            EventKind::PledgeDefaulted { parties, claim_fen, .. } => {
+                self.check_claim(event, parties.pledge, *claim_fen)?;
+                Vec::new()
+            }
+            EventKind::ReserveRepaid { claim_fen: 0 } => self.release_after(event),
+            EventKind::ParameterSet { .. } => {
+                self.check_plausible(event)?;
+                Vec::new()
+            }
+            _ => Vec::new(),
+        })
+    }
+
+    fn skips_a_trading_day(&self, date: Date) -> bool {
+        self.last_date.is_some_and(|last| self.has_trading_day(last.days() + 1, date.days() - 1))
+    }
+
+    fn check_under_strict(&self, event: &Event) -> Checked {
+        let today = beijing_days(event.ledger_time_ms);
+        let by_bank = |bank: u64| same("actor", &format!("bank/{bank}"), &event.actor);
+        let mut givers = event.postings.iter().filter_map(Posting::giver);
+        match &event.what {
+            EventKind::Deposited {}
+            | EventKind::SuspenseDeposited { .. }
+            | EventKind::ReserveFunded { .. } => {
+                event.postings.iter().filter_map(Posting::bank).try_for_each(by_bank)
+            }
+            EventKind::BalanceReported { bank, .. } => by_bank(*bank),
+            EventKind::Issued { .. } | EventKind::Allocated { .. } => {
+                self.controls.documents.check_unused(event)
+            }
+            EventKind::AccountClosed { account, .. } => self.check_all_is_booked(*account, today),
+            EventKind::RepoProposed { terms, .. } => {
+                self.check_no_debt(terms.seller)?;
+                self.check_repo_prices(terms, today)
+            }
+            EventKind::RepoOpened { repo, .. } => {
+                givers.try_for_each(|giver| self.check_no_debt(giver))?;
+                self.repos.terms(*repo).map_or(Ok(()), |terms| self.check_repo_prices(terms, today))
+            }
+            EventKind::PledgeProposed { pledgor, terms, .. } => {
+                self.check_no_debt(*pledgor)?;
+                between("cure period, ms", (DAY_MS, 90 * DAY_MS), terms.cure_period_ms)
+            }
+            EventKind::Transferred { cause: TransferCause::Court, .. } => Ok(()),
+            EventKind::Transferred { .. }
+            | EventKind::PledgeAdded { .. }
+            | EventKind::SubstitutionOffered { .. }
+            | EventKind::ClaimPaid { .. }
+            | EventKind::LockOffered { .. }
+            | EventKind::HelpGiven { .. }
+            | EventKind::UnitsCancelled { .. } => givers.try_for_each(|it| self.check_no_debt(it)),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_no_debt(&self, account: u64) -> Checked {
+        let what = format!("whether account {account} owes the reserve");
+        same(what, false, self.dues.owes_reserve(account))
+    }
+
+    fn check_repo_prices(&self, terms: &RepoTerms, today: i64) -> Checked {
+        let close_fen = self.books.last_close_fen(terms.instrument);
+        let band = self.parameters.block_band_fen(terms.instrument, close_fen, today);
+        between("opening price of a repo, fen", band, terms.opening_price_fen)?;
+        between("return price of a repo, fen", band, terms.return_price_fen)
+    }
+
+    /// An account is not closed before its fees are charged and its emissions are recorded.
+    fn check_all_is_booked(&self, account: u64, today: i64) -> Checked {
+        let rate_bp = self.day.as_ref().map_or(0, |day| self.parameters.trading_fee_bp(day.date));
+        let unpaid = self.fees.unpaid_fen(account, self.day.as_ref(), rate_bp);
+        same(format!("unpaid trading fees of account {account}, fen"), 0, unpaid)?;
+        if self.compliance.province_of(account).is_err() {
+            return Ok(());
+        }
+        let this_year = Date::from_days(today).map_or(0, Date::year);
+        (this_year.saturating_sub(1).max(FIRST_YEAR)..=this_year).try_for_each(|year| {
+            let is_verified = self.compliance.verified_and_surrendered(account, year).is_some();
+            let found = if is_verified { "verified" } else { "none" };
+            same(format!("emissions of account {account} in {year}"), "verified", found)
+        })
+    }
+}

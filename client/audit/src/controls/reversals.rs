@@ -1,0 +1,150 @@
+//! A reversal posts the exact opposite of one earlier deposit, fee or issuance, and only once.
+
+use std::collections::BTreeSet;
+
+use crate::auditor::Auditor;
+use crate::bytes::{Reader, Wire as _, wire_struct};
+use crate::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, between, same};
+use crate::kept::kept;
+use crate::payments::{NO_REFERENCE, reference_tag};
+use crate::posting::Posting;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Reversals {
+    /// The first event that these books have seen. Books of an older release know no original
+    /// before it, so only the form of such a reversal is checked.
+    known_from: Option<u64>,
+    /// In the order of their events.
+    originals: Vec<Original>,
+    reversed: BTreeSet<u64>,
+}
+
+kept!(Reversals: known_from, originals, reversed);
+
+/// An event that can be reversed, in 40 bytes.
+#[derive(Clone, Copy, Debug)]
+struct Original {
+    event: u64,
+    line: Line,
+    /// The tag of a deposit's bank reference.
+    reference: [u8; 8],
+}
+
+wire_struct!(Original: event, line, reference);
+
+/// The account's side of a deposit, a fee or an issuance. The other side follows from it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Line {
+    account: u64,
+    /// The instrument of an issuance, or else the bank's number. No instrument begins with a zero.
+    asset: [u8; 8],
+    /// Tonnes or fen. It is negative for a fee.
+    change: i64,
+}
+
+wire_struct!(Line: account, asset, change);
+
+impl Line {
+    /// The line of an event, or with `sign` -1 the line that the event would reverse.
+    fn of(postings: &[Posting], sign: i64) -> Option<Self> {
+        let (account, asset, change) = postings.iter().find_map(|posting| match *posting {
+            Posting::Goods { account, instrument, tonnes, .. } => {
+                Some((account, instrument.bytes(), tonnes))
+            }
+            Posting::Cash { account, bank, fen, .. } => Some((account, bank.to_be_bytes(), fen)),
+            _ => None,
+        })?;
+        Some(Self { account, asset, change: change.checked_mul(sign)? })
+    }
+
+    fn instrument(self) -> Option<Instrument> {
+        Instrument::read(&mut Reader::new(&self.asset)).ok()
+    }
+
+    fn bank(self) -> u64 {
+        u64::from_be_bytes(self.asset)
+    }
+
+    fn opposite(self) -> [Posting; 2] {
+        let (account, change, back) = (self.account, self.change, self.change.saturating_neg());
+        if let Some(instrument) = self.instrument() {
+            return [
+                Posting::Goods {
+                    account,
+                    instrument,
+                    part: PositionPart::Registered,
+                    tonnes: back,
+                },
+                Posting::GoodsPot { instrument, pot: GoodsPot::Issued, tonnes: change },
+            ];
+        }
+        let (bank, pot) =
+            (self.bank(), if change < 0 { CashPot::Fees } else { CashPot::Deposited });
+        [
+            Posting::Cash { account, bank, part: CashPart::Available, fen: back },
+            Posting::CashPot { bank, pot, fen: change },
+        ]
+    }
+}
+
+impl Reversals {
+    pub(super) fn note(&mut self, event: &Event) {
+        self.known_from.get_or_insert(event.number);
+        match &event.what {
+            EventKind::Deposited {}
+            | EventKind::FeeCharged { .. }
+            | EventKind::TradingFeesCharged { .. }
+            | EventKind::Issued { .. } => {
+                let original =
+                    |line| Original { event: event.number, line, reference: NO_REFERENCE };
+                self.originals.extend(Line::of(&event.postings, 1).map(original));
+            }
+            EventKind::PaymentReferenced { reference, .. } => {
+                let is_its = |last: &&mut Original| last.event + 1 == event.number;
+                if let Some(deposit) = self.originals.last_mut().filter(is_its) {
+                    deposit.reference = reference_tag(reference);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns `None` for an event that these books have not seen.
+    fn original(&self, event: u64) -> Checked<Option<Original>> {
+        if self.known_from.is_none_or(|first| event < first) {
+            return Ok(None);
+        }
+        match self.originals.binary_search_by_key(&event, |original| original.event) {
+            Ok(place) => Ok(Some(self.originals[place])),
+            Err(_) => Err(Wrong::new("reversed event", "a deposit, a fee or an issuance", event)),
+        }
+    }
+}
+
+impl Auditor {
+    pub(super) fn reverse(&mut self, event: &Event, reversed: u64) -> Checked {
+        between("reversed event", (1, event.number - 1), reversed)?;
+        let is_first = self.controls.reversals.reversed.insert(reversed);
+        same(format!("whether event {reversed} was reversed before"), false, !is_first)?;
+        let original = self.controls.reversals.original(reversed)?;
+        let stated =
+            Line::of(&event.postings, -1).filter(|it| it.change > 0 || it.instrument().is_none());
+        let none =
+            || Wrong::new("postings", "those of a Reversed", format!("{:?}", event.postings));
+        let line = original.map(|original| original.line).or(stated).ok_or_else(none)?;
+        let (expected, found) = (format!("{:?}", line.opposite()), format!("{:?}", event.postings));
+        same(format!("opposite of event {reversed}"), expected, found)?;
+
+        // The refund of a fee takes nothing from the account.
+        if line.change < 0 {
+            return Ok(());
+        }
+        match line.instrument() {
+            Some(_) => self.controls.documents.free(reversed),
+            None => self.payments.free(line.bank(), original.map(|original| original.reference)),
+        }
+        self.books.must_not_be_frozen(line.account)
+    }
+}

@@ -1,0 +1,159 @@
+//! Under `strict`, the reserve's credit is bounded, and the allowances that it pays for secure it.
+
+use std::collections::BTreeMap;
+
+use crate::auditor::Auditor;
+use crate::awaited::Awaited;
+use crate::code::{Date, Instrument, PositionPart, beijing_days};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same};
+use crate::goods::passed;
+use crate::kept::kept;
+use crate::posting::Posting;
+use crate::postings::must_come_to;
+use crate::trade::TradeLine;
+
+/// An account and the bank whose reserve it owes.
+type Debt = (u64, u64);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Security {
+    pub(crate) repay_by: Date,
+    pub(crate) tonnes: BTreeMap<Instrument, i64>,
+}
+
+kept!(Security: repay_by, tonnes);
+
+/// The bounds of the reserve's credit for the trades of the open day, at one moment.
+pub(crate) struct CreditTerms {
+    limit_fen: i128,
+    /// What each debtor owes, with allowances at their last close.
+    debts_fen: BTreeMap<u64, i128>,
+    /// Each instrument's previous close, and the block band around it.
+    prices_fen: BTreeMap<Instrument, (i64, (i64, i64))>,
+}
+
+impl CreditTerms {
+    /// Whether the reserve may lend these tonnes to the seller and this money to the buyer.
+    pub(crate) fn allow(&self, trade: &TradeLine, tonnes: i64, fen: i64) -> bool {
+        let Some((close, (lowest, highest))) = self.prices_fen.get(&trade.instrument) else {
+            return false;
+        };
+        let fits = |debtor, more: i128| {
+            self.debts_fen.get(&debtor).unwrap_or(&0).saturating_add(more) <= self.limit_fen
+        };
+        let worth = i128::from(tonnes) * i128::from(*close);
+        (tonnes == 0 || (trade.price_fen >= *lowest && fits(trade.seller, worth)))
+            && (fen == 0 || (trade.price_fen <= *highest && fits(trade.buyer, fen.into())))
+    }
+}
+
+impl Auditor {
+    /// Returns `None` under `basic`, which sets no bounds.
+    pub(crate) fn credit_terms(&self, today: i64) -> Option<CreditTerms> {
+        let day = self.day.as_ref().filter(|_| self.parameters.is_strict(today))?;
+        let prices = day.last_closes_fen.iter().map(|(of, close)| {
+            (*of, (*close, self.parameters.block_band_fen(*of, *close, day.date.days())))
+        });
+        Some(CreditTerms {
+            limit_fen: self.parameters.cover_limit_fen(today),
+            debts_fen: self.dues.debts_fen(&self.books),
+            prices_fen: prices.collect(),
+        })
+    }
+
+    /// Checks the money that the reserve is about to pay. Under `strict`, security must follow.
+    pub(crate) fn check_credit(
+        &self,
+        event: &Event,
+        trade: &TradeLine,
+    ) -> Checked<Option<Awaited>> {
+        let Some(terms) = self.credit_terms(beijing_days(event.ledger_time_ms)) else {
+            return Ok(None);
+        };
+        let what = format!("whether the cover of trade {} is within its bounds", trade.number);
+        same(what, true, terms.allow(trade, 0, self.books.shortfall(trade)))?;
+        Ok(Some(Awaited::Security { trade: trade.number }))
+    }
+
+    pub(super) fn secure_cover(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
+        let EventKind::CoverSecured { date, trade, account, bank, repay_by } = event.what else {
+            return Ok(());
+        };
+        if awaited.is_none() {
+            return Err(Wrong::new("security", "after a cover", "without one"));
+        }
+        let TradeLine { buyer, buyer_bank, instrument, tonnes, .. } =
+            self.day(date)?.trade(trade)?;
+        same("account that the reserve pays for", buyer, account)?;
+        same("bank whose reserve pays", u64::from(buyer_bank), bank)?;
+        let (from, to) = ((buyer, PositionPart::PendingIn), (buyer, PositionPart::Pledged));
+        must_come_to(event, &passed(instrument, from, to, tonnes))?;
+
+        // A further cover does not extend the time to repay.
+        let today = beijing_days(event.ledger_time_ms);
+        let earlier = self.controls.securities.get(&(account, bank)).map(|it| it.repay_by);
+        let due = earlier.or(Date::from_days(today + self.parameters.repayment_days(today)));
+        same("last day to repay the reserve", due.unwrap_or(repay_by), repay_by)?;
+        let new = Security { repay_by, tonnes: BTreeMap::new() };
+        let security = self.controls.securities.entry((account, bank)).or_insert(new);
+        *security.tonnes.entry(instrument).or_default() += tonnes;
+        self.pledges.hold(account, instrument, tonnes);
+        Ok(())
+    }
+
+    /// The release that must follow the last repayment of a secured debt.
+    pub(super) fn release_after(&self, repayment: &Event) -> Vec<Awaited> {
+        let debts = repayment.postings.iter().filter_map(|it| it.account().zip(it.bank()));
+        let secured = debts.filter(|debt| self.controls.securities.contains_key(debt));
+        secured.map(|(account, bank)| Awaited::SecurityRelease { account, bank }).collect()
+    }
+
+    pub(super) fn release_security(
+        &mut self,
+        event: &Event,
+        debt: Debt,
+        awaited: Option<&Awaited>,
+    ) -> Checked {
+        if awaited.is_none() {
+            return Err(Wrong::new("release of security", "after a repayment", "without one"));
+        }
+        let locked = self.end_security(debt)?.tonnes.into_iter();
+        let lines: Vec<_> = locked.flat_map(|(of, tonnes)| unlocked(debt.0, of, tonnes)).collect();
+        must_come_to(event, &lines)
+    }
+
+    /// The reserve's account gets the fewest tonnes that pay the debt at the last close.
+    pub(super) fn take_security(&mut self, event: &Event, debt: Debt, claim_fen: i64) -> Checked {
+        let (account, today) = (debt.0, beijing_days(event.ledger_time_ms));
+        let Security { repay_by, tonnes } = self.end_security(debt)?;
+        same("whether the time to repay the reserve is over", true, today > repay_by.days())?;
+        self.books.must_not_be_frozen(account)?;
+        let keeper = self.parameters.reserve_account(today);
+        let keeper = keeper.ok_or_else(|| Wrong::new("reserve account", "one", "none"))?;
+        let owed_fen = self.dues.fen_owed(debt);
+        let (mut left_fen, mut lines) = (owed_fen, Vec::new());
+        for (of, locked) in tonnes {
+            let close_fen = self.books.last_close_fen(of).max(1);
+            let taken = locked.min(left_fen / close_fen + i64::from(left_fen % close_fen > 0));
+            left_fen = left_fen.saturating_sub(taken.saturating_mul(close_fen)).max(0);
+            let (from, to) = ((account, PositionPart::Pledged), (keeper, PositionPart::Registered));
+            lines.extend(passed(of, from, to, taken));
+            lines.extend(unlocked(account, of, locked - taken));
+        }
+        must_come_to(event, &lines)?;
+        self.dues.owe(debt, left_fen - owed_fen, claim_fen)
+    }
+
+    fn end_security(&mut self, (account, bank): Debt) -> Checked<Security> {
+        let none =
+            || Wrong::new(format!("security of account {account} at bank {bank}"), "some", "none");
+        let security = self.controls.securities.remove(&(account, bank)).ok_or_else(none)?;
+        security.tonnes.iter().for_each(|(of, tonnes)| self.pledges.hold(account, *of, -tonnes));
+        Ok(security)
+    }
+}
+
+fn unlocked(account: u64, of: Instrument, tonnes: i64) -> [Posting; 2] {
+    passed(of, (account, PositionPart::Pledged), (account, PositionPart::PendingIn), tonnes)
+}

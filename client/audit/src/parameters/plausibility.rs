@@ -1,0 +1,61 @@
+//! Since version 12 of the rules, no row contradicts another parameter or the calendar.
+
+use super::value::Value;
+use super::{Stretch, within};
+use crate::auditor::Auditor;
+use crate::code::{Date, ParameterName as Name, beijing_days};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, same};
+
+/// 29 February as MMDD.
+const LEAP_DAY: i64 = 229;
+
+impl Auditor {
+    /// Checks a row before it is entered.
+    pub(crate) fn check_plausible(&self, event: &Event) -> Checked {
+        let EventKind::ParameterSet { name, year, ref value, valid_from, .. } = event.what else {
+            return Ok(());
+        };
+        let (today, from) = (beijing_days(event.ledger_time_ms), valid_from.days());
+        let sales = |year| self.parameters.carry_over_days(year, from);
+        let is_plausible = match (name, year, Value::read(name, value)) {
+            (Name::Controls, _, Some(Value::Number(0))) => {
+                let is_too_early = self.parameters.is_strict(today) && from <= today;
+                return same("whether strict controls end before tomorrow", false, is_too_early);
+            }
+            (Name::CarryOverSalesFrom, Some(year), Some(Value::Number(day))) => {
+                day <= sales(year).1
+            }
+            (Name::CarryOverCutOff, Some(year), Some(Value::Number(day))) => day >= sales(year).0,
+            (Name::CarryOverDeadline, Some(year), Some(Value::Number(day))) => day >= sales(year).1,
+            (Name::SurrenderDeadline, Some(year), Some(Value::Number(day))) => {
+                let is_retroactive =
+                    day < from && Some(day) < self.parameters.surrender_deadline(year, from);
+                let is_protected =
+                    self.parameters.is_strict(today) && self.compliance.years().contains(&year);
+                Date::from_days(day).is_some_and(|date| date.year() > year)
+                    && !(is_retroactive && is_protected)
+            }
+            (Name::ClosedDays, Some(year), Some(Value::Stretches(days))) => {
+                self.closes_all(year, &days, today, from)
+            }
+            _ => true,
+        };
+        same(format!("whether the value of {name} is plausible"), true, is_plausible)
+    }
+
+    /// Whether every listed day exists, and none stays a trading day because the row begins later.
+    fn closes_all(&self, year: u64, days: &[Stretch], today: i64, from: i64) -> bool {
+        let names_leap_day =
+            days.iter().any(|(first, last)| *first == LEAP_DAY || *last == LEAP_DAY);
+        if names_leap_day && Date::from_text(&format!("{year}-02-29")).is_none() {
+            return false;
+        }
+        let first = self.last_date.map_or(today, |last| last.days() + 1);
+        !(first..from).filter_map(Date::from_days).any(|date| {
+            date.year() == year
+                && within(days, date.month_and_day())
+                && self.has_trading_day(date.days(), date.days())
+        })
+    }
+}
