@@ -31,4 +31,5 @@ mod story;
 mod trade_limits;
 mod trades;
 mod tree;
+mod twelfth;
 mod yearly_terms;

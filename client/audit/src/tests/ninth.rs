@@ -2,9 +2,9 @@
 //! 20,500 t registered and 600 t for trading, `BUYER` 37,062 yuan, and Hubei's `POOR` 694.
 
 mod auctions;
-mod carry_over;
+pub(super) mod carry_over;
 mod days;
-mod defaults;
+pub(super) mod defaults;
 mod earlier_state;
 mod lists;
 mod locks;
@@ -23,7 +23,7 @@ use super::story::{DAY, OFFICER, cea, date};
 use crate::{Auditor, EventKind, ParameterName, TradeLine, TradeStatus, TradeWay};
 
 const EXCHANGE: &str = "exchange/sh";
-const DAY_MS: i64 = 86_400_000;
+pub(super) const DAY_MS: i64 = 86_400_000;
 
 /// Entries and lists of them, one behind the other.
 macro_rules! all {
@@ -31,9 +31,9 @@ macro_rules! all {
         [$($crate::tests::ninth::Part::entries(&$part)),*].concat()
     };
 }
-use all;
+pub(super) use all;
 
-trait Part {
+pub(super) trait Part {
     fn entries(&self) -> Vec<Entry>;
 }
 
@@ -60,12 +60,12 @@ fn forged(entries: &[Entry], what: &str) {
 }
 
 /// An officer's event without postings.
-fn plain(what: EventKind) -> Entry {
+pub(super) fn plain(what: EventKind) -> Entry {
     alone(OFFICER, (what, vec![]))
 }
 
 /// From today on; `scope` is a year, or empty.
-fn row(number: u64, name: ParameterName, scope: &str, value: &str) -> Entry {
+pub(super) fn row(number: u64, name: ParameterName, scope: &str, value: &str) -> Entry {
     officers(parameters::set(number, name, scope, value, DAY))
 }
 
@@ -92,7 +92,7 @@ fn disputed() -> Entry {
 }
 
 /// The same until the trade was tried.
-fn delivered(trade: TradeLine, held: Option<TradeStatus>) -> Vec<Entry> {
+pub(super) fn delivered(trade: TradeLine, held: Option<TradeStatus>) -> Vec<Entry> {
     let (date, held) = (date(OPEN_DAY), held.map(|mark| (1, mark)).into_iter().collect());
     all![
         cleared(trade),
@@ -101,16 +101,16 @@ fn delivered(trade: TradeLine, held: Option<TradeStatus>) -> Vec<Entry> {
     ]
 }
 
-fn finished() -> Vec<Entry> {
+pub(super) fn finished() -> Vec<Entry> {
     let date = date(OPEN_DAY);
     vec![plain(EventKind::StatementsIssued { date }), plain(EventKind::DayFinal { date })]
 }
 
-fn day_opened(number: u32) -> Entry {
+pub(super) fn day_opened(number: u32) -> Entry {
     plain(EventKind::DayOpened { date: date(number), topup_window_ms: 1 })
 }
 
-fn closed(account: u64) -> Entry {
+pub(super) fn closed(account: u64) -> Entry {
     let document = "request".to_owned();
     officers((EventKind::AccountClosed { account, successor: None, document }, vec![]))
 }

@@ -16,14 +16,14 @@ fn new() -> Instrument {
     code("CEA-2025")
 }
 
-fn days() -> Vec<Entry> {
+pub(in crate::tests) fn days() -> Vec<Entry> {
     vec![
         row(1, CarryOverSalesFrom, "2025", "2021-12-01"),
         row(2, CarryOverCutOff, "2025", "2021-12-16"),
     ]
 }
 
-pub(super) fn limit() -> CarryOverLimit {
+pub(in crate::tests) fn limit() -> CarryOverLimit {
     CarryOverLimit {
         account: SELLER,
         sector: Sector::Power,
@@ -40,7 +40,7 @@ pub(super) fn limit() -> CarryOverLimit {
 }
 
 /// A day after the entry before.
-pub(super) fn fixed(limit: CarryOverLimit) -> Entry {
+pub(in crate::tests) fn fixed(limit: CarryOverLimit) -> Entry {
     officers((EventKind::CarryOverLimitFixed { limit }, vec![])).later(DAY_MS)
 }
 

@@ -17,21 +17,21 @@ use crate::{CashPart, CashPot, Posting};
 /// Longer than top-ups take.
 const LATE_MS: i64 = 2;
 /// What `POOR` lacks for 100 t.
-const LACKS_FEN: i64 = 361_200;
+pub(in crate::tests) const LACKS_FEN: i64 = 361_200;
 
-fn result(mark: TradeStatus) -> Change {
+pub(in crate::tests) fn result(mark: TradeStatus) -> Change {
     (EventKind::HeldTradesTried { date: date(OPEN_DAY), results: vec![(21, mark)] }, vec![])
 }
 
-fn late(change: Change) -> Entry {
+pub(in crate::tests) fn late(change: Change) -> Entry {
     alone(OFFICER, change).later(LATE_MS)
 }
 
-fn unpaid() -> Vec<Entry> {
+pub(in crate::tests) fn unpaid() -> Vec<Entry> {
     delivered(traded(SELLER, POOR), Some(HeldForCash))
 }
 
-fn funded(reserve_fen: i64, fees_fen: i64) -> Vec<Entry> {
+pub(in crate::tests) fn funded(reserve_fen: i64, fees_fen: i64) -> Vec<Entry> {
     let reserve =
         vec![pot(102, CashPot::Deposited, -reserve_fen), pot(102, CashPot::Reserve, reserve_fen)];
     let fees = vec![cash(BUYER, 102, -fees_fen), pot(102, CashPot::Fees, fees_fen)];
@@ -46,7 +46,7 @@ fn topped_up(fen: i64) -> Change {
     (EventKind::ReserveToppedUp { date: date(OPEN_DAY), trade: 21 }, lines)
 }
 
-fn lent(fen: i64) -> Change {
+pub(in crate::tests) fn lent(fen: i64) -> Change {
     let (date, document) = (date(OPEN_DAY), "default".to_owned());
     let what = EventKind::ReserveUsed { date, trade: 21, claim_fen: fen, document };
     (what, vec![pot(102, CashPot::Reserve, -fen), cash(POOR, 102, fen)])
