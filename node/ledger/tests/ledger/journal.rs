@@ -95,6 +95,9 @@ impl Replay {
                 });
                 self.claims.insert(debtor.unwrap(), claim.0);
             }
+            EventKind::SecurityTaken { account, bank, claim, .. } => {
+                self.claims.insert((*account, *bank), claim.0);
+            }
             _ => {}
         }
     }

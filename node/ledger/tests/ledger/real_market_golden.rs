@@ -20,19 +20,19 @@ use crate::world::{
 };
 use crate::{carry_over, fees, locks, offsets};
 
-const CEA: &str = "4345412d32303230";
+pub(crate) const CEA: &str = "4345412d32303230";
 const CEA25: &str = "4345412d32303235";
 const CCER: &str = "4343455200000000";
 /// The test day.
-const DAY: &str = "01346610";
-const FIRST: &str = "0000000000000001";
+pub(crate) const DAY: &str = "01346610";
+pub(crate) const FIRST: &str = "0000000000000001";
 const SALT_BYTES: usize = 16;
 
-fn text(text: &str) -> String {
+pub(crate) fn text(text: &str) -> String {
     format!("{:02x}{}", text.len(), hex(text.as_bytes()))
 }
 
-fn signed(number: i64) -> String {
+pub(crate) fn signed(number: i64) -> String {
     let mut left = if number < 0 { -2 * i128::from(number) - 1 } else { 2 * i128::from(number) };
     let mut bytes = Vec::new();
     while left >= 128 {
@@ -43,7 +43,7 @@ fn signed(number: i64) -> String {
 }
 
 /// The events of a command, each from its kind to the end of its postings.
-fn assert_events(world: &mut World, command: Command, golden: &[&str]) {
+pub(crate) fn assert_events(world: &mut World, command: Command, golden: &[&str]) {
     world.ledger.seal();
     world.ledger.take_events();
     world.ok(command);
@@ -60,7 +60,7 @@ fn assert_events(world: &mut World, command: Command, golden: &[&str]) {
 }
 
 /// Behind its format number. It loads back, and no shorter or longer value does.
-fn assert_record(world: &mut World, key: &str, golden: &str) {
+pub(crate) fn assert_record(world: &mut World, key: &str, golden: &str) {
     restarted(world);
     let mut records = world.ledger.records();
     let at = records.iter().position(|(of, _)| hex(of) == key.replace(' ', "")).unwrap();
@@ -73,7 +73,7 @@ fn assert_record(world: &mut World, key: &str, golden: &str) {
     }
 }
 
-fn has_record(world: &World, kind: u8) -> bool {
+pub(crate) fn has_record(world: &World, kind: u8) -> bool {
     world.ledger.records().iter().any(|(key, _)| key[0] == kind)
 }
 

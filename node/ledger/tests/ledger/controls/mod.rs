@@ -4,17 +4,37 @@
 //! Commands run through [`Checked`]. It asserts after each command that a rejection changed
 //! nothing, that the invariants hold, and that a ledger loaded from its records responds alike.
 
+mod banks;
+mod carry_over;
+mod closure;
+mod cover;
+mod days;
+mod debtors;
+mod documents;
+mod excess;
+mod golden;
+mod parameter_checks;
+mod persons;
+mod pledges;
+mod procedures;
+mod public_totals;
+mod punctuality;
+mod repos;
+mod reversals;
+mod sectors;
+
 use registry_ledger::{
     AccountId, BankReference, Command, ControlsCommand, FINANCIAL_CONTROLS, Fen, PROOFS,
-    ParameterName as Name, Reason, Reversible, Scope,
+    ParameterName as Name, Reason, Receipt, Reversible, Scope,
 };
 
-use crate::cash::{cover, fee, fund};
+use crate::cash::{self, fee, fund};
 use crate::compliance::{issue, year};
+use crate::control::{approval, propose};
 use crate::default::{overdue, purchase};
-use crate::holder::deposit;
+use crate::holder::{deposit, why};
 use crate::parameters;
-use crate::real_market::{Plays, market, set};
+use crate::real_market::{Checked, Plays, market, set};
 use crate::rejections::Row;
 use crate::rules::activate;
 use crate::world::{BUYER, ICBC, POOR, World, cea};
@@ -34,6 +54,58 @@ pub(crate) fn strict(world: World) -> World {
     basic(world).after([set(Name::Controls, "strict")])
 }
 
+/// The world under versions 11 and 12 of the rules.
+fn both_versions(world: World) -> [Checked; 2] {
+    [under_version(PROOFS, world.clone()), basic(world)].map(Checked::new)
+}
+
+/// The world under `basic` and `strict`.
+fn both_modes(world: World) -> [Checked; 2] {
+    [basic(world.clone()), strict(world)].map(Checked::new)
+}
+
+#[track_caller]
+fn assert_accepted(it: &mut Checked, actor: &str, command: Command) {
+    let outcome = it.outcome(actor, command.clone());
+    assert!(outcome.is_ok(), "{command:?}: {outcome:?}");
+}
+
+#[track_caller]
+fn assert_rejected(it: &mut Checked, actor: &str, command: Command, expected: (Reason, &str)) {
+    let outcome = it.outcome(actor, command.clone());
+    assert_eq!(outcome.as_ref().map_err(why), Err(expected), "{command:?}");
+}
+
+/// Asserts that the first world accepts a command and the second rejects it. Returns the second.
+#[track_caller]
+fn assert_newly_rejected(
+    [mut before, mut after]: [Checked; 2],
+    actor: &str,
+    command: Command,
+    expected: (Reason, &str),
+) -> Checked {
+    assert_accepted(&mut before, actor, command.clone());
+    assert_rejected(&mut after, actor, command, expected);
+    after
+}
+
+/// Proposes a command, and returns its approval.
+fn proposed(it: &mut Checked, maker: &str, command: Command) -> Command {
+    let outcome = it.outcome(maker, propose(&command));
+    let Ok(Receipt::Proposed { proposal, .. }) = outcome else { panic!("{outcome:?}") };
+    Command::Approve(approval(proposal, command))
+}
+
+fn next_event(world: &World) -> u64 {
+    let mut ledger = world.ledger.clone();
+    ledger.seal();
+    ledger.journal().leaves() + 1
+}
+
+pub(crate) fn available(world: &World, account: AccountId) -> i64 {
+    world.ledger.account(account).unwrap().cash.iter().map(|(_, cash)| cash.available.0).sum()
+}
+
 pub(crate) fn document() -> String {
     "ruling 9".to_owned()
 }
@@ -44,11 +116,15 @@ pub(crate) fn payment(reference: &str, booking: Command) -> Command {
     Command::Payment { reference, booking: Box::new(booking) }
 }
 
+pub(crate) fn order_of_officers(command: Command) -> Command {
+    Command::Controls(ControlsCommand::Order(Box::new(command)))
+}
+
 fn set_for_year(name: Name, of: u32, value: &str) -> Command {
     parameters::set(name, Scope::Year(year(of)), value, None)
 }
 
-fn reverse(event: u64, original: Reversible) -> Command {
+pub(crate) fn reverse(event: u64, original: Reversible) -> Command {
     Command::Controls(ControlsCommand::Reverse { event, original, document: document() })
 }
 
@@ -64,7 +140,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::BankMustConfirm, "bank_id", || (strict(market()), payment("1", deposit(POOR, 1)))),
     (Reason::CoverLimit, "trade_number", || {
         let world = strict(overdue([fund(ICBC, Fen(430_600))], &[purchase(1)]));
-        (world.after([set(Name::CoverLimit, "0")]), cover(1))
+        (world.after([set(Name::CoverLimit, "0")]), cash::cover(1))
     }),
     (Reason::DocumentUsed, "document", || {
         (strict(market()).after([issue(POOR, cea(), 1)]), issue(POOR, cea(), 1))

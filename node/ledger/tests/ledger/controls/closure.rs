@@ -1,0 +1,41 @@
+//! Under `strict`, an account stays open until its fees and emissions have been entered.
+
+use registry_ledger::{Command, DayState, Fen, ParameterName as Name, Quantity, Reason, Trade};
+
+use super::{assert_accepted, assert_newly_rejected, assert_rejected, both_modes, payment};
+use crate::cash::{confirm, withdraw};
+use crate::compliance::{FUND, issue, record};
+use crate::fees;
+use crate::holder::{OFFICER, close};
+use crate::real_market::{Plays, market, set};
+use crate::world::{ABC, POOR, cea, to_trading, trade};
+
+const IN_USE: (Reason, &str) = (Reason::AccountInUse, "account_id");
+
+#[test]
+fn an_emitter_needs_its_emissions_of_this_year_and_the_last() {
+    for [first, second] in [[2020, 2021], [2021, 2020]] {
+        let world = market().after([record(POOR, first, 0)]);
+        let mut it = assert_newly_rejected(both_modes(world), OFFICER, close(POOR, None), IN_USE);
+        assert_accepted(&mut it, "province/31", record(POOR, second, 0));
+        it.play(close(POOR, None));
+    }
+}
+
+#[test]
+fn an_account_that_traded_pays_its_fees_first() {
+    let before =
+        [set(Name::TradingFee, "0.25"), issue(FUND, cea(), 100), to_trading(FUND, Quantity(100))];
+    let world = market().after(before).day(
+        "2021-12-16",
+        &[Trade { seller: FUND, ..trade(1) }],
+        DayState::Final,
+    );
+    let world = world.after([withdraw(FUND, ABC, Fen(430_600)), confirm(ABC, 1)]);
+    let mut it = assert_newly_rejected(both_modes(world), OFFICER, close(FUND, None), IN_USE);
+    let charge = fees::charge(FUND, ABC, "2021-12-16");
+    assert_rejected(&mut it, OFFICER, charge.clone(), (Reason::InsufficientCash, "amount_yuan"));
+    let fee = Command::Deposit { account: FUND, bank: ABC, amount: Fen(1_077) };
+    assert_accepted(&mut it, "bank/103", payment("P1", fee));
+    it.after([charge, close(FUND, None)]);
+}

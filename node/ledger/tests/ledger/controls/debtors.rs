@@ -1,0 +1,81 @@
+//! Under `strict`, a debtor of the reserve cannot give away or encumber what it has.
+
+use registry_ledger::{
+    Command, DayState, Fen, PledgeCommand, PledgeId, PledgeOffer, Quantity, Reason, RepoTerms,
+    TransferCause,
+};
+
+use super::{assert_newly_rejected, both_modes};
+use crate::cash::fund;
+use crate::compliance::{FUND, cancel, issue, record, shanghai};
+use crate::default::{overdue, purchase};
+use crate::holder::{
+    OFFICER, allowance, ask_help, deposit, give_help, ok_as, pay, set_limits, transfer,
+};
+use crate::real_market::Plays;
+use crate::world::{BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, fail, to_trading};
+use crate::{locks, pledge, repo};
+
+const DEBTOR: &str = "firm/3";
+
+/// Firm 3 has allowances, and a purchase that the reserve is about to pay for.
+fn before_the_debt() -> World {
+    let before = [
+        fund(ICBC, Fen(430_600)),
+        issue(POOR, cea(), 5_000),
+        to_trading(POOR, Quantity(100)),
+        set_limits(POOR, Some(allowance(1_000_000, 100_000_000))),
+        record(SELLER, 2020, 100),
+        ask_help(SELLER, POOR),
+    ];
+    super::basic(overdue(before, &[purchase(1)]))
+}
+
+fn in_debt(world: World) -> World {
+    world.after([fail(&[1]), deposit(POOR, 1_000_000)]).until(DayState::Final)
+}
+
+fn pledge_offer() -> Command {
+    pledge::offered(PledgeOffer { pledgor: POOR, ceiling: Some(Fen(2_000_000)), ..pledge::offer() })
+}
+
+#[test]
+fn a_debt_blocks_offers_gifts_and_repos() {
+    let sale = repo::propose_for(RepoTerms { seller: POOR, ..repo::terms() }, HOUR_MS);
+    let purchase = repo::propose_for(RepoTerms { buyer: POOR, ..repo::terms() }, HOUR_MS);
+    let world = in_debt(before_the_debt().after([purchase, sale.clone()]));
+    let world = world.after([set_limits(BUYER, Some(allowance(0, 400_000)))]);
+    let division = transfer(TransferCause::Division, [POOR, BUYER], Some(shanghai()), Some(POOR));
+    let cases = [
+        (DEBTOR, pledge_offer(), "account_id"),
+        (DEBTOR, locks::offer(POOR, FUND, 1), "account_id"),
+        (DEBTOR, cancel(POOR, cea(), 1), "account_id"),
+        (DEBTOR, give_help(POOR, 1), "account_id"),
+        (DEBTOR, sale, "account_id"),
+        (DEBTOR, repo::accept(1, POOR), "account_id"),
+        ("firm/2", repo::accept(2, BUYER), "repo_id"),
+        (OFFICER, division, "from_account_id"),
+    ];
+    for (actor, command, field) in cases {
+        assert_newly_rejected(
+            both_modes(world.clone()),
+            actor,
+            command,
+            (Reason::ReserveOwed, field),
+        );
+    }
+}
+
+#[test]
+fn a_debtor_does_not_pay_a_pledgee_before_the_reserve() {
+    let mut world = before_the_debt();
+    ok_as(&mut world, DEBTOR, pledge_offer());
+    ok_as(&mut world, "bank/102", pledge::accept(1));
+    let mut world = pledge::after_maturity(in_debt(world.after([pledge::activate(2, "filing 1")])));
+    let (claim, evidence_sha256) = (Fen(1), [9; 32]);
+    let default =
+        PledgeCommand::Default { pledge: PledgeId(1), version: 3, claim, evidence_sha256 };
+    ok_as(&mut world, "bank/102", Command::Pledge(default));
+    let expected = (Reason::ReserveOwed, "account_id");
+    assert_newly_rejected(both_modes(world), DEBTOR, pay(1, 4, 1), expected);
+}

@@ -1,0 +1,151 @@
+//! A pledgee's claim is bounded, and margin calls rest on delivered volume.
+
+use registry_ledger::{
+    Command, ControlsCommand, DayState, Fen, ParameterName as Name, PledgeCommand, PledgeId,
+    PledgeOffer, PledgeState, Price, Quantity, Reason, Trade,
+};
+
+use super::{
+    assert_accepted, assert_newly_rejected, assert_rejected, basic, both_modes, both_versions,
+    document, strict,
+};
+use crate::holder::{OFFICER, allowance, ok_as, set_limits};
+use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, active, after_maturity, offer, offered};
+use crate::real_market::{Checked, Plays, set};
+use crate::world::{POOR, SELLER, WINDOW_MS, World, date, trade};
+
+const PLEDGE: PledgeId = PledgeId(1);
+const PRINCIPAL: i64 = 2_000_000;
+const TOO_HIGH: (Reason, &str) = (Reason::ClaimExceeded, "claim_yuan");
+
+fn with_limits(world: World) -> World {
+    basic(world).after([set_limits(SELLER, Some(allowance(10_000, 0)))])
+}
+
+fn offer_up_to(fen: i64) -> PledgeOffer {
+    PledgeOffer { ceiling: Some(Fen(fen)), ..offer() }
+}
+
+pub(super) fn set_ceiling(fen: i64) -> Command {
+    let (ceiling, document) = (Fen(fen), document());
+    Command::Controls(ControlsCommand::SetPledgeCeiling { pledge: PLEDGE, ceiling, document })
+}
+
+fn claim(fen: i64) -> Command {
+    let (claim, evidence_sha256) = (Fen(fen), [9; 32]);
+    Command::Pledge(PledgeCommand::Default { pledge: PLEDGE, version: 3, claim, evidence_sha256 })
+}
+
+#[test]
+fn a_new_pledge_states_its_maximum_and_a_day_to_cure() {
+    let worlds = || both_modes(with_limits(pledge::settled()));
+    assert_newly_rejected(
+        worlds(),
+        PLEDGOR,
+        offered(offer()),
+        (Reason::FieldMissing, "max_secured_yuan"),
+    );
+    let mut hasty = offer_up_to(PRINCIPAL);
+    hasty.terms.cure_period_ms = DAY_MS - 1;
+    let expected = (Reason::OutOfRange, "terms.cure_period_ms");
+    let mut it = assert_newly_rejected(worlds(), PLEDGOR, offered(hasty.clone()), expected);
+    hasty.terms.cure_period_ms = DAY_MS;
+    assert_accepted(&mut it, PLEDGOR, offered(hasty));
+    assert_eq!(it.world.ledger.pledge_view(PLEDGE).unwrap().ceiling, Some(Fen(PRINCIPAL)));
+}
+
+#[test]
+fn a_maximum_needs_version_12_and_is_at_least_the_principal() {
+    let [mut old, mut new] = both_versions(pledge::settled());
+    let expected = (Reason::RulesVersion, "rules_version");
+    assert_rejected(&mut old, PLEDGOR, offered(offer_up_to(PRINCIPAL)), expected);
+    let expected = (Reason::OutOfRange, "max_secured_yuan");
+    assert_rejected(&mut new, PLEDGOR, offered(offer_up_to(PRINCIPAL - 1)), expected);
+}
+
+#[test]
+fn a_stated_maximum_bounds_the_claim_in_both_modes() {
+    let mut world = basic(pledge::settled());
+    ok_as(&mut world, PLEDGOR, offered(offer_up_to(9_000_000)));
+    ok_as(&mut world, PLEDGEE, pledge::accept(1));
+    for mut it in both_modes(after_maturity(world.after([pledge::activate(2, "filing 1")]))) {
+        assert_rejected(&mut it, PLEDGEE, claim(9_000_001), TOO_HIGH);
+        assert_accepted(&mut it, PLEDGEE, claim(9_000_000));
+    }
+}
+
+#[test]
+fn an_older_pledge_secures_twice_its_principal() {
+    let worlds = both_modes(after_maturity(active()));
+    let mut it = assert_newly_rejected(worlds, PLEDGEE, claim(2 * PRINCIPAL + 1), TOO_HIGH);
+    assert_accepted(&mut it, PLEDGEE, claim(2 * PRINCIPAL));
+}
+
+#[test]
+fn two_officers_enter_a_courts_maximum_once() {
+    let mut it = Checked::new(strict(after_maturity(active())));
+    let too_low = (Reason::OutOfRange, "max_secured_yuan");
+    assert_rejected(&mut it, OFFICER, set_ceiling(PRINCIPAL - 1), too_low);
+    it.play(set_ceiling(5_000_000));
+    assert_rejected(&mut it, OFFICER, set_ceiling(6_000_000), (Reason::OutOfRange, "pledge_id"));
+    assert_rejected(&mut it, PLEDGEE, claim(5_000_001), TOO_HIGH);
+    assert_accepted(&mut it, PLEDGEE, claim(5_000_000));
+}
+
+/// A listed trade at 39.00, which is below the pledge's warning price of 40.00.
+pub(super) fn cheap(number: u64, tonnes: i64) -> Trade {
+    Trade { price: Price(3_900), quantity: Quantity(tonnes), ..trade(number) }
+}
+
+fn is_called(it: &Checked) -> bool {
+    it.world.ledger.pledge(PLEDGE).unwrap().state == PledgeState::MarginCall
+}
+
+#[test]
+fn a_margin_call_needs_the_minimum_volume_of_a_final_day() {
+    for (tonnes, under_strict) in [(999, false), (1_000, true)] {
+        let worlds = both_modes(active())
+            .map(|it| it.day("2021-12-17", &[cheap(1, tonnes)], DayState::Delivered));
+        assert_eq!(worlds.each_ref().map(is_called), [true, false]);
+        assert_eq!(worlds.map(|it| is_called(&it.until(DayState::Final))), [true, under_strict]);
+    }
+    let it = Checked::new(strict(active())).after([set(Name::MarginVolume, "1")]);
+    assert!(is_called(&it.day("2021-12-17", &[cheap(1, 1)], DayState::Final)));
+}
+
+#[test]
+fn a_failed_trade_sets_the_close_but_not_the_margin_price() {
+    let fair = Trade { quantity: Quantity(1_000), ..trade(2) };
+    let trades = [Trade { seller: POOR, ..cheap(1, 99_000) }, fair];
+    let worlds = both_modes(active()).map(|it| {
+        let it = it.day("2021-12-17", &trades, DayState::Delivered).later(WINDOW_MS + 1);
+        let fail = Command::FailHeld { date: date("2021-12-17"), numbers: vec![trades[0].number] };
+        it.after([fail]).until(DayState::Final)
+    });
+    assert_eq!(worlds.each_ref().map(is_called), [true, false]);
+    assert_eq!(worlds.map(|it| it.world.ledger.instruments()[0].last_close), [Price(3_904); 2]);
+}
+
+#[test]
+fn a_changed_pledge_is_checked_against_the_margin_price() {
+    let it = Checked::new(strict(with_limits(active())));
+    let it = it.day("2021-12-17", &[cheap(1, 1_000)], DayState::Final);
+    let thin_rise = Trade { price: Price(4_200), ..cheap(1, 1) };
+    let mut it = it.day("2021-12-20", &[thin_rise], DayState::Final);
+    // 1,026 t at 39.00 are the first quantity that is worth 1,000 t at 40.00.
+    for (tonnes, expected) in [(25, true), (1, false)] {
+        let version = it.world.ledger.pledge(PLEDGE).unwrap().version;
+        assert_accepted(&mut it, PLEDGOR, pledge::add(version, tonnes));
+        assert_eq!(is_called(&it), expected);
+    }
+}
+
+#[test]
+fn a_margin_price_is_used_for_ten_days() {
+    for (day, expected) in [("2021-12-27", false), ("2021-12-28", true)] {
+        let it = Checked::new(strict(with_limits(active())));
+        let mut it = it.day("2021-12-17", &[cheap(1, 1_000)], DayState::Final).on(day);
+        assert_accepted(&mut it, PLEDGOR, pledge::add(4, 26));
+        assert_eq!(is_called(&it), expected);
+    }
+}

@@ -1,0 +1,132 @@
+//! Under `strict`, one officer or one representative cannot act alone on value.
+
+use registry_ledger::{BankId, Command, Fen, ParameterName as Name, Price, Reason, Scope};
+
+use super::{
+    assert_accepted, assert_newly_rejected, assert_rejected, available, both_modes, both_versions,
+    order_of_officers, payment, proposed, strict,
+};
+use crate::cash::{allocate, fee, give_back, suspense, withdraw};
+use crate::compliance::{OWN, apply, assign, code, record, shanghai};
+use crate::holder::{
+    ANNA, BO, CHECKER, OFFICER, allowance, deeds, deposit, firms, order, set_limits,
+};
+use crate::real_market::{Checked, Plays, market, set};
+use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, cea, date};
+use crate::{carry_over, parameters};
+
+const SECOND_OFFICER: (Reason, &str) = (Reason::SecondOfficerNeeded, "");
+const SECOND_PERSON: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
+
+#[test]
+fn each_operation_on_value_needs_an_order_of_two_officers() {
+    let world = market().after([payment("P1", suspense(ICBC, Fen(100)))]);
+    let commands = [
+        Command::OpenBank { bank: BankId(104), name: "中国银行".to_owned() },
+        Command::RegisterInstrument { instrument: code("CEA-2022"), reference_price: Price(1) },
+        Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2022-01-31")) },
+        Command::SetHolidays(vec![date("2022-01-03")]),
+        fee(BUYER, ICBC, Fen(1)),
+        allocate(ICBC, POOR, Fen(100)),
+        payment("P1", allocate(ICBC, POOR, Fen(100))),
+        give_back(ICBC, Fen(100)),
+        assign(SELLER, shanghai()),
+        assign(OWN, shanghai()),
+        record(SELLER, 2020, 0),
+    ];
+    for command in commands {
+        let worlds = both_modes(world.clone());
+        let mut it = assert_newly_rejected(worlds, OFFICER, command.clone(), SECOND_OFFICER);
+        let approval = proposed(&mut it, OFFICER, order_of_officers(command));
+        assert_rejected(&mut it, OFFICER, approval.clone(), (Reason::SelfApproval, "proposal_id"));
+        assert_accepted(&mut it, CHECKER, approval);
+    }
+}
+
+#[test]
+fn an_ordered_fee_takes_exactly_its_amount() {
+    let it = Checked::new(strict(market())).after([order_of_officers(fee(BUYER, ICBC, Fen(250)))]);
+    assert_eq!(available(&it.world, BUYER), MONEY.0 - 250);
+}
+
+#[test]
+fn a_province_records_emissions_and_a_firm_takes_back_its_application_alone() {
+    assert_accepted(&mut Checked::new(strict(market())), "province/42", record(SELLER, 2020, 5));
+
+    let limit = carry_over::fix(&[carry_over::figures(SELLER, 5_000_000, 20_001)]);
+    let world = carry_over::cut_off().after([limit, carry_over::apply(SELLER, 10)]);
+    let decline = carry_over::decline(SELLER, 1);
+    let mut it = assert_newly_rejected(both_modes(world), OFFICER, decline.clone(), SECOND_OFFICER);
+    assert_accepted(&mut it, ANNA, decline);
+}
+
+#[test]
+fn two_officers_cannot_order_what_is_not_theirs() {
+    let mut it = Checked::new(strict(market()));
+    let nested = order_of_officers(fee(BUYER, ICBC, Fen(1)));
+    for command in [payment("P1", deposit(POOR, 1)), withdraw(BUYER, ICBC, Fen(1)), nested] {
+        assert_rejected(&mut it, OFFICER, order_of_officers(command), (Reason::Malformed, "order"));
+    }
+}
+
+#[test]
+fn a_firm_without_limits_commits_nothing_but_a_surrender_through_one_representative() {
+    for deed in deeds() {
+        let [mut basic, mut strict] = both_modes(firms());
+        assert_accepted(&mut basic, ANNA, deed.command.clone());
+        let mut command = deed.command;
+        if command == apply(SELLER, 2020, cea(), 100) {
+            assert_accepted(&mut strict, ANNA, command);
+            continue;
+        }
+        assert_rejected(&mut strict, ANNA, command.clone(), SECOND_PERSON);
+        if let Command::Pledge(registry_ledger::PledgeCommand::Propose(offer)) = &mut command {
+            offer.ceiling = Some(offer.terms.principal);
+        }
+        assert_accepted(&mut strict, BO, order(SELLER, command));
+    }
+}
+
+#[test]
+fn one_representative_acts_within_the_firms_limits_and_one_officer_does_not() {
+    let world = firms().after([set_limits(SELLER, Some(allowance(100, 5_000)))]);
+    for command in [withdraw(SELLER, ICBC, Fen(1)), apply(SELLER, 2020, cea(), 1)] {
+        assert_newly_rejected(both_modes(world.clone()), OFFICER, command, SECOND_PERSON);
+    }
+    let mut it = Checked::new(strict(world));
+    assert_rejected(&mut it, ANNA, withdraw(SELLER, ICBC, Fen(5_001)), SECOND_PERSON);
+    assert_accepted(&mut it, ANNA, withdraw(SELLER, ICBC, Fen(5_000)));
+}
+
+#[test]
+fn strict_begins_at_once_and_ends_at_the_next_midnight_at_the_earliest() {
+    let mut it = Checked::new(strict(market()));
+    let today = parameters::set(Name::Controls, Scope::All, "basic", Some("2021-12-16"));
+    assert_rejected(&mut it, OFFICER, today, (Reason::ParameterInUse, "valid_from_date"));
+    let mut it = it.after([set(Name::Controls, "basic")]).later(8 * HOUR_MS - 1);
+    assert_rejected(&mut it, OFFICER, fee(BUYER, ICBC, Fen(1)), SECOND_OFFICER);
+    it.later(1).after([fee(BUYER, ICBC, Fen(1))]);
+}
+
+#[test]
+fn the_new_parameters_and_orders_need_version_12() {
+    let commands = [
+        set(Name::Controls, "basic"),
+        set(Name::CoverLimit, "1"),
+        set(Name::RepaymentDays, "1"),
+        set(Name::MarginVolume, "1"),
+        set(Name::GraceDays, "1"),
+        set(Name::PreAllocationShareIndustry, "1"),
+        order_of_officers(fee(BUYER, ICBC, Fen(1))),
+    ];
+    let [mut old, mut new] = both_versions(market());
+    for command in commands {
+        assert_rejected(
+            &mut old,
+            OFFICER,
+            command.clone(),
+            (Reason::RulesVersion, "rules_version"),
+        );
+        new.play(command);
+    }
+}
