@@ -6,6 +6,7 @@ use crate::cash::ControlAccounts;
 use crate::dense_set::DenseSet;
 use crate::freeze::FreezeTarget;
 use crate::ledger::Ledger;
+use crate::rules::FINANCIAL_CONTROLS;
 use crate::settlement::clearing::check_balance;
 use crate::settlement::day::{Day, Totals, state_name};
 use crate::settlement::price::PriceLine;
@@ -86,8 +87,9 @@ impl Ledger {
         for (number, stored) in (1_u32..).zip(self.balances.iter()) {
             count(&mut report.accounts);
             // One that changed again under version 10 stays listed, and need not be.
+            // From version 12 on, a surrender or a security can empty the position before a day opens.
             let is_indexed = match pending_in.contains(number) {
-                true => stored.has_pending_in(),
+                true => stored.has_pending_in() || self.rules_version() >= FINANCIAL_CONTROLS,
                 false => !stored.wait_for_opening(),
             };
             ensure(is_indexed, || format!("pending_in of account {number} is not indexed"))?;

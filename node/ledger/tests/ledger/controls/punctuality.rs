@@ -98,3 +98,26 @@ fn a_corrected_punctual_firm_may_still_carry_over() {
     assert_eq!(old.refused(fix(&[figures(SELLER, 5, 0)])).reason, Reason::DeadlineMissed);
     new.play(fix(&[figures(SELLER, 5, 0)]));
 }
+
+#[test]
+fn todays_purchases_can_be_surrendered_once_the_day_accepts_no_more_trades() {
+    let world = market().after([issue(BUYER, cea(), 30), record(BUYER, 2020, 500)]);
+    let world = world.day("2021-12-31", &[], DayState::Open);
+    let purchase = crate::real_market::traded_on(date("2021-12-31"), trade(1));
+    let settle =
+        registry_ledger::Command::SettleTrade { date: date("2021-12-31"), trade: purchase };
+    let apply = |tonnes| compliance::apply(BUYER, 2020, cea(), tonnes);
+    let too_few = (Reason::InsufficientHolding, "quantity_tco2e");
+    let [old, mut new] = both_versions(world.after([settle]));
+    assert_rejected(&mut new, OFFICER, apply(31), too_few);
+    assert_rejected(&mut old.until(DayState::Final), OFFICER, apply(31), too_few);
+
+    let mut new = new.until(DayState::Closed);
+    assert_rejected(&mut new, OFFICER, apply(131), too_few);
+    for (tonnes, expected) in [(31, [0, 99, 31]), (99, [0, 0, 130])] {
+        new.play(apply(tonnes));
+        let held = holding(&new.world, BUYER, cea());
+        assert_eq!([held.registered.0, held.pending_in.0, held.pending_out.0], expected);
+    }
+    new.until(DayState::Final).day("2022-01-03", &[], DayState::Open).check_history();
+}
