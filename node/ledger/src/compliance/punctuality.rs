@@ -26,9 +26,14 @@ impl Ledger {
         let (dues, applications) = (self.dues(line, deadline), self.applications(line));
         let ends_of_grace = applications.iter().filter_map(|it| Some(it.declined?.1));
         let mut dates = dues.iter().map(|(due, _)| *due).chain(ends_of_grace);
+        let first_due = dues.iter().map(|(due, _)| *due).min();
         dates.any(|date| {
             let due = dues.iter().filter(|(due, _)| *due <= date).map(|(_, tonnes)| *tonnes).max();
-            date < today && applied_by(&applications, date) < due.unwrap_or(0)
+            let mut applied = applied_by(&applications, date);
+            if Some(date) == first_due {
+                applied = applied.min(most_at_one_time(&applications, date));
+            }
+            date < today && applied < due.unwrap_or(0)
         })
     }
 
@@ -77,9 +82,18 @@ impl Ledger {
     }
 }
 
-/// The tonnes applied for at the end of a day, or just before a decline whose grace continues after
-/// that day, whichever is more. An application and its replacement thus never count together.
+/// The tonnes applied for by the end of a day. A declined application counts while its grace
+/// continues after that day.
 fn applied_by(applications: &[Application], date: Date) -> i64 {
+    let counts = |it: &&Application| {
+        it.applied_at < beijing_day_end(date) && it.declined.is_none_or(|(_, until)| date < until)
+    };
+    applications.iter().filter(counts).fold(0, |sum, it| sum.saturating_add(it.quantity))
+}
+
+/// The most tonnes that were applied for at one time until the end of a day. This bounds what counts
+/// on the first due date, so a firm cannot meet it with an application and that one's replacement.
+fn most_at_one_time(applications: &[Application], date: Date) -> i64 {
     let end = LedgerTime(beijing_day_end(date).0.saturating_sub(1));
     let at = |moment: LedgerTime, is_before_declines: bool| {
         let counts = |it: &&Application| match it.declined {
@@ -92,6 +106,6 @@ fn applied_by(applications: &[Application], date: Date) -> i64 {
         applications.iter().filter(counts).fold(0_i64, |sum, it| sum.saturating_add(it.quantity))
     };
     let declines = applications.iter().filter_map(|it| it.declined);
-    let in_grace = declines.filter(|(declined_at, until)| *declined_at <= end && date < *until);
-    in_grace.map(|(declined_at, _)| at(declined_at, true)).fold(at(end, false), i64::max)
+    let earlier = declines.filter(|(declined_at, _)| *declined_at <= end);
+    earlier.map(|(declined_at, _)| at(declined_at, true)).fold(at(end, false), i64::max)
 }

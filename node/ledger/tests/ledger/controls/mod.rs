@@ -13,6 +13,7 @@ mod debtors;
 mod documents;
 mod excess;
 mod golden;
+mod overlapping_grace;
 mod parameter_checks;
 mod persons;
 mod pledges;
