@@ -31,8 +31,8 @@ impl Ledger {
         self.known_balances(holder, FIELD)?;
         positive_quantity(quantity, QUANTITY)?;
         text::check_line(document, "document")?;
-        let excess = self.obligation(surrender.account, surrender.year, None)?.excess();
-        let most = excess.min(surrender.quantity);
+        let obligation = self.obligation(surrender.account, surrender.year, None)?;
+        let most = obligation.excess().min(surrender.quantity);
         if quantity > most {
             let message = format!(
                 "at most {} t of surrender {number} exceed the verified emissions, and {} t were \
@@ -43,6 +43,13 @@ impl Ledger {
         }
         let reduced =
             Surrender { quantity: minus(surrender.quantity, quantity)?, ..surrender.clone() };
+        if self.would_become_late(&obligation, &reduced) {
+            let message = format!(
+                "the firm is punctual only with these tonnes of surrender {number}; return the \
+                 excess from a later surrender"
+            );
+            return Err(Rejection::new(Reason::DeadlineMissed, FIELD, message));
+        }
         let mut known = *self.known_instrument(instrument, FIELD)?;
         known.held = plus(known.held, quantity)?;
 

@@ -23,7 +23,24 @@ struct Application {
 impl Ledger {
     /// Whether the firm had applied for too little at the end of any due date before `today`.
     pub(super) fn was_late(&self, line: &Obligation, deadline: Date, today: Date) -> bool {
-        let (dues, applications) = (self.dues(line, deadline), self.applications(line));
+        self.was_late_with(line, None, deadline, today)
+    }
+
+    /// Whether a punctual firm would be late if this surrender replaced the one with its number.
+    pub(super) fn would_become_late(&self, line: &Obligation, reduced: &Surrender) -> bool {
+        let (deadline, today) = (self.surrender_terms(line.year).deadline, self.today());
+        !self.was_late(line, deadline, today)
+            && self.was_late_with(line, Some(reduced), deadline, today)
+    }
+
+    fn was_late_with(
+        &self,
+        line: &Obligation,
+        reduced: Option<&Surrender>,
+        deadline: Date,
+        today: Date,
+    ) -> bool {
+        let (dues, applications) = (self.dues(line, deadline), self.applications(line, reduced));
         let ends_of_grace = applications.iter().filter_map(|it| Some(it.declined?.1));
         let mut dates = dues.iter().map(|(due, _)| *due).chain(ends_of_grace);
         let first_due = dues.iter().map(|(due, _)| *due).min();
@@ -53,7 +70,7 @@ impl Ledger {
         dues.collect()
     }
 
-    fn applications(&self, line: &Obligation) -> Vec<Application> {
+    fn applications(&self, line: &Obligation, reduced: Option<&Surrender>) -> Vec<Application> {
         let filter = EntryFilter { account: Some(line.account), province: None };
         // A helper may have declined without ever setting allowances aside.
         let counts = |it: &&Surrender| {
@@ -65,7 +82,7 @@ impl Ledger {
         let application = |it: &Surrender| {
             let declined_at = it.decided_at.filter(|_| it.state == SurrenderState::Declined);
             Application {
-                quantity: it.quantity.0,
+                quantity: reduced.filter(|of| of.number == it.number).unwrap_or(it).quantity.0,
                 applied_at: it.applied_at,
                 declined: declined_at.map(|at| (at, self.end_of_grace(self.date_of(at)))),
             }

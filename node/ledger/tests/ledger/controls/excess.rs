@@ -52,3 +52,13 @@ fn only_a_positive_part_of_an_approved_surrender_goes_back() {
     }
     assert_rejected(&mut it, OFFICER, return_excess(1, 0), (Reason::NotPositive, "quantity_tco2e"));
 }
+
+#[test]
+fn a_return_never_makes_a_punctual_firm_late() {
+    let it = Checked::new(basic(surrendered())).on("2022-01-10");
+    let mut it = it.after([correct(1, 1_500), apply(500), approve(hubei(), 2), correct(2, 900)]);
+    let expected = (Reason::DeadlineMissed, "surrender_id");
+    assert_rejected(&mut it, OFFICER, return_excess(1, 101), expected);
+    let it = it.after([return_excess(1, 100), return_excess(2, 500)]);
+    assert_eq!(status(&it, "2022-03-01"), Met);
+}
