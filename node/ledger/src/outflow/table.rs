@@ -64,6 +64,7 @@ const TRADES: Cell = on_request(UndeliveredTrades, REAL_MARKET);
 const TRADES_ON_EXECUTION: Cell = on_execution(UndeliveredTrades, TRADES_BIND_EVERY_PAYMENT);
 const UNITS_ON_EXECUTION: Cell = on_execution(Restriction(&[Units]), RESTRICTIONS_BIND_EVERY_STEP);
 const DEBT: Cell = Cell { only_strict: true, ..on_request(ReserveDebt, FINANCIAL_CONTROLS) };
+const DEBT_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..DEBT };
 const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION);
 
 /// Defines each purpose together with its row, so that no purpose exists without a row.
@@ -134,10 +135,10 @@ purposes! {
     /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
     PledgeOffer: [TRADES, restriction(&[Units]), FREEZE, DEBT];
     /// A step that makes an offer binding: the bank's acceptance, or the activation.
-    PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION];
+    PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION];
     PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE, DEBT];
     LockOffer: [restriction(&[Units]), FREEZE, DEBT];
-    LockAcceptance: [FREEZE, UNITS_ON_EXECUTION];
+    LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION];
     /// The lock is the clearing house's security, so a later restriction does not block it.
     LockTaking: [FREEZE];
     Surrender: [FREEZE];

@@ -67,6 +67,23 @@ fn a_debt_blocks_offers_gifts_and_repos() {
 }
 
 #[test]
+fn a_debt_blocks_each_step_of_a_pledge_or_lock_that_was_offered_before_it() {
+    let mut offered = before_the_debt().after([locks::offer(POOR, FUND, 1)]);
+    ok_as(&mut offered, DEBTOR, pledge_offer());
+    let mut accepted = offered.clone();
+    ok_as(&mut accepted, "bank/102", pledge::accept(1));
+    let cases = [
+        (offered.clone(), "clearing/5", locks::accept(FUND), "lock_id"),
+        (offered, "bank/102", pledge::accept(1), "pledge_id"),
+        (accepted, OFFICER, pledge::activate(2, "filing 1"), "pledge_id"),
+    ];
+    for (world, actor, command, field) in cases {
+        let worlds = both_modes(in_debt(world));
+        assert_newly_rejected(worlds, actor, command, (Reason::ReserveOwed, field));
+    }
+}
+
+#[test]
 fn a_debtor_does_not_pay_a_pledgee_before_the_reserve() {
     let mut world = before_the_debt();
     ok_as(&mut world, DEBTOR, pledge_offer());
