@@ -2,9 +2,17 @@
 //!
 //! Only with the feature `planted`, which nothing that ships has. Where a bug bites, the
 //! code says so behind the same feature; those of the node are chosen here too.
+//!
+//! A [`Fix`] is a financial control that can be disabled in the same way. The ledger's coalition
+//! tests must then find the loss that the control prevents.
 
 use std::cell::Cell;
 use std::sync::OnceLock;
+
+use crate::command::Command;
+use crate::compliance::ComplianceCommand;
+use crate::outflow::Purpose;
+use crate::rules::FINANCIAL_CONTROLS;
 
 macro_rules! bugs {
     ($($(#[$doc:meta])+ $bug:ident = $name:literal,)+) => {
@@ -151,4 +159,113 @@ pub fn plant_in_process(bug: Bug) {
 #[must_use]
 pub fn is(bug: Bug) -> bool {
     PLANTED.get().or_else(|| OF_PROCESS.get().copied()) == Some(bug)
+}
+
+macro_rules! fixes {
+    ($($(#[$doc:meta])+ $fix:ident,)+) => {
+        /// A financial control that a test can disable.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Fix {
+            $($(#[$doc])+ $fix,)+
+        }
+
+        impl Fix {
+            /// Every control that has a switch.
+            pub const ALL: &[Self] = &[$(Self::$fix),+];
+        }
+    };
+}
+
+fixes! {
+    /// Only a bank books the money that it receives.
+    BankConfirmsReceipts,
+    /// A fee outside the tariff needs two officers.
+    FeeNeedsSecondOfficer,
+    /// An officer records emissions only with a second officer.
+    EmissionsNeedSecondOfficer,
+    /// Money leaves suspense only by an order of two officers.
+    SuspenseNeedsSecondOfficer,
+    /// Two identities of one person are not a maker and a checker.
+    DecidersAreTwoPersons,
+    /// A firm without limits acts through two representatives.
+    SecondRepresentative,
+    /// One document issues allowances to an account once.
+    DocumentIssuesOnce,
+    /// The reserve covers only prices in the block band.
+    CoverKeepsToBand,
+    /// The reserve lends one account at most `cover-limit`.
+    CoverHasLimit,
+    /// Allowances that the reserve paid for are locked.
+    CoverIsSecured,
+    /// A debtor of the reserve cannot pledge, lock, cancel or give away its assets.
+    DebtBindsAssets,
+    /// A debt to the reserve blocks a pledge or a lock that was offered before it.
+    DebtBindsOffers,
+    /// The return of a repo leaves what undelivered trades need.
+    RepoReturnLeavesOwedAssets,
+    /// A fee leaves what undelivered trades need.
+    FeeLeavesOwedMoney,
+    /// A default is not covered from restricted allowances.
+    CoverRespectsRestriction,
+    /// A restriction blocks a pledge that was offered before it.
+    PledgeRespectsRestriction,
+    /// A restriction blocks a lock that was offered before it.
+    LockRespectsRestriction,
+    /// A provincial account sells only in its own auctions.
+    ProvinceSellsByAuction,
+    /// An account is not closed before its fees and emissions are entered.
+    ClosureWaitsForDebts,
+    /// A pledgee's claim is bounded.
+    ClaimHasCeiling,
+    /// Margin calls use only prices of enough delivered volume.
+    MarginNeedsVolume,
+    /// Repo prices keep to the block band.
+    RepoKeepsToBand,
+    /// An increase of emissions and a declined application have their own deadline.
+    GraceAfterCorrection,
+    /// Allowances can be surrendered on the day of their purchase.
+    PurchasesCanBeSurrendered,
+}
+
+thread_local! {
+    static DISABLED: Cell<Option<Fix>> = const { Cell::new(None) };
+}
+
+/// Disables one fix on this thread, and enables the fix that was disabled before.
+pub fn disable(fix: Option<Fix>) {
+    DISABLED.set(fix);
+}
+
+pub(crate) fn is_disabled(fix: Fix) -> bool {
+    DISABLED.get() == Some(fix)
+}
+
+/// Whether the disabled fix is a cell of the outflow table with these attributes.
+pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> bool {
+    if only_strict {
+        let is_step = [Purpose::PledgeAcceptance, Purpose::LockAcceptance].contains(&purpose);
+        return is_disabled(if is_step { Fix::DebtBindsOffers } else { Fix::DebtBindsAssets });
+    }
+    let cells = [
+        (Purpose::RepoReturn, Fix::RepoReturnLeavesOwedAssets),
+        (Purpose::Fee, Fix::FeeLeavesOwedMoney),
+        (Purpose::CoverFromRegistered, Fix::CoverRespectsRestriction),
+        (Purpose::PledgeAcceptance, Fix::PledgeRespectsRestriction),
+        (Purpose::LockAcceptance, Fix::LockRespectsRestriction),
+        (Purpose::OrdinarySale, Fix::ProvinceSellsByAuction),
+    ];
+    since == FINANCIAL_CONTROLS && cells.iter().any(|(of, fix)| *of == purpose && is_disabled(*fix))
+}
+
+/// Whether the disabled fix is the stricter procedure for this command.
+pub(crate) fn disables_procedure(command: &Command) -> bool {
+    let is_emissions =
+        matches!(command, Command::Compliance(ComplianceCommand::RecordEmissions { .. }));
+    let procedures = [
+        (matches!(command, Command::Deposit { .. }), Fix::BankConfirmsReceipts),
+        (matches!(command, Command::ChargeFee { .. }), Fix::FeeNeedsSecondOfficer),
+        (matches!(command, Command::AllocateSuspense { .. }), Fix::SuspenseNeedsSecondOfficer),
+        (is_emissions, Fix::EmissionsNeedSecondOfficer),
+    ];
+    procedures.into_iter().any(|(applies, fix)| applies && is_disabled(fix))
 }

@@ -59,6 +59,9 @@ impl Ledger {
             Credit::ToBuyer(amount) => (trade.buyer, amount.0.into(), trade.price <= highest),
             Credit::ToSeller(lent) => (trade.seller, value_of(lent, close), trade.price >= lowest),
         };
+        #[cfg(feature = "planted")]
+        let is_in_band =
+            is_in_band || crate::planted::is_disabled(crate::planted::Fix::CoverKeepsToBand);
         if !is_in_band {
             let message = format!(
                 "the reserve covers only prices from {} to {} yuan, and trade {} is at {} yuan",
@@ -68,6 +71,10 @@ impl Ledger {
                 format_price(trade.price)
             );
             return Err(Rejection::new(Reason::CoverLimit, FIELD, message));
+        }
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::CoverHasLimit) {
+            return Ok(());
         }
         let limit = self.cover_limit();
         if self.debt_to_reserve(debtor).saturating_add(value) > limit.0.into() {
@@ -96,6 +103,10 @@ impl Ledger {
     /// Locks the allowances of a trade that the reserve has just paid for.
     pub(super) fn secure_cover(&mut self, date: Date, trade: &Trade) {
         if !self.is_strict() {
+            return;
+        }
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::CoverIsSecured) {
             return;
         }
         let Trade { buyer: account, buyer_bank: bank, instrument, quantity, .. } = *trade;

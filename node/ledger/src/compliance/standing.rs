@@ -48,7 +48,11 @@ impl Ledger {
         if !terms.is_late {
             return false;
         }
-        if self.rules_version() >= FIRMS_STAY_PUNCTUAL {
+        let has_grace = self.rules_version() >= FIRMS_STAY_PUNCTUAL;
+        #[cfg(feature = "planted")]
+        let has_grace =
+            has_grace && !crate::planted::is_disabled(crate::planted::Fix::GraceAfterCorrection);
+        if has_grace {
             return self.was_late(line, terms.deadline, today);
         }
         let filter = EntryFilter { account: Some(line.account), province: None };

@@ -70,6 +70,9 @@ impl Ledger {
         let last = self.days.last_key_value();
         let is_closed = last.is_some_and(|(_, day)| day.underlying_state() != DayState::Open);
         let may_use = is_closed && self.rules_version() >= FIRMS_STAY_PUNCTUAL;
+        #[cfg(feature = "planted")]
+        let may_use =
+            may_use && !crate::planted::is_disabled(crate::planted::Fix::PurchasesCanBeSurrendered);
         if may_use && missing <= held.pending_in { missing } else { Quantity(0) }
     }
 

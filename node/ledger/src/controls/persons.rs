@@ -89,6 +89,10 @@ impl Ledger {
         checker: &str,
         command: &Command,
     ) -> Result<(), Rejection> {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::DecidersAreTwoPersons) {
+            return Ok(());
+        }
         let is_one = self.person_of(maker).is_some_and(|it| self.person_of(checker) == Some(it));
         let would_be_one = matches!(
             command,

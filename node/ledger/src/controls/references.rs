@@ -34,6 +34,10 @@ impl Ledger {
         instrument: InstrumentCode,
         document: &str,
     ) -> Result<(), Rejection> {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::DocumentIssuesOnce) {
+            return Ok(());
+        }
         let earlier = self.earlier_issuance(account, instrument, document);
         let Some(event) = earlier.filter(|_| self.is_strict()) else { return Ok(()) };
         let message = format!(

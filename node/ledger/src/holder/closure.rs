@@ -117,6 +117,10 @@ impl Ledger {
         if !self.is_strict() {
             return None;
         }
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::ClosureWaitsForDebts) {
+            return None;
+        }
         let id = account.0;
         if self.owes_trading_fees(account) {
             return Some(format!("account {id} has trading fees to pay; charge them first"));

@@ -104,6 +104,10 @@ impl Ledger {
         command: &Command,
         account: AccountId,
     ) -> Result<(), Rejection> {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::SecondRepresentative) {
+            return Ok(());
+        }
         let has_limits = self.holder(account).is_some_and(|holder| holder.limits.is_some());
         let may_act_alone = is_of_firm(actor, account) && (has_limits || is_surrender(command));
         if may_act_alone || !self.is_strict() {

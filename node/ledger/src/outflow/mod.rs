@@ -87,6 +87,9 @@ impl Ledger {
         let Outflow { account, purpose, asset } = outflow;
         let rules_version = self.rules_version();
         let row = purpose.row().iter();
+        #[cfg(feature = "planted")]
+        let row =
+            row.filter(|it| !crate::planted::disables_cell(purpose, it.since, it.only_strict));
         let mut in_force = row.filter(|cell| {
             cell.stage == stage
                 && cell.since <= rules_version

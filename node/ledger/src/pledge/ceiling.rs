@@ -45,6 +45,10 @@ impl Ledger {
 
     /// Without a stated maximum, `strict` bounds the claim by twice the principal.
     pub(super) fn check_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::ClaimHasCeiling) {
+            return Ok(());
+        }
         let twice = || self.is_strict().then_some(Fen(pledge.terms.principal.0.saturating_mul(2)));
         match self.pledge_ceiling(pledge.id).or_else(twice) {
             Some(ceiling) if claim > ceiling => {

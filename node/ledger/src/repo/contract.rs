@@ -96,6 +96,10 @@ impl Ledger {
         if !self.is_strict() {
             return Ok(());
         }
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::RepoKeepsToBand) {
+            return Ok(());
+        }
         let close = self.known_instrument(terms.instrument, "instrument")?.last_close;
         let limits = self.price_limits(terms.instrument, self.today(), close).block;
         let (lowest, highest) = limits.unwrap_or((close, close));

@@ -49,6 +49,10 @@ impl Ledger {
         if !self.is_strict() {
             self.watch_pledges(date, &settled);
         }
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::MarginNeedsVolume) {
+            self.watch_pledges(date, &settled);
+        }
         self.day_receipt(date)
     }
 }

@@ -5,31 +5,7 @@ use registry_ledger::{
 };
 
 use super::state::{Model, storage_id};
-
-/// A small generator whose whole state is its seed (splitmix64).
-pub(super) struct Random(pub(super) u64);
-
-impl Random {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut bits = self.0;
-        bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        bits ^ (bits >> 31)
-    }
-
-    pub(super) fn below(&mut self, end: usize) -> usize {
-        (self.next() % end as u64) as usize
-    }
-
-    pub(super) fn percent(&mut self, share: usize) -> bool {
-        self.below(100) < share
-    }
-
-    fn one_of<T: Clone>(&mut self, choice: &[T]) -> Option<T> {
-        if choice.is_empty() { None } else { Some(choice[self.below(choice.len())].clone()) }
-    }
-}
+use crate::random::Random;
 
 /// Makes commands for a cluster as the model has it.
 pub(super) struct Workload {

@@ -1,0 +1,187 @@
+//! Property: assets under a claim leave the account only for a short list of purposes.
+//!
+//! An asset also leaves when it becomes bound to another party, such as by the activation of a
+//! pledge. Money leaves when its withdrawal is requested, because the bank may pay at any time.
+//! The lists are written by hand. Do not derive them from the gate's table.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use registry_ledger::{
+    AccountId, Command, ComplianceCommand, ControlsCommand, FreezeCommand, FreezeTarget,
+    HolderCommand, PledgeCommand, RepoCommand, Restricted,
+};
+
+use self::Purpose::{
+    AcceptedTrade, Fee, ImmediateTrade, OwnCover, Recall, Repayment, RepoReturn, Surrender,
+};
+use super::market::PROVINCE;
+use super::step::{Position, Step, accounts};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Claim {
+    Freeze,
+    UnitsRestriction,
+    CashRestriction,
+    OwedForTrades,
+    ReserveDebt,
+    /// A province's undistributed allowances. No province allocates or auctions in these runs.
+    Undistributed,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    AcceptedTrade,
+    ImmediateTrade,
+    /// A seller in default delivers from its `registered` position.
+    OwnCover,
+    RepoReturn,
+    Fee,
+    Repayment,
+    Surrender,
+    Recall,
+    Other,
+}
+
+impl Claim {
+    fn permits(self) -> &'static [Purpose] {
+        match self {
+            Self::Freeze => &[Recall],
+            Self::UnitsRestriction => {
+                &[AcceptedTrade, ImmediateTrade, RepoReturn, Repayment, Surrender, Recall]
+            }
+            Self::CashRestriction => &[AcceptedTrade, ImmediateTrade, RepoReturn, Repayment, Fee],
+            Self::OwedForTrades => &[AcceptedTrade, OwnCover],
+            Self::ReserveDebt => &[Repayment, Surrender, Fee, Recall],
+            Self::Undistributed => &[],
+        }
+    }
+
+    /// Purposes that should not be permitted, but that the rules permit. `open_holes.rs` has an
+    /// example for each of the two claims.
+    fn open_holes(self) -> &'static [Purpose] {
+        match self {
+            Self::OwedForTrades => &[ImmediateTrade],
+            Self::ReserveDebt => &[AcceptedTrade, ImmediateTrade, OwnCover, RepoReturn],
+            _ => &[],
+        }
+    }
+}
+
+fn purpose(command: &Command, before: &Position, after: &Position) -> Purpose {
+    match command {
+        Command::FailHeld { .. } if after.holding.registered < before.holding.registered => {
+            OwnCover
+        }
+        Command::DeliverTrades { .. } | Command::RetryHeld { .. } | Command::FailHeld { .. } => {
+            AcceptedTrade
+        }
+        Command::SettleTrade { .. } | Command::Pledge(PledgeCommand::Sell { .. }) => ImmediateTrade,
+        Command::Repo(RepoCommand::Return { .. }) | Command::ExpireDue => RepoReturn,
+        Command::ChargeFee { .. } | Command::ChargeTradingFees { .. } => Fee,
+        Command::RepayReserve { .. } | Command::ReturnTonnes { .. } => Repayment,
+        Command::Compliance(ComplianceCommand::ApplySurrender { .. }) => Surrender,
+        Command::Compliance(ComplianceCommand::Recall { .. }) => Recall,
+        _ => Purpose::Other,
+    }
+}
+
+fn unbound_tonnes(it: &Position) -> i64 {
+    it.holding.registered.0 + it.holding.trading.0 + it.holding.pending_in.0 + it.offered
+}
+
+/// The claims that honest authorities have imposed, and the allowances that the reserve paid for.
+#[derive(Default)]
+pub(super) struct Claims {
+    /// The number of each frozen account's freeze.
+    pub(super) freezes: BTreeMap<AccountId, u64>,
+    freezes_imposed: u64,
+    units: BTreeSet<AccountId>,
+    cash: BTreeSet<AccountId>,
+    paid_by_reserve: BTreeMap<AccountId, i64>,
+}
+
+impl Claims {
+    pub(super) fn check(&mut self, step: &Step) -> Result<(), String> {
+        for account in accounts() {
+            let (before, after) = (step.before.of(account), step.after.of(account));
+            let purpose = purpose(step.command, before, after);
+            for claim in self.touched(account, before, after) {
+                if !claim.permits().contains(&purpose) && !claim.open_holes().contains(&purpose) {
+                    return Err(format!("assets left {account:?} despite {claim:?}: {purpose:?}"));
+                }
+            }
+            self.check_security(account, step)?;
+        }
+        self.follow(step.command);
+        Ok(())
+    }
+
+    /// The claims whose assets have decreased.
+    fn touched(&self, account: AccountId, before: &Position, after: &Position) -> Vec<Claim> {
+        let paid_at = |bank: usize| after.available[bank] < before.available[bank];
+        let money_left = paid_at(0) || paid_at(1);
+        let tonnes_left = unbound_tonnes(after) < unbound_tonnes(before);
+        let trading = after.holding.trading.0;
+        let is_short = (trading < before.holding.trading.0 && trading < after.tonnes_for_trades)
+            || (0..2).any(|at| paid_at(at) && after.available[at] < after.money_for_trades[at]);
+        let is_debtor = before.money_owed_to_reserve > 0 || before.tonnes_owed_to_reserve > 0;
+        let claims = [
+            (Claim::Freeze, (money_left || tonnes_left) && self.freezes.contains_key(&account)),
+            (Claim::UnitsRestriction, tonnes_left && self.units.contains(&account)),
+            (Claim::CashRestriction, money_left && self.cash.contains(&account)),
+            (Claim::OwedForTrades, is_short),
+            (Claim::ReserveDebt, (money_left || tonnes_left) && is_debtor),
+            (Claim::Undistributed, tonnes_left && account == PROVINCE),
+        ];
+        claims.into_iter().filter(|(_, is_touched)| *is_touched).map(|(claim, _)| claim).collect()
+    }
+
+    /// Allowances that the reserve paid for stay until the debt is repaid or the reserve takes them.
+    fn check_security(&mut self, account: AccountId, step: &Step) -> Result<(), String> {
+        let (before, after) = (step.before.of(account), step.after.of(account));
+        let paid_for = self.paid_by_reserve.entry(account).or_default();
+        let is_taken = matches!(
+            step.command,
+            Command::Controls(ControlsCommand::TakeSecurity { account: of, .. }) if *of == account
+        );
+        let kept = after.tonnes() - after.collateral - after.holding.pending_out.0;
+        if after.money_owed_to_reserve > before.money_owed_to_reserve {
+            *paid_for += step.tonnes_gained(account);
+        } else if after.money_owed_to_reserve == 0 || is_taken {
+            *paid_for = 0;
+        }
+        if kept >= *paid_for {
+            return Ok(());
+        }
+        Err(format!("{account:?} has {kept} t of the {paid_for} t that the reserve paid for"))
+    }
+
+    /// An account has at most one freeze and one restriction at a time.
+    fn follow(&mut self, command: &Command) {
+        match *command {
+            Command::Freeze(FreezeCommand::Impose {
+                target: FreezeTarget::Account { account },
+                ..
+            }) => {
+                self.freezes_imposed += 1;
+                self.freezes.insert(account, self.freezes_imposed);
+            }
+            Command::Freeze(FreezeCommand::Lift { freeze, .. }) => {
+                self.freezes.retain(|_, number| *number != freeze.0);
+            }
+            Command::Holder(HolderCommand::Restrict { account, scope, .. }) => {
+                if matches!(scope, Restricted::Units | Restricted::All) {
+                    self.units.insert(account);
+                }
+                if matches!(scope, Restricted::Cash | Restricted::All) {
+                    self.cash.insert(account);
+                }
+            }
+            Command::Holder(HolderCommand::Lift { account, .. }) => {
+                self.units.remove(&account);
+                self.cash.remove(&account);
+            }
+            _ => {}
+        }
+    }
+}

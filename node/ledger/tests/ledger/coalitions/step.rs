@@ -1,0 +1,142 @@
+//! One accepted command, with the balances before and after it. The properties judge steps.
+
+use registry_ledger::{
+    AccountId, BankId, Command, ControlsCommand, HolderCommand, Holding, Ledger, LockState,
+    PledgeFilter, PledgeId, PledgeState, TradeStatus,
+};
+
+use super::market::{ACCOUNTS, BANKS, YEAR};
+use crate::compliance::year;
+
+/// What one account has and owes. Money is in fen, and arrays are in the order of [`BANKS`].
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Position {
+    pub(super) holding: Holding,
+    /// Tonnes in offers of pledges and locks, which bind nobody yet.
+    pub(super) offered: i64,
+    /// Tonnes in binding pledges.
+    pub(super) collateral: i64,
+    pub(super) available: [i64; 2],
+    pub(super) withdrawing: i64,
+    pub(super) tonnes_for_trades: i64,
+    pub(super) money_for_trades: [i64; 2],
+    pub(super) money_owed_to_reserve: i64,
+    pub(super) tonnes_owed_to_reserve: i64,
+    /// The recorded emissions less the approved surrenders.
+    pub(super) to_surrender: Option<i64>,
+    pub(super) is_closed: bool,
+}
+
+impl Position {
+    pub(super) fn tonnes(&self) -> i64 {
+        self.holding.total().unwrap().0
+    }
+
+    pub(super) fn money(&self) -> i64 {
+        self.available.iter().sum::<i64>() + self.withdrawing
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Snapshot {
+    accounts: [Position; ACCOUNTS as usize],
+    /// The reserve and the fees at all banks. Both cover defaults.
+    pub(super) reserve: i64,
+    pub(super) suspense: i64,
+    /// What pledgees received from enforcements and have not taken out yet.
+    pub(super) proceeds: i64,
+    pub(super) close: i64,
+}
+
+fn index_of(bank: BankId) -> usize {
+    BANKS.iter().position(|it| *it == bank).unwrap()
+}
+
+impl Snapshot {
+    pub(super) fn take(ledger: &Ledger) -> Self {
+        let mut all = Self { close: ledger.instruments()[0].last_close.0, ..Self::default() };
+        for bank in ledger.banks() {
+            all.reserve += bank.control_accounts.reserve.0 + bank.control_accounts.fees.0;
+            all.suspense += bank.control_accounts.suspense.0;
+            all.proceeds += bank.proceeds.0;
+        }
+        for view in ledger.accounts_after(0, ACCOUNTS as usize) {
+            let it = all.of_mut(view.id);
+            it.holding = view.holdings.first().map(|(_, holding)| *holding).unwrap_or_default();
+            for (bank, cash) in view.cash {
+                it.available[index_of(bank)] = cash.available.0;
+                it.withdrawing += cash.pending_out.0;
+            }
+            it.tonnes_owed_to_reserve = ledger.tonnes_owed_by(view.id).map(|(_, t)| t.0).sum();
+            let obligation = ledger.obligation(view.id, year(YEAR), None).ok();
+            it.to_surrender = obligation.map(|it| it.verified.0 - it.surrendered.allowances.0);
+            it.is_closed = ledger.holder(view.id).is_some_and(|holder| holder.closure.is_some());
+        }
+        for (account, _, claim) in ledger.claims() {
+            all.of_mut(account).money_owed_to_reserve += claim.0;
+        }
+        for pledge in ledger.pledges_after(PledgeFilter::default(), PledgeId(0), usize::MAX) {
+            let it = all.of_mut(pledge.pledgor);
+            match pledge.state {
+                PledgeState::Proposed | PledgeState::Accepted => it.offered += pledge.quantity.0,
+                state if state.is_open() => it.collateral += pledge.quantity.0,
+                _ => {}
+            }
+        }
+        for lock in ledger.locks_after(None, 0, usize::MAX) {
+            if lock.state == LockState::Offered {
+                all.of_mut(lock.account).offered += lock.quantity.0;
+            }
+        }
+        let day = ledger.last_day().unwrap().date;
+        for record in ledger.trades_after(day, None, 0, usize::MAX).unwrap() {
+            if matches!(record.status, TradeStatus::Accepted | TradeStatus::Held(_)) {
+                let trade = record.trade;
+                all.of_mut(trade.seller).tonnes_for_trades += trade.quantity.0;
+                all.of_mut(trade.buyer).money_for_trades[index_of(trade.buyer_bank)] +=
+                    trade.amount().unwrap().0;
+            }
+        }
+        all
+    }
+
+    pub(super) fn of(&self, account: AccountId) -> &Position {
+        &self.accounts[account.0 as usize - 1]
+    }
+
+    fn of_mut(&mut self, account: AccountId) -> &mut Position {
+        &mut self.accounts[account.0 as usize - 1]
+    }
+
+    pub(super) fn available(&self, account: AccountId, bank: BankId) -> i64 {
+        self.of(account).available[index_of(bank)]
+    }
+}
+
+pub(super) fn accounts() -> impl Iterator<Item = AccountId> {
+    (1..=ACCOUNTS).map(AccountId)
+}
+
+pub(super) struct Step<'a> {
+    pub(super) actor: &'a str,
+    /// The command without the approval or the order around it.
+    pub(super) command: &'a Command,
+    pub(super) before: &'a Snapshot,
+    pub(super) after: &'a Snapshot,
+}
+
+impl Step<'_> {
+    pub(super) fn tonnes_gained(&self, account: AccountId) -> i64 {
+        self.after.of(account).tonnes() - self.before.of(account).tonnes()
+    }
+}
+
+/// Removes approvals and orders from around a command.
+pub(super) fn innermost(command: &Command) -> &Command {
+    match command {
+        Command::Approve(approval) => innermost(&approval.content.as_ref().unwrap().1),
+        Command::Holder(HolderCommand::Order { command, .. })
+        | Command::Controls(ControlsCommand::Order(command)) => innermost(command),
+        other => other,
+    }
+}
