@@ -45,6 +45,10 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::Approved { .. }
             | E::ProposalExpired { .. }
             | E::PaymentReferenced { .. }
+            | E::CoverSecured { .. }
+            | E::SecurityReleased { .. }
+            | E::PledgeCeilingSet { .. }
+            | E::MarginPricesSet { .. }
             | E::RequestSigned { .. }
             | E::PledgeCertified { .. }
             | E::ComplianceCertified { .. }

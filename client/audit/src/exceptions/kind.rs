@@ -64,6 +64,7 @@ kinds! {
     FrozenWithdrawal "frozen_withdrawal" Value "withdrawal from a frozen account";
     ReserveDraw "reserve_draw" Value "draw on the reserve";
     ReserveDebt "reserve_debt" Value "debt to the reserve";
+    SecurityTaken "security_taken" Value "security taken for a debt";
     DefaultCover "default_cover" Value "cover from the seller's allowances";
     RestrictedOutflow "restricted_outflow" Value "outflow from a restricted account";
     Reversal "reversal" Value "reversal or correction";

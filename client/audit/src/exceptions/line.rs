@@ -142,12 +142,14 @@ fn named_account(what: &EventKind) -> Option<u64> {
         | E::ProvinceAssigned { account, .. }
         | E::EmissionsRecorded { account, .. }
         | E::EmissionsCorrected { account, .. }
+        | E::SectorsSet { account, .. }
         | E::HelpAsked { account, .. }
         | E::OffsetApplied { account, .. }
         | E::RepoDeclined { seller: account, .. }
         | E::RepoFailed { seller: account, .. } => Some(*account),
         E::PledgeAccepted { parties }
         | E::PledgeActivated { parties, .. }
+        | E::PledgeCeilingSet { parties, .. }
         | E::PledgeDefaulted { parties, .. } => Some(parties.pledgor),
         E::LockAccepted { parties } => Some(parties.holder),
         E::RepoProposed { terms, .. } => Some(terms.seller),
@@ -180,6 +182,13 @@ fn document(what: &EventKind) -> &str {
         | E::Allocated { document, .. }
         | E::EmissionsCorrected { document, .. }
         | E::CarriedOver { document, .. }
+        | E::Reversed { document, .. }
+        | E::ExcessReturned { document, .. }
+        | E::SecurityTaken { document, .. }
+        | E::TopupsShortened { document, .. }
+        | E::PledgeCeilingSet { document, .. }
+        | E::SectorsSet { document, .. }
+        | E::PersonRegistered { document, .. }
         | E::SignaturesDemanded { document, .. } => document,
         E::TradeAmended { reason, .. }
         | E::Declined { reason, .. }

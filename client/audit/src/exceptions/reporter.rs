@@ -49,7 +49,11 @@ impl Command {
     fn is_continued_by(&self, event: &Event) -> bool {
         let previous = self.last_event_name;
         let continues = match event.what {
-            E::Approved { .. } | E::PaymentReferenced { .. } | E::Reorganised { .. } => true,
+            E::Approved { .. }
+            | E::PaymentReferenced { .. }
+            | E::Reorganised { .. }
+            | E::CoverSecured { .. }
+            | E::SecurityReleased { .. } => true,
             E::CarryOverLimitFixed { .. } | E::CarryOverProcessed { .. } => {
                 previous == event.what.name()
             }

@@ -54,6 +54,7 @@ impl Accounts {
                     self.issuances.entry(key).or_insert(event.number);
                 }
             }
+            E::Reversed { reversed, .. } => self.issuances.retain(|_, first| *first != reversed),
             E::TradingFeesCharged { account, fen, .. } => {
                 self.add_fee(account, fen.saturating_neg());
             }

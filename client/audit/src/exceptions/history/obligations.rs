@@ -51,6 +51,17 @@ impl Obligations {
             E::OffsetApplied { surrender, account, year, tonnes, .. } => {
                 self.submit(surrender, (account, year), tonnes);
             }
+            // The event does not name the year. Only a year with such an excess can be meant.
+            E::ExcessReturned { account, .. } => {
+                let tonnes = set_aside(event).map_or(0, |(_, tonnes)| tonnes);
+                let has_excess = |(_, it): &(u64, Obligation)| {
+                    it.submitted_tonnes.saturating_sub(it.verified_tonnes) >= tonnes
+                };
+                let year = self.of_account(account).find(has_excess);
+                if let Some((year, _)) = year {
+                    self.add((account, year), tonnes.saturating_neg());
+                }
+            }
             // A request for help counts only once the helper gives.
             E::HelpAsked { surrender, account, year, .. } => {
                 self.submit(surrender, (account, year), 0);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::code::Instrument;
+use crate::code::{Date, Instrument};
 use crate::event::{Event, EventKind as E};
 use crate::exceptions::line::Origin;
 use crate::kept::kept;
@@ -14,9 +14,11 @@ pub(crate) struct Reserve {
     /// By account and bank.
     pub(crate) debts_fen: BTreeMap<(u64, u64), (Origin, i64)>,
     pub(crate) debts_tonnes: BTreeMap<(u64, Instrument), (Origin, i64)>,
+    /// The date of repayment of each secured debt, by account and bank.
+    pub(crate) secured_until: BTreeMap<(u64, u64), Date>,
 }
 
-kept!(Reserve: debts_fen, debts_tonnes);
+kept!(Reserve: debts_fen, debts_tonnes, secured_until);
 
 impl Reserve {
     pub(super) fn record(&mut self, event: &Event) {
@@ -31,6 +33,16 @@ impl Reserve {
             E::TonnesCovered { seller: account, instrument, owed, .. }
             | E::TonnesReturned { account, instrument, owed } => {
                 set_debt(&mut self.debts_tonnes, (account, instrument), event, owed);
+            }
+            E::CoverSecured { account, bank, repay_by, .. } => {
+                self.secured_until.insert((account, bank), repay_by);
+            }
+            E::SecurityReleased { account, bank } => {
+                self.secured_until.remove(&(account, bank));
+            }
+            E::SecurityTaken { account, bank, claim_fen, .. } => {
+                self.secured_until.remove(&(account, bank));
+                set_debt(&mut self.debts_fen, (account, bank), event, claim_fen);
             }
             _ => {}
         }

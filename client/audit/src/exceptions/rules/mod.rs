@@ -51,8 +51,20 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
             &format!("fees were moved into the reserve, which could not pay for trade {trade}"),
         ),
         E::TonnesCovered { trade, seller, .. } => money::tonnes_cover(event, *trade, *seller),
+        E::SecurityTaken { account, bank, claim_fen, .. } => {
+            let text =
+                "the reserve took the security for an overdue debt, and this amount is still owed";
+            vec![line(Kind::SecurityTaken, text).account(*account).bank(*bank).fen(*claim_fen)]
+        }
 
         // Reversals.
+        E::Reversed { reversed, .. } => {
+            one(Kind::Reversal, &format!("event {reversed} was reversed"))
+        }
+        E::ExcessReturned { surrender, account, .. } => {
+            let text = format!("allowances of surrender {surrender} were returned as an excess");
+            vec![line(Kind::Reversal, &text).account(*account)]
+        }
         E::SuspenseReturned { .. } => {
             one(Kind::Reversal, "money in suspense was returned to its sender")
         }
@@ -134,6 +146,10 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::LimitsSet { .. } => {
             one(Kind::ParameterChange, "the account's daily limits for one person were changed")
         }
+        E::SectorsSet { .. } => one(Kind::ParameterChange, "the account's sectors were recorded"),
+        E::PersonRegistered { .. } => {
+            one(Kind::ParameterChange, "the identities of a person were recorded")
+        }
         E::PolicySet { .. } | E::SignaturesDemanded { .. } => {
             one(Kind::ParameterChange, "the requirements for signatures were changed")
         }
@@ -159,6 +175,10 @@ fn override_description(what: &E) -> Option<&'static str> {
         E::DaySuspended { .. } => "the settlement day was suspended",
         E::DayResumed { .. } => "the suspended settlement day was resumed",
         E::PreviousCloseSet { .. } => "the previous close was set by hand",
+        E::TopupsShortened { .. } => "the top-up window was shortened",
+        E::PledgeCeilingSet { document, .. } if !document.is_empty() => {
+            "the maximum secured amount of a pledge was changed by order"
+        }
         E::RestrictionLifted { .. } => "a restriction of the account was lifted",
         E::FreezeLifted { .. } => "a court's freeze was lifted",
         E::PledgeReleased { document, .. } if !document.is_empty() => {

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use registry_core::amount::format_fen;
 
-use crate::code::Date;
+use crate::code::{Date, beijing_days};
 use crate::event::{Event, EventKind as E};
-use crate::exceptions::history::{Banks, History, deposits, lent_tonnes};
+use crate::exceptions::history::{Banks, Controls, History, deposits, lent_tonnes};
 use crate::exceptions::{Exception, Kind};
 
 /// Lists every deposit as unconfirmed. The reporter changes the kind when a bank confirms it.
@@ -71,10 +71,16 @@ pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> 
     let Some(trade) = history.settlement.held_trade(number) else { return Vec::new() };
     let close_fen = history.settlement.previous_closes_fen.get(&trade.instrument);
     let value = format_fen(close_fen.unwrap_or(&0).saturating_mul(trade.tonnes));
-    let text = format!(
-        "the reserve paid for trade {number} without security, and the allowances are worth \
-         {value} yuan at the previous close"
-    );
+    let text = match history.calendar.controls(beijing_days(event.ledger_time_ms)) {
+        Controls::Basic => format!(
+            "the reserve paid for trade {number} without security, and the allowances are worth \
+             {value} yuan at the previous close"
+        ),
+        Controls::Strict => format!(
+            "the reserve paid for trade {number}, and the allowances that secure the debt are \
+             worth {value} yuan at the previous close"
+        ),
+    };
     vec![Exception::new(Kind::ReserveDraw, event, text).goods(trade.instrument, trade.tonnes)]
 }
 
@@ -95,13 +101,25 @@ pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Except
 
 /// The debts to the reserve that are open now.
 pub(crate) fn reserve_debts(history: &History) -> impl Iterator<Item = Exception> {
-    let line = |origin, account| {
-        let text = "the account still owes this to the reserve, and has given no security";
+    let line = |origin, account, secured_until: Option<&Date>| {
+        let text = match secured_until {
+            Some(date) => {
+                format!("the account has given security, and must repay the reserve by {date}")
+            }
+            None => {
+                "the account still owes this to the reserve, and has given no security".to_owned()
+            }
+        };
         Exception::summary(Kind::ReserveDebt, origin, text).account(account)
     };
-    let money = history.reserve.debts_fen.iter();
-    let goods = history.reserve.debts_tonnes.iter();
-    money.map(move |(&(account, bank), &(at, fen))| line(at, account).bank(bank).fen(fen)).chain(
-        goods.map(move |(&(account, code), &(at, tonnes))| line(at, account).goods(code, tonnes)),
+    let reserve = &history.reserve;
+    let money = reserve.debts_fen.iter().map(move |(key @ &(account, bank), &(at, fen))| {
+        line(at, account, reserve.secured_until.get(key)).bank(bank).fen(fen)
+    });
+    let goods = reserve.debts_tonnes.iter();
+    money.chain(
+        goods.map(move |(&(account, code), &(at, tonnes))| {
+            line(at, account, None).goods(code, tonnes)
+        }),
     )
 }

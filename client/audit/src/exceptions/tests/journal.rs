@@ -74,6 +74,10 @@ impl Journal {
         journal
     }
 
+    pub(super) fn event_count(&self) -> u64 {
+        self.events.len() as u64
+    }
+
     /// Records the following events on another day.
     pub(super) fn on(&mut self, day: u32) -> &mut Self {
         self.today = day;

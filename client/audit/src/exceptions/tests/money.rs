@@ -115,3 +115,36 @@ fn a_cover_separates_the_sellers_allowances_from_those_of_the_reserve() {
     let listed = Journal::new().post(OFFICER, covered, postings).listed();
     assert_eq!(listed, ["default_cover 70 t", "reserve_draw 30 t", "reserve_debt 30 t"]);
 }
+
+#[test]
+fn a_secured_debt_names_its_date_until_the_security_is_taken() {
+    let mut journal = Journal::new();
+    journal.set(crate::ParameterName::Controls, None, "strict").on(THURSDAY);
+    journal.open_day().accept(&[trade(1, TradeWay::Block, 10, 9_000)]).deliver(CLOSE_FEN, &[1]);
+    let (repay_by, date, document) = (date(THURSDAY + 5), date(THURSDAY), "default".to_owned());
+    let (account, bank) = (2, 102);
+    let used = E::ReserveUsed { date, trade: 1, claim_fen: 90_000, document: document.clone() };
+    journal.post(CHECKER, used, paid(CashPot::Reserve, account, 90_000));
+    let secured = E::CoverSecured { date, trade: 1, account, bank, repay_by };
+    journal.add(CHECKER, secured).in_same_entry().approve();
+    let draw = journal.only(Kind::ReserveDraw);
+    assert!(draw.description.contains("that secure the debt are worth 800.00 yuan"));
+    assert_eq!(draw.checker.as_deref(), Some(CHECKER));
+    assert!(journal.only(Kind::ReserveDebt).description.ends_with("by 2026-10-20"));
+
+    let taken = E::SecurityTaken { account, bank, claim_fen: 10_000, document };
+    journal.on(THURSDAY + 6).by_two(taken, vec![goods(account, -10), goods(9, 10)]);
+    assert_eq!(journal.listed(), ["security_taken 10000 fen 10 t", "reserve_debt 10000 fen"]);
+    assert!(journal.only(Kind::ReserveDebt).description.ends_with("no security"));
+}
+
+#[test]
+fn a_reversal_is_listed_with_its_document_and_frees_the_document_of_an_issuance() {
+    let mut journal = Journal::new();
+    let issued = || E::Issued { document: "plan 7".to_owned() };
+    let reversed = journal.by_two(issued(), vec![goods(1, 5)]).event_count() - 1;
+    let reversal = E::Reversed { reversed, document: "ruling 9".to_owned() };
+    journal.by_two(reversal, vec![goods(1, -5)]).by_two(issued(), vec![goods(1, 4)]);
+    assert_eq!(journal.only(Kind::Reversal).document, "ruling 9");
+    assert_eq!(journal.listed().len(), 1);
+}
