@@ -5,7 +5,6 @@ use std::fs::File;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use registry_client::TwoOfficers;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{DailyPrice, GetDailyPriceRequest, Trade};
 use registry_client::sample::{

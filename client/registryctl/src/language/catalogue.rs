@@ -12,7 +12,7 @@ use super::template::{ENDS, Template};
 /// Sentences: what clap shows, what this program says, the client library, the nodes,
 /// and the help and messages of `bank import`.
 /// The last file has the sentences that only nodes of older releases send. It is edited by hand.
-pub(super) const SENTENCES: [(&str, &str); 6] = [
+pub(super) const SENTENCES: [(&str, &str); 7] = [
     ("help.po", include_str!("../../zh/help.po")),
     ("registryctl.po", include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
