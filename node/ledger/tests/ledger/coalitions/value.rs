@@ -70,8 +70,8 @@ impl Values {
         let mut permitted = inflow.max(0);
         for other in accounts().filter(|it| !members.contains(it) && *it != RESERVE) {
             let mut most = band * step.tonnes_gained(other).abs();
-            if other == BORROWER
-                && matches!(step.command, Command::Pledge(PledgeCommand::Sell { .. }))
+            if let Command::Pledge(PledgeCommand::Sell { trade, .. }) = step.command
+                && [other, trade.seller] == [BORROWER; 2]
             {
                 let repaid = (after.proceeds - before.proceeds).min(self.due_from_borrower);
                 self.due_from_borrower -= repaid;
