@@ -1,11 +1,11 @@
 //! Notices of auctions, and the trades that belong to each.
 
 use registry_ledger::{
-    AccountKind, AuctionNotice, AuctionSide, Date, DayState, Ledger, MarketReceipt, ProvinceCode,
-    Quantity, Reason, Trade, TradeKind,
+    AccountKind, AuctionNotice, AuctionSide, Date, DayState, Ledger, LedgerTime, MarketReceipt,
+    ProvinceCode, Quantity, Reason, Trade, TradeKind,
 };
 
-use super::calendar::{beijing_day, day_number};
+use super::calendar::{DAY_MS, beijing_day, day_number};
 use super::compare::{Difference, same};
 use super::parameters::stretches_ms;
 use super::positions::{Position, fits};
@@ -57,6 +57,10 @@ impl Model {
     }
 
     pub(super) fn is_auction_of_seller(&self, date: Date, trade: &Trade) -> bool {
+        // Only the time of day matters here. A later check refuses a trade of another day.
+        let days_off = beijing_day(trade.traded_at) - day_number(date);
+        let traded_at = trade.traded_at.0.wrapping_sub(days_off.wrapping_mul(DAY_MS));
+        let trade = &Trade { traded_at: LedgerTime(traded_at), ..*trade };
         let is_of_seller = |it: &AuctionNotice| it.side == AuctionSide::Sell && belongs(trade, it);
         trade.kind == TradeKind::Auction && self.notices_of(date).into_iter().any(is_of_seller)
     }
