@@ -29,7 +29,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         some.extend(some.clone());
         some
     };
-    match rng.below(64) {
+    match rng.below(70) {
         0 => Command::MoveHolding {
             account: account(rng, model),
             instrument: instrument(rng),
@@ -101,6 +101,7 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         37 => super::parameters::hostile(rng, date),
         38..42 => Command::Holder(hostile_holder(rng, model, date)),
         42..56 => super::hostile_market::hostile(rng, model, date),
+        56..62 => Command::Controls(super::hostile_controls::hostile(rng, model, date)),
         _ => Command::Compliance(hostile_compliance(rng, model, date)),
     }
 }

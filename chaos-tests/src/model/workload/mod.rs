@@ -22,6 +22,7 @@ mod freezes;
 mod help;
 mod holders;
 mod hostile;
+mod hostile_controls;
 mod hostile_market;
 mod inclusive;
 mod limits;
