@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos simulate traces planted planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -40,6 +40,9 @@ test: setup-quick ## Runs the tests in Rust, or those chosen as for "cargo test"
 RELEASE_TESTS := --test drill --test processes --test simulation --test model --test transcripts
 test-release: setup ## Runs the drills, the nemesis, the long random searches and all replays on the release build (ARGS as for "make test")
 	@. $(REGISTRY_CACHE)/build.env && AT="$(AT)" .ci/test --release $(or $(ARGS),$(RELEASE_TESTS))
+
+planted-controls: setup-quick ## Disables each financial control, and shows the property that a coalition then violates
+	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --features planted --test ledger -- disabled_fixes --nocapture
 
 test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
@@ -101,7 +104,7 @@ fuzz: setup ## Tries all that reads bytes of others, and the rules, with searche
 
 nightly: ## What takes hours and finds what the tests do not: fuzzing, planted bugs, many seeds, faults, an upgrade, speed
 	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
-	@$(MAKE) --no-print-directory planted planted-nodes
+	@$(MAKE) --no-print-directory planted planted-controls planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
 	@$(MAKE) --no-print-directory test-released-changes test-installation

@@ -68,7 +68,8 @@ impl Model {
         if !self.has_twelfth_rules() || self.plants(Planted::RestrictedOfferAccepted) {
             return Ok(());
         }
-        self.check_allowed(account, Act::GiveUnits, field)
+        self.check_allowed(account, Act::GiveUnits, field)?;
+        self.check_no_debt(account, field)
     }
 
     /// Rejects the opening of a repo whose seller may not promise the interest.

@@ -105,7 +105,7 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
     let manifest = SubmitManifestRequest {
         request_id: "manifest".into(),
         date: DAY.into(),
-        total_amount_yuan: "0.00".into(),
+        amount_yuan: "0.00".into(),
         trades_sha256: TradesHasher::new(Date::parse(DAY).expect("a date"))
             .finish()
             .to_vec()

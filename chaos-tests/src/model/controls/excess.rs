@@ -34,6 +34,12 @@ impl Model {
         if i128::from(quantity.0) > self.returnable(&entry) {
             return refuse(Reason::OutOfRange, QUANTITY);
         }
+        let mut after = self.clone();
+        after.compliance.surrenders[number as usize - 1].quantity.0 -= quantity.0;
+        let is_late = |model: &Self| model.was_ever_behind(entry.account, entry.year);
+        if is_late(&after) && !is_late(self) {
+            return refuse(Reason::DeadlineMissed, NUMBER);
+        }
         self.post(source(&entry), entry.instrument, Position::Registered, quantity.0.into());
         if !self.plants(Planted::ReturnedExcessStillCounts) {
             self.compliance.surrenders[number as usize - 1].quantity.0 -= quantity.0;

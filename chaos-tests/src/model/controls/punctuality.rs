@@ -43,7 +43,10 @@ impl Model {
         // Nothing becomes due on any other day.
         let days = due_days.iter().copied().chain(ends_of_grace);
         days.filter(|day| *day < beijing_day(self.now)).any(|day| {
-            let applied = self.applied_through(&own, day);
+            let mut applied = self.applied_through(&own, day);
+            if due_days.iter().min() == Some(&day) {
+                applied = applied.min(most_at_once(&own, day));
+            }
             // An entry binds only as far as every later entry confirms it.
             (0..emissions.len()).any(|i| {
                 due_days[i] <= day
@@ -56,23 +59,28 @@ impl Model {
         day + written::count(&self.parameter(ParameterName::GraceDays, Scope::All, day))
     }
 
-    /// The most that stood at the end of a day, or at a decline whose grace has not ended.
+    /// What was applied for by the end of a day, without declines whose grace has ended.
     fn applied_through(&self, own: &[&Surrender], day: i64) -> i128 {
-        let midnight = LedgerTime((day + 1) * DAY_MS - BEIJING_MS);
-        let standing = |applied_by: LedgerTime, until: LedgerTime| -> i128 {
-            let valid = own.iter().filter(|it| {
-                it.applied_at <= applied_by && declined_at(it).is_none_or(|at| at >= until)
-            });
-            valid.map(|it| i128::from(it.quantity.0)).sum()
-        };
-        let mut most = standing(LedgerTime(midnight.0 - 1), midnight);
-        for at in own.iter().filter_map(|it| declined_at(it)) {
-            if at < midnight && self.last_day_of_grace(beijing_day(at)) > day {
-                most = most.max(standing(at, at));
-            }
-        }
-        most
+        let counts = own.iter().filter(|it| {
+            beijing_day(it.applied_at) <= day
+                && declined_at(it).is_none_or(|at| self.last_day_of_grace(beijing_day(at)) > day)
+        });
+        counts.map(|it| i128::from(it.quantity.0)).sum()
     }
+}
+
+/// The most that stood at the end of a day, or just before a decline until then.
+fn most_at_once(own: &[&Surrender], day: i64) -> i128 {
+    let midnight = LedgerTime((day + 1) * DAY_MS - BEIJING_MS);
+    let standing = |applied_by: LedgerTime, until: LedgerTime| -> i128 {
+        let valid = own.iter().filter(|it| {
+            it.applied_at <= applied_by && declined_at(it).is_none_or(|at| at >= until)
+        });
+        valid.map(|it| i128::from(it.quantity.0)).sum()
+    };
+    let declines = own.iter().filter_map(|it| declined_at(it)).filter(|at| *at < midnight);
+    let at_midnight = standing(LedgerTime(midnight.0 - 1), midnight);
+    declines.map(|at| standing(at, at)).fold(at_midnight, i128::max)
 }
 
 fn declined_at(entry: &Surrender) -> Option<LedgerTime> {

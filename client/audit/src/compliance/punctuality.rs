@@ -43,10 +43,17 @@ impl Compliance {
         let days = demands.iter().map(|(due, _)| *due).chain(declines().map(grace_ends));
         Some(days.filter(|day| *day < today).any(|day| {
             let last_ms = end_of_day_ms(day);
-            let in_grace = declines().filter(|at| *at <= last_ms && day < grace_ends(*at));
-            let before_declines = in_grace.map(|at| tonnes_applied(&spans, at, at));
-            let applied =
-                before_declines.fold(tonnes_applied(&spans, last_ms, last_ms + 1), i128::max);
+            let counts = |span: &&Span| {
+                span.applied_ms <= last_ms && span.declined_ms.is_none_or(|at| day < grace_ends(at))
+            };
+            let mut applied = spans.iter().filter(counts).map(|span| span.tonnes).sum::<i128>();
+            // The first demand cannot be met by an application together with its replacement.
+            if demands.iter().all(|(due, _)| day <= *due) {
+                let before_declines =
+                    declines().filter(|at| *at <= last_ms).map(|at| tonnes_applied(&spans, at, at));
+                let at_end = tonnes_applied(&spans, last_ms, last_ms + 1);
+                applied = applied.min(before_declines.fold(at_end, i128::max));
+            }
             demands.iter().any(|(due, tonnes)| *due <= day && *tonnes > applied)
         }))
     }
