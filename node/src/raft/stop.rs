@@ -27,7 +27,7 @@ impl Stop {
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
     "the ledger is corrupt at log entry {log_index}: {what}. The node stops before it stores any \
-     effect of the entry. Keep the data folder and follow docs/runbooks/ledger-fault.md"
+     effect of the entry. Keep the data folder and follow `registryctl runbook ledger-fault`"
 )]
 pub(crate) struct CorruptLedger {
     pub(crate) log_index: u64,

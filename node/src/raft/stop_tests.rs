@@ -118,7 +118,7 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
     assert!(crate::needs_other_folder(&failure), "the exit code is not 5: {failure}");
     let message = failure.to_string();
     assert!(message.contains(&format!("corrupt at log entry {closed}")), "{message}");
-    assert!(message.contains("docs/runbooks/ledger-fault.md"), "{message}");
+    assert!(message.contains("registryctl runbook ledger-fault"), "{message}");
     assert!(faulty.consensus().ledger().try_read().is_err(), "the corrupt state can be read");
 
     // The runbook: start the node once with the same data folder, and compare the digests.

@@ -60,7 +60,7 @@ pub(super) fn is_figure(key: &str) -> bool {
 /// Whether the value is a moment: JSON has the ledger's milliseconds, people get
 /// Beijing time.
 pub(super) fn is_moment(key: &str) -> bool {
-    has_end(key, &["_at_ms", "_deadline_ms", "_time_ms"])
+    has_end(key, &["_at_ms", "deadline_ms", "_time_ms"])
 }
 
 fn is_period(key: &str) -> bool {

@@ -123,7 +123,10 @@ fn what_is_proposed_about_an_account_is_told_in_chinese_too() {
     for does in sentences {
         // Texts of a filled message are of two words, which no amount or instrument is.
         let does = does.replace("a instrument", "CCER").replace("()", "(D)").replace(" a ", " a-");
-        let does = does.replace(" a-loan", " a loan").replace(" a-day", " a day");
+        let does = does
+            .replace(" a-loan", " a loan")
+            .replace(" a-day", " a day")
+            .replace(" a-top-up", " a top-up");
         let told = Language::Zh
             .say(&format!("once a second person approves this order, it would {does}"))
             .into_owned();
