@@ -73,11 +73,11 @@ impl Parameters {
         )
     }
 
-    /// The last day to apply.
+    /// The last day to apply. Its default does not follow a cut-off that officers have moved.
     pub(crate) fn carry_over_deadline(&self, vintage: u64, today: i64) -> i64 {
         let default = match vintage {
             2025 => day(2026, "06-10"),
-            _ => self.carry_over_days(vintage, today).1,
+            _ => day(vintage, "12-31"),
         };
         self.number(Name::CarryOverDeadline, (None, Some(vintage)), today).unwrap_or(default)
     }
