@@ -113,6 +113,7 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
 fn controlled() -> Vec<(u32, &'static str, Command)> {
     let why = "a rehearsal";
     let withdrawal = message!(RequestWithdrawalRequest { account_id: NOBODY, bank_id: 102_u32, amount_yuan: "1.00" });
+    let fee = message!(ChargeFeeRequest { account_id: NOBODY, bank_id: 102_u32, amount_yuan: "1.00", document: why });
     let firm = message!(CarryOverFigures { account_id: NOBODY, sector: proto::Sector::Power, taken_over: true });
     // Only the ledger refuses a letter that is not seen.
     let unseen = "a\u{200b}";
@@ -144,6 +145,14 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         11 SigningKeyRegistration { holder: "bank/999", public_key: PublicKey([7; 32]).to_string(), document: unseen };
         11 SigningKeyRevocation { public_key: PublicKey([7; 32]).to_string(), document: why };
         11 SignatureDemand { role: "bank", document: unseen };
+        12 OfficerOrder { order: proto::officer_order::Order::Fee(fee) };
+        12 Reversal { event: u64::from(u32::MAX), kind: proto::ReversalKind::Fee, account_id: NOBODY, bank_id: 102_u32, amount_yuan: "1.00", document: why };
+        12 ExcessReturn { surrender_id: NOBODY, quantity_tco2e: 1, document: why };
+        12 SecurityTaking { account_id: NOBODY, bank_id: 102_u32, document: why };
+        12 TopupShortening { date: DATE, deadline_ms: 1, document: why };
+        12 MaxSecuredAmount { pledge_id: NOBODY, max_secured_yuan: "1.00", document: why };
+        12 AccountSectors { account_id: NOBODY, sectors: [i32::from(proto::Sector::Power)], document: why };
+        12 PersonRegistration { person: why, document: unseen };
     }
 }
 
