@@ -6,7 +6,7 @@ use std::time::Duration;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, bank_of, open_day};
-use registry_chaos_tests::scratch;
+use registry_chaos_tests::{beijing, scratch};
 use registry_client::pki::{self, Role};
 use registry_client::proto::{
     AllocateSuspenseRequest, ChargeFeeRequest, ConfirmWithdrawalRequest, Consistency,
@@ -168,7 +168,7 @@ async fn reports(of: &Parties) -> anyhow::Result<()> {
     assert_eq!((before.reported_yuan.as_str(), before.difference_yuan.as_str()), ("", ""));
     let report = ReportBalanceRequest {
         bank_id,
-        as_of_date: DATE.to_owned(),
+        as_of_date: beijing::date_in(0).to_string(),
         balance_yuan: "1.00".to_owned(),
         ..Default::default()
     };

@@ -1,19 +1,26 @@
 //! Reversals, warnings and the banks' figures, through the command line on six nodes.
 
+use anyhow::Context as _;
 use registry_chaos_tests::beijing::date_in;
 use registry_chaos_tests::market::{INSTRUMENT, bank_of};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{Reversal, ReversalKind};
 use registry_ledger::calendar::is_weekend;
+use serde_json::Value;
 
 use super::real_market::{CHECKER, OFFICER, Scene, approval};
 use super::strict::{DAY, OFFICERS};
 
-/// The number of an account's latest event.
+/// An account's latest event, in JSON.
+async fn last_event_of(scene: &Scene, account: u64) -> anyhow::Result<Value> {
+    let line = format!("events list --account {account} --output json");
+    let events = scene.cluster.registryctl(OFFICER, line.split(' ')).await?;
+    let mut events = events.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+    events.rfind(|it| it["event"].is_u64()).context("the account has no event")
+}
+
 async fn last_event(scene: &Scene, account: u64) -> anyhow::Result<u64> {
-    let events = scene.run(OFFICER, &format!("events list --account {account}")).await?;
-    let last = events["events"].as_array().and_then(|all| all.last()?["event"].as_u64());
-    last.ok_or_else(|| anyhow::anyhow!("no event in {events}"))
+    Ok(last_event_of(scene, account).await?["event"].as_u64().unwrap_or_default())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -138,8 +145,7 @@ async fn a_repo_is_instructed_and_a_long_window_is_shortened() -> anyhow::Result
         .by_two(OFFICERS, &format!("day shorten-topups --date {DAY} --minutes 30 --document d"))
         .await?;
     scene.assert_refused(OFFICER, &fail, "TOPUP_OPEN").await;
-    let events = scene.run(OFFICER, "events list --account 8").await?;
-    assert!(events.to_string().contains("topups_shortened"), "{events}");
+    assert_eq!(last_event_of(&scene, 8).await?["kind"], "topups_shortened");
     scene.cluster.restart_at(day["topup_deadline_ms"].as_i64().unwrap_or_default() + 1_000).await?;
     for step in [fail, format!("day statements --date {DAY}"), format!("day finalize --date {DAY}")]
     {

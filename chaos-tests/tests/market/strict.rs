@@ -3,9 +3,11 @@
 use std::path::Path;
 
 use registry_chaos_tests::market::{INSTRUMENT, bank_of, opening_ms};
+use registry_client::proto::ChargeFeeRequest;
 use serde_json::Value;
 
 use super::real_market::{CHECKER, OFFICER, Scene, approval};
+use super::reason;
 
 pub(super) const OFFICERS: [&str; 2] = [OFFICER, CHECKER];
 pub(super) const DAY: &str = "2021-12-16";
@@ -92,6 +94,14 @@ async fn a_fee_becomes_one_proposal_that_another_person_approves() -> anyhow::Re
         "cash fee --account 1 --bank {} --amount 9.00 --document t --request-id f",
         bank_of(1)
     );
+    let alone = ChargeFeeRequest {
+        account_id: 1,
+        bank_id: bank_of(1),
+        amount_yuan: "9.00".to_owned(),
+        document: "t".to_owned(),
+        ..Default::default()
+    };
+    assert_eq!(reason(scene.year.registry().charge_fee(alone).await), "SECOND_OFFICER_NEEDED");
     let proposed = scene.run(OFFICER, &fee).await?;
     assert_eq!(scene.run(OFFICER, &fee).await?["proposal_id"], proposed["proposal_id"]);
     assert_eq!(scene.account(1).await?["cash"][0]["available_yuan"], "10000.00");
@@ -103,6 +113,18 @@ async fn a_fee_becomes_one_proposal_that_another_person_approves() -> anyhow::Re
     scene.run(CHECKER, &approval(&proposed)).await?;
     assert_eq!(scene.account(1).await?["cash"][0]["available_yuan"], "9991.00");
     scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_document_issues_only_once() -> anyhow::Result<()> {
+    let scene = strict("strict-issuance").await?;
+    let issue = "instrument issue --account 8 --instrument CEA --quantity 70 --document plan17";
+    scene.by_two(OFFICERS, issue).await?;
+    scene
+        .assert_refused(CHECKER, &approval(&scene.run(OFFICER, issue).await?), "DOCUMENT_USED")
+        .await;
+    assert_eq!(scene.registered(8, INSTRUMENT).await?, 70);
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -118,7 +140,12 @@ async fn cover_is_limited_and_its_security_pays_an_overdue_debt() -> anyhow::Res
     scene.run(OFFICER, &format!("day open --date {DAY} --topup-window-ms 1")).await?;
     // Account 7 has no money. Either purchase is within the limit, but not both.
     scene.deliver(folder.path(), &[(7, 1, 100, 40), (7, 2, 100, 40)]).await?;
-    let ended = scene.run(OFFICER, &format!("day fail-held --date {DAY} --trades 1,2")).await?;
+    scene.run(OFFICER, &format!("day fail-held --date {DAY} --trades 1")).await?;
+    let cover = format!("cash reserve use --date {DAY} --trade 2 --document d");
+    scene
+        .assert_refused(CHECKER, &approval(&scene.run(OFFICER, &cover).await?), "COVER_LIMIT")
+        .await;
+    let ended = scene.run(OFFICER, &format!("day fail-held --date {DAY} --trades 2")).await?;
     assert!(ended.to_string().contains("FAILED"), "{ended}");
     let claim = &scene.run(OFFICER, "cash reconciliation").await?["claims"][0];
     assert_eq!(

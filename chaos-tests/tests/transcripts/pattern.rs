@@ -110,12 +110,14 @@ fn type_name(value: &Value) -> &'static str {
 /// so every later proposal and event has a higher number.
 pub(crate) fn after_more_activations(command: &str, pattern: &Outcome, count: u64) -> Outcome {
     let mut pattern = pattern.clone();
-    let Some(output) = pattern.output.first_mut().filter(|_| count > 0) else { return pattern };
-    renumber(output, count);
-    // The content of a lifting names its restriction by the number of an event.
-    let is_lifting = command.contains("account lift") || output["command"] == "restriction lifting";
-    if let Some(hash) = output.get_mut("content_sha256").filter(|_| is_lifting) {
-        *hash = json!("<string>");
+    for output in pattern.output.iter_mut().filter(|_| count > 0) {
+        renumber(output, count);
+        // The content of a lifting names its restriction by the number of an event.
+        let is_lifting =
+            command.contains("account lift") || output["command"] == "restriction lifting";
+        if let Some(hash) = output.get_mut("content_sha256").filter(|_| is_lifting) {
+            *hash = json!("<string>");
+        }
     }
     pattern
 }

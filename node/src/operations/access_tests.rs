@@ -136,13 +136,16 @@ fn separation_of_duties() {
             .collect()
     };
     assert_eq!(writes(Role::Auditor), Vec::<&str>::new());
-    // A bank says what it did and what it has, never what an account has.
+    // A bank says what it did and what it has. It books its receipts only under strict controls.
     // As a pledgee it acts on what is pledged to it, which the ledger checks.
     assert_eq!(
         writes(Role::Bank),
         [
+            "Deposit",
             "ConfirmWithdrawal",
             "RejectWithdrawal",
+            "DepositToSuspense",
+            "FundReserve",
             "ReportBalance",
             "AcceptPledge",
             "DeclinePledge",

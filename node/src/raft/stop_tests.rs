@@ -8,7 +8,8 @@ use registry_ledger::{Date, Ledger, RULES_KNOWN};
 use registry_proto::registry::{OpenDayRequest, RegisterInstrumentRequest, SubmitManifestRequest};
 use registry_proto::storage::LogCommand;
 use registry_proto::storage::log_command::Command;
-use tokio::task::JoinHandle;
+use tokio::runtime::Runtime;
+use tokio::task::block_in_place;
 
 use super::cluster_tests::{answer, configs, within};
 use super::consensus::Consensus;
@@ -22,18 +23,16 @@ const INSTRUMENT_RECORD: u8 = 4;
 
 struct Node {
     running: Arc<Running>,
-    port: JoinHandle<anyhow::Result<()>>,
 }
 
 impl Node {
-    /// Retries while an earlier run of the node still has its files open.
     async fn start(config: &Arc<Config>) -> Self {
         let certificates = Arc::new(Certificates::load(config).expect("certificates"));
-        let threads = StorageThreads::default();
-        let attempt = || start(config.clone(), certificates.clone(), &threads);
-        let running = Arc::new(until(async || attempt().await.ok()).await);
+        let running = start(config.clone(), certificates, &StorageThreads::default()).await;
+        let running = Arc::new(running.expect("the node starts"));
         let (serving, config) = (running.clone(), config.clone());
-        Self { running, port: tokio::spawn(async move { serving.serve_peer_port(config).await }) }
+        tokio::spawn(async move { serving.serve_peer_port(config).await });
+        Self { running }
     }
 
     fn consensus(&self) -> &Consensus {
@@ -79,9 +78,12 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
         })
         .collect();
     let mut nodes = Vec::new();
-    for config in &configs {
+    for config in &configs[..5] {
         nodes.push(Node::start(config).await);
     }
+    // The sixth node has its own runtime, whose end closes its connections as an exit would.
+    let process = Runtime::new().expect("a runtime");
+    let faulty = block_in_place(|| process.block_on(Node::start(&configs[5])));
     let leader = nodes[0].consensus().clone();
     until(async || leader.bootstrap("operator/1".into(), "", RULES_KNOWN).await.ok()).await;
     let instrument = RegisterInstrumentRequest {
@@ -95,7 +97,6 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
     let opened = accepted(&leader, Command::OpenDay(day)).await;
 
     // The fault: one node forgets the instrument whose closing price the manifest will set.
-    let faulty = nodes.pop().expect("six nodes");
     faulty.applied(opened).await;
     {
         let ledger = &mut faulty.consensus().ledger().write().await.ledger;
@@ -121,11 +122,16 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
     assert!(message.contains("registryctl runbook ledger-fault"), "{message}");
     assert!(faulty.consensus().ledger().try_read().is_err(), "the corrupt state can be read");
 
-    // The runbook: start the node once with the same data folder, and compare the digests.
-    faulty.port.abort();
-    let _cancelled = faulty.port.await;
-    drop(faulty.running);
-    let restarted = Node::start(&configs[5]).await;
+    // The runbook: start the node once with its own data, and compare the digests.
+    drop(faulty);
+    block_in_place(|| drop(process));
+    // This process may still hold the locks of the folder, so the node starts from a copy.
+    let mut config = Config::clone(&configs[5]);
+    config.node.data_dir = config.node.data_dir.with_extension("copy");
+    let mut copy = std::process::Command::new("cp");
+    let copy = copy.arg("-a").arg(&configs[5].node.data_dir).arg(&config.node.data_dir);
+    assert!(copy.status().expect("cp runs").success());
+    let restarted = Node::start(&Arc::new(config)).await;
     restarted.applied(closed).await;
     let expected = leader.ledger().read().await.digest;
     let view = restarted.consensus().ledger().read().await;

@@ -132,6 +132,7 @@ fn shape_is_invalid_argument_and_only_shape() {
         Reason::CursorMismatch,
         Reason::NotWholeFen,
         Reason::SignatureWrong,
+        Reason::Implausible,
     ];
     for reason in Reason::ALL {
         let shape = reason.number() < 20 || beyond_the_numbers.contains(reason);

@@ -131,7 +131,8 @@ async fn bad_input_is_refused_by_reason_and_field_and_changes_nothing() -> anyho
 }
 
 /// What no client can bring about on a cluster that serves.
-const NEVER_SEEN: [(Reason, &str); 5] = [
+const NEVER_SEEN: [(Reason, &str); 6] = [
+    (Reason::InconsistentState, "no request can cause it: in the ledger's own tests"),
     (Reason::RecoveryEpoch, "only the first leader after a recovery writes it down"),
     (Reason::NotBootstrapped, "a cluster that is not formed proposes nothing"),
     (Reason::ClearingImbalance, "both sides are sums of the same trades"),

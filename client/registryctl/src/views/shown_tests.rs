@@ -126,7 +126,8 @@ fn what_is_proposed_about_an_account_is_told_in_chinese_too() {
         let does = does
             .replace(" a-loan", " a loan")
             .replace(" a-day", " a day")
-            .replace(" a-top-up", " a top-up");
+            .replace(" a-top-up", " a top-up")
+            .replace(" a-fee", " a fee");
         let told = Language::Zh
             .say(&format!("once a second person approves this order, it would {does}"))
             .into_owned();

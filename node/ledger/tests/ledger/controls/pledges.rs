@@ -141,11 +141,11 @@ fn a_changed_pledge_is_checked_against_the_margin_price() {
 }
 
 #[test]
-fn a_margin_price_is_used_for_ten_days() {
-    for (day, expected) in [("2021-12-27", false), ("2021-12-28", true)] {
+fn added_collateral_cures_a_margin_call_whatever_the_age_of_the_margin_price() {
+    for day in ["2021-12-27", "2021-12-28"] {
         let it = Checked::new(strict(with_limits(active())));
         let mut it = it.day("2021-12-17", &[cheap(1, 1_000)], DayState::Final).on(day);
         assert_accepted(&mut it, PLEDGOR, pledge::add(4, 26));
-        assert_eq!(is_called(&it), expected);
+        assert!(!is_called(&it), "{day}");
     }
 }
