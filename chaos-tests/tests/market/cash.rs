@@ -162,13 +162,13 @@ async fn control_accounts(of: &Parties) -> anyhow::Result<()> {
 }
 
 async fn reports(of: &Parties) -> anyhow::Result<()> {
-    let bank_id = of.bank_id;
+    let (bank_id, today) = (of.bank_id, beijing::today().0.to_string());
     let asked = GetReconciliationRequest { bank_id, ..Default::default() };
     let before = of.bank.reads().get_reconciliation(asked).await?.banks.remove(0);
     assert_eq!((before.reported_yuan.as_str(), before.difference_yuan.as_str()), ("", ""));
     let report = ReportBalanceRequest {
         bank_id,
-        as_of_date: beijing::date_in(0).to_string(),
+        as_of_date: today.clone(),
         balance_yuan: "1.00".to_owned(),
         ..Default::default()
     };
@@ -183,7 +183,7 @@ async fn reports(of: &Parties) -> anyhow::Result<()> {
         (&after.reported_yuan, after.difference_yuan.as_str()),
         (&before.expected_yuan, "0.00")
     );
-    assert_eq!(after.reported_as_of_date, DATE);
+    assert_eq!(after.reported_as_of_date, today);
     let all = GetReconciliationRequest::default();
     assert_eq!(of.registry.reads().get_reconciliation(all).await?.banks.len(), 8);
     assert_eq!(reason(of.bank.reads().get_reconciliation(all).await), DENIED);

@@ -37,7 +37,13 @@ impl Messages {
     /// A message that has all its fields; of a `oneof` the last counts.
     fn full(&self, message: &str) -> Vec<u8> {
         // A parameter's scope is an instrument or a year, and an offset is of CCER only.
-        let left_out = [(".ParameterChange", "year"), (".ApplySurrenderRequest", "offset_id")];
+        // A reversal is of money or of allowances.
+        let left_out = [
+            (".ParameterChange", "year"),
+            (".ApplySurrenderRequest", "offset_id"),
+            (".Reversal", "instrument"),
+            (".Reversal", "quantity_tco2e"),
+        ];
         let fits = |field: &&FieldDescriptorProto| {
             !left_out.iter().any(|(of, name)| message.ends_with(of) && field.name() == *name)
         };
