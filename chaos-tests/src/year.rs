@@ -137,7 +137,7 @@ impl YearEnd {
             account_id,
             instrument: instrument.to_owned(),
             quantity_tco2e,
-            document: format!("plan {}", self.year),
+            document: format!("plan {} for {quantity_tco2e} t", self.year),
         };
         self.officers.issue("", units).await?;
         Ok(())
@@ -169,7 +169,9 @@ impl YearEnd {
         instrument: &str,
         quantity_tco2e: i64,
     ) -> anyhow::Result<()> {
-        let kind = (AllocationKind::TrueUp, "true-up");
+        // Under strict controls, a second true-up of a firm needs another document.
+        let document = format!("true-up of {quantity_tco2e} t");
+        let kind = (AllocationKind::TrueUp, document.as_str());
         self.give(kind, province, account_id, instrument, quantity_tco2e).await
     }
 
