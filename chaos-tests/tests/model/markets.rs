@@ -186,6 +186,8 @@ fn assert_everything_was_seen(seen: &Seen) {
         // Nobody signs in these markets: the ledger's own tests.
         Reason::SignatureNeeded,
         Reason::SignatureWrong,
+        // No request can reach it. The ledger's own tests plant the contradiction.
+        Reason::InconsistentState,
     ];
     let reasons = Reason::ALL.iter().filter(|reason| !elsewhere.contains(reason));
     let receipts = [
