@@ -47,6 +47,10 @@ impl TwoOfficers {
                 let holder = FirmClient::new(maker.connector.clone());
                 Box::pin(holder.decline_carry_over(request)).await.map(drop)
             }
+            Order::PledgeRefusal(request) => {
+                let pledgor = FirmClient::new(maker.connector.clone());
+                Box::pin(pledgor.decline_pledge(request)).await.map(drop)
+            }
         };
         if !sent.as_ref().is_err_and(needs_second_officer) {
             return sent;
@@ -103,5 +107,6 @@ fn request_id_of(order: &mut Order) -> &mut String {
         Order::ProvinceAssignment(request) => &mut request.request_id,
         Order::Emissions(request) => &mut request.request_id,
         Order::CarryOverRefusal(request) => &mut request.request_id,
+        Order::PledgeRefusal(request) => &mut request.request_id,
     }
 }

@@ -201,5 +201,6 @@ fn listed_freeze(freeze_id: u64, freeze: &Freeze) -> wire::Freeze {
         from_registered_tco2e: freeze.registered,
         from_trading_tco2e: freeze.trading,
         stayed_pledge_ids: freeze.stayed.iter().map(|parties| parties.pledge).collect(),
+        ..Default::default()
     }
 }

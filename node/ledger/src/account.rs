@@ -67,8 +67,7 @@ impl Ledger {
     pub(crate) fn post_and_record(&mut self, what: EventKind, postings: Vec<Posting>) {
         for posting in &postings {
             if let Posting::Goods { account, instrument, position, quantity } = *posting {
-                let held = self.balances_at(account).map(|holder| holder.holding(instrument));
-                let mut held = held.unwrap_or_default();
+                let mut held = self.holding_of(account, instrument);
                 let part = held.position_mut(position);
                 // All positions together are what was issued.
                 *part = part.checked_add(quantity).unwrap_or_default();
@@ -76,6 +75,11 @@ impl Ledger {
             }
         }
         self.record(what, postings);
+    }
+
+    /// An account's holding of an instrument. It is empty if the account does not exist.
+    pub(crate) fn holding_of(&self, account: AccountId, instrument: InstrumentCode) -> Holding {
+        self.balances_at(account).map(|holder| holder.holding(instrument)).unwrap_or_default()
     }
 
     /// What an open account holds, or a rejection that names the field. Every rule comes

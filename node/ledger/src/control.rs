@@ -255,6 +255,7 @@ impl Ledger {
         }
         self.expire_offers(EXPIRED_PER_ENTRY);
         self.expire_vouchers();
+        self.expire_freezes(EXPIRED_PER_ENTRY);
         self.repos_due();
         Ok(Receipt::Done)
     }
@@ -264,7 +265,7 @@ impl Ledger {
     pub fn next_due(&self) -> Option<LedgerTime> {
         let (proposals, pledges) = (self.proposals.next_end(), self.pledges.next_end());
         let ends = [proposals, pledges, self.next_voucher_due(), self.next_repo_due()];
-        ends.into_iter().flatten().min()
+        ends.into_iter().flatten().chain(self.next_freeze_due()).min()
     }
 
     /// Open proposals in order, from the one after `after`.

@@ -197,8 +197,8 @@ impl Ledger {
         kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))
     }
 
-    /// What is pending out is what open withdrawals ask for; claims are of known
-    /// accounts and banks.
+    /// The money in `pending_out` equals the open withdrawals, the frozen amounts and the locked
+    /// proceeds. Claims belong to known accounts and banks.
     fn check_withdrawals(&self) -> Result<(), BrokenInvariant> {
         let mut asked: BTreeMap<_, i128> = BTreeMap::new();
         let last = self.withdrawals_asked();
@@ -209,6 +209,21 @@ impl Ledger {
             })?;
             let sum = asked.entry((withdrawal.account.0, withdrawal.bank)).or_default();
             *sum = sum.saturating_add(withdrawal.amount.0.into());
+        }
+        for (id, frozen) in self.frozen_money.iter() {
+            let target = self.freeze(*id).map(|freeze| freeze.target);
+            let Some(FreezeTarget::Money { account, bank, .. }) = target else {
+                return Err(BrokenInvariant(format!("freeze {} cannot hold money", id.0)));
+            };
+            let sum = asked.entry((account.0, bank)).or_default();
+            *sum = sum.saturating_add(frozen.0.into());
+        }
+        for ((account, instrument, bank), locked) in self.locked_proceeds.iter() {
+            ensure(self.owed_tonnes(*account, *instrument).0 > 0, || {
+                format!("account {} has locked proceeds of {instrument} without a debt", account.0)
+            })?;
+            let sum = asked.entry((account.0, *bank)).or_default();
+            *sum = sum.saturating_add(locked.amount.0.into());
         }
         for (number, balances) in self.all_balances() {
             for (bank, balance) in balances.all_cash() {

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use crate::account::Account;
 use crate::balances::Balances;
 use crate::bank::Banks;
-use crate::cash::{OpenWithdrawals, Payments, Security};
+use crate::cash::{LockedProceeds, OpenWithdrawals, Payments, Security};
 use crate::cluster::{Restoration, Topology};
 use crate::code_index::CodeIndex;
 use crate::compliance::{Book, CarryOverLimit, Compliance, Sector};
 use crate::control::Counters;
-use crate::controls::PersonOf;
+use crate::controls::{PersonOf, ReversedTrade};
 use crate::entry::{Entry, Genesis};
 use crate::faults::Faults;
-use crate::freeze::Freezes;
+use crate::freeze::{FreezeExpiries, Freezes};
 use crate::holder::{Holders, Reorganisation};
 use crate::inclusive::Inclusive;
 use crate::instrument::Instrument;
@@ -36,7 +36,7 @@ use crate::settlement::auction::AuctionNotice;
 use crate::text;
 use crate::totals::PositionTotals;
 use crate::types::{
-    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity,
+    AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Price, Quantity,
 };
 
 /// Accounts whose balances are fetched together before they are worked on: few enough to stay in
@@ -112,6 +112,16 @@ pub struct Ledger {
     pub(crate) issuances: Recorded<BTreeMap<[u8; 32], u64>>,
     pub(crate) sectors: Recorded<BTreeMap<AccountId, Vec<Sector>>>,
     pub(crate) persons: Recorded<BTreeMap<[u8; 32], PersonOf>>,
+    pub(crate) freeze_expiries: Recorded<FreezeExpiries>,
+    pub(crate) frozen_money: Recorded<BTreeMap<FreezeId, Fen>>,
+    pub(crate) freeze_queue: Recorded<BTreeMap<FreezeId, i64>>,
+    pub(crate) reversed_trades: Recorded<BTreeMap<(Date, u64), ReversedTrade>>,
+    pub(crate) locked_proceeds:
+        Recorded<BTreeMap<(AccountId, InstrumentCode, BankId), LockedProceeds>>,
+    pub(crate) pending_recalls: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
+    pub(crate) late_deliveries: Recorded<BTreeMap<Date, Date>>,
+    pub(crate) refused_help: Recorded<BTreeMap<u64, u64>>,
+    pub(crate) earlier_issuances: Recorded<BTreeMap<u64, u64>>,
 
     /// Index: who has the account of a legal entity.
     pub(crate) by_uscc: CodeIndex,

@@ -84,9 +84,9 @@ mod views;
 
 pub use candles::Candle;
 pub use cash::{
-    BANK_REFERENCE_LIMIT, BankReference, BookedAs, ControlAccounts, OPEN_WITHDRAWALS_LIMIT,
-    OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine, ReportedBalance,
-    Security, WithdrawalFilter,
+    BANK_REFERENCE_LIMIT, BankReference, BookedAs, ControlAccounts, LockedProceeds,
+    OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine,
+    ReportedBalance, Security, WithdrawalFilter,
 };
 pub use cluster::{
     ClusterChange, ClusterCommand, ClusterMember, CutOff, Layout, NodeDescription, OneCity,
@@ -115,7 +115,7 @@ pub use controls::{
 pub use day_store::{DayStore, PutAway, StoredRecords};
 pub use digest::{Digest, record_hash};
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
-pub use freeze::{Freeze, FreezeCommand, FreezeTarget};
+pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms};
 pub use holder::{
     Allowance, Authority, Closure, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
     Restricted, Restriction, Succession,
@@ -159,8 +159,8 @@ pub use repo::{
 };
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
-    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS, FIRST_RULES, MARKET_RULES, PROOFS,
-    REAL_MARKET, RULES_KNOWN,
+    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS, FIRST_RULES, FREEZES_HAVE_TERMS,
+    MARKET_RULES, PROOFS, REAL_MARKET, RULES_KNOWN,
 };
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};

@@ -14,6 +14,7 @@ use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::IMPORTS_BRING_NO_MONEY;
 use crate::text;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::uscc;
@@ -42,6 +43,7 @@ impl Ledger {
         let checked = self.check_books(books)?;
         let first = self.next_account(books.len())?;
         self.check_sums(&checked)?;
+        self.check_money_may_be_imported(books)?;
 
         let mut postings = Vec::with_capacity(books.len().saturating_mul(3));
         let mut hasher = Sha256::new();
@@ -73,6 +75,21 @@ impl Ledger {
             postings,
         );
         Ok(Receipt::AccountsOpened { first, count })
+    }
+
+    fn check_money_may_be_imported(&self, books: &[OpeningBooks]) -> Result<(), Rejection> {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::ImportsBringNoMoney) {
+            return Ok(());
+        }
+        let with_money = books.iter().position(|books| !books.cash.is_empty());
+        let Some(index) = with_money.filter(|_| self.is_strict_since(IMPORTS_BRING_NO_MONEY))
+        else {
+            return Ok(());
+        };
+        let message = "under strict controls an imported account brings no money; import it \
+                       without money, and ask its bank to book the balance";
+        Err(Rejection::new(Reason::BankMustConfirm, format!("accounts[{index}].cash"), message))
     }
 
     fn check_books(&self, books: &[OpeningBooks]) -> Result<Checked, Rejection> {

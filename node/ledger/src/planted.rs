@@ -225,6 +225,14 @@ fixes! {
     GraceAfterCorrection,
     /// Allowances can be surrendered on the day of their purchase.
     PurchasesCanBeSurrendered,
+    /// The proceeds of allowances that the reserve lent are locked.
+    ProceedsAreLocked,
+    /// An immediately settled trade leaves what undelivered trades need.
+    ImmediateTradeLeavesOwedAssets,
+    /// Imported accounts bring no money.
+    ImportsBringNoMoney,
+    /// A delay by officers or by a province does not make a firm late.
+    DelaysAreExcused,
 }
 
 thread_local! {
@@ -242,6 +250,9 @@ pub(crate) fn is_disabled(fix: Fix) -> bool {
 
 /// Whether the disabled fix is a cell of the outflow table with these attributes.
 pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> bool {
+    if purpose == Purpose::ImmediateTrade {
+        return is_disabled(Fix::ImmediateTradeLeavesOwedAssets);
+    }
     if only_strict {
         let is_step = [Purpose::PledgeAcceptance, Purpose::LockAcceptance].contains(&purpose);
         return is_disabled(if is_step { Fix::DebtBindsOffers } else { Fix::DebtBindsAssets });

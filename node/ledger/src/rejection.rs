@@ -443,4 +443,6 @@ reasons! {
     Implausible = 296, "IMPLAUSIBLE";
     /// Records of the ledger contradict each other. The request is not at fault.
     InconsistentState = 297, "INCONSISTENT_STATE";
+    /// Allowances are still to be recalled from the account.
+    RecallPending = 298, "RECALL_PENDING";
 }

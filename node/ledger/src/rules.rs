@@ -42,7 +42,7 @@ use crate::types::InstrumentCode;
 
 /// Newest version of the rules that this program applies. A node that meets a
 /// later one stops: it would come to other answers than the others.
-pub const RULES_KNOWN: u32 = 12;
+pub const RULES_KNOWN: u32 = 13;
 
 /// What every registry begins with.
 pub const FIRST_RULES: u32 = 1;
@@ -165,6 +165,44 @@ pub(crate) const FAULTS_ARE_REPORTED: u32 = 12;
 /// The references of offsets are compared in the way that bank references are.
 pub(crate) const OFFSET_REFERENCES_ARE_COMPARED: u32 = 12;
 
+/// Since version 13, a freeze can name an amount of money, expire, and queue behind other freezes.
+pub const FREEZES_HAVE_TERMS: u32 = 13;
+
+/// Since version 13, a bank gets an event when a freeze meets an open withdrawal.
+pub(crate) const BANKS_LEARN_OF_FREEZES: u32 = 13;
+
+/// Since version 13, two officers can reverse a settled trade after an objection.
+pub(crate) const TRADES_CAN_BE_REVERSED: u32 = 13;
+
+/// Since version 13, a recall that cannot be executed yet is a claim on the account.
+pub(crate) const RECALLS_CAN_BE_PENDING: u32 = 13;
+
+/// Since version 13, a late delivery, a province's refusal of help and a late entrusted surrender
+/// do not make a firm late.
+pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
+
+/// Since version 13, a document stays in use while any issuance under it has not been reversed.
+pub(crate) const EVERY_ISSUANCE_USES_ITS_DOCUMENT: u32 = 13;
+
+/// Since version 13, the rejection of a repo's leg does not state what a party holds.
+pub(crate) const REPO_REJECTIONS_ARE_DISCREET: u32 = 13;
+
+/// Since version 13, `strict` locks the proceeds of allowances that the reserve has lent.
+pub(crate) const SELLERS_GIVE_SECURITY: u32 = 13;
+
+/// Since version 13, `strict` keeps an immediately settled trade from taking what undelivered
+/// trades need.
+pub(crate) const TRADES_BIND_IMMEDIATE_TRADES: u32 = 13;
+
+/// Since version 13, `strict` gives the sale of enforced collateral a lowest price.
+pub(crate) const ENFORCEMENT_HAS_LOWEST_PRICE: u32 = 13;
+
+/// Since version 13, `strict` requires two officers to decline a pledge that the bank accepted.
+pub(crate) const TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES: u32 = 13;
+
+/// Since version 13, `strict` rejects imported accounts that bring money.
+pub(crate) const IMPORTS_BRING_NO_MONEY: u32 = 13;
+
 impl Ledger {
     /// Version of the rules in force; those of a restored registry stay.
     #[must_use]
@@ -191,6 +229,11 @@ impl Ledger {
         let message =
             format!("this needs version {version} of the rules; have two officers put it in force");
         Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
+    }
+
+    /// Whether a stricter procedure that came with `version` applies now.
+    pub(crate) fn is_strict_since(&self, version: u32) -> bool {
+        self.rules_version() >= version && self.is_strict()
     }
 
     /// What a request is remembered by.

@@ -1,8 +1,8 @@
 //! Decodes corrections and the orders of two officers.
 
 use registry_ledger::{
-    Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Reason, Rejection,
-    Reversible, amount,
+    Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Quantity, Reason,
+    Rejection, Reversible, TradeNumber, amount,
 };
 use registry_proto::registry::officer_order::Order;
 use registry_proto::registry::{self as proto, ReversalKind};
@@ -35,6 +35,7 @@ pub(crate) fn order(message: &proto::OfficerOrder) -> Decoded {
         Order::CarryOverRefusal(it) => {
             ("carry_over_refusal", &it.request_id, carry_over::decline(it))
         }
+        Order::PledgeRefusal(it) => ("pledge_refusal", &it.request_id, pledge::decline(it)),
     };
     Ok(Command::Controls(ControlsCommand::Order(fields::ordered(name, request_id, command)?)))
 }
@@ -86,11 +87,36 @@ pub(crate) fn excess_return(message: &proto::ExcessReturn) -> Decoded {
     }))
 }
 
-pub(crate) fn security_taking(message: &proto::SecurityTaking) -> Decoded {
-    Ok(Command::Controls(ControlsCommand::TakeSecurity {
-        account: fields::account(message.account_id, "account_id")?,
-        bank: fields::bank(message.bank_id, "bank_id")?,
+pub(crate) fn trade_reversal(message: &proto::TradeReversal) -> Decoded {
+    Ok(Command::Controls(ControlsCommand::ReverseTrade {
+        date: fields::date(&message.date, "date")?,
+        number: TradeNumber(fields::number(message.trade_number, "trade_number")?),
         document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn pending_recall(message: &proto::PendingRecall) -> Decoded {
+    Ok(Command::Controls(ControlsCommand::SetPendingRecall {
+        account: fields::account(message.account_id, "account_id")?,
+        instrument: fields::instrument(&message.instrument, "instrument")?,
+        quantity: match message.quantity_tco2e {
+            0 => Quantity(0),
+            tonnes => fields::quantity(tonnes, "quantity_tco2e")?,
+        },
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+pub(crate) fn security_taking(message: &proto::SecurityTaking) -> Decoded {
+    let account = fields::account(message.account_id, "account_id")?;
+    let bank = fields::bank(message.bank_id, "bank_id")?;
+    let document = fields::line(&message.document, "document")?;
+    Ok(Command::Controls(match &*message.instrument {
+        "" => ControlsCommand::TakeSecurity { account, bank, document },
+        code => {
+            let instrument = fields::instrument(code, "instrument")?;
+            ControlsCommand::TakeLockedProceeds { account, bank, instrument, document }
+        }
     }))
 }
 

@@ -10,6 +10,7 @@ pub(crate) mod cluster;
 pub(crate) mod compliance;
 pub(crate) mod correction;
 pub(crate) mod fields;
+pub(crate) mod freeze;
 pub(crate) mod holder;
 pub(crate) mod inclusive;
 pub(crate) mod instrument;

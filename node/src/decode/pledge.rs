@@ -1,11 +1,10 @@
-//! Pledges and freezes.
+//! Pledges.
 
 use registry_ledger::{
-    Command, FreezeCommand, FreezeId, FreezeTarget, PledgeCommand, PledgeId, PledgeOffer,
-    PledgeTerms, Reason, Rejection, SubstitutionOffer, amount,
+    Command, PledgeCommand, PledgeId, PledgeOffer, PledgeTerms, Reason, Rejection,
+    SubstitutionOffer, amount,
 };
 use registry_proto::registry as proto;
-use registry_proto::registry::freeze_target::Target;
 
 use super::{fields, trade};
 
@@ -164,41 +163,6 @@ pub(crate) fn court_release(message: &proto::CourtRelease) -> Decoded {
     Ok(Command::Pledge(PledgeCommand::ReleaseByCourt { pledge, version, document }))
 }
 
-pub(crate) fn freeze_order(message: &proto::FreezeOrder) -> Decoded {
-    let target = message.target.as_ref().and_then(|target| target.target.as_ref());
-    let target = match target {
-        None => return fields::missing("target"),
-        Some(Target::AccountId(id)) => {
-            FreezeTarget::Account { account: fields::account(*id, "account_id")? }
-        }
-        Some(Target::Tonnes(tonnes)) => FreezeTarget::Tonnes {
-            account: fields::account(tonnes.account_id, "account_id")?,
-            instrument: fields::instrument(&tonnes.instrument, "instrument")?,
-            quantity: fields::quantity(tonnes.quantity_tco2e, "quantity_tco2e")?,
-        },
-        Some(Target::PledgeId(id)) => FreezeTarget::Pledge { pledge: pledge_id(*id)? },
-    };
-    let court = fields::line(&message.court, "court")?;
-    let document = fields::line(&message.document, "document")?;
-    Ok(Command::Freeze(FreezeCommand::Impose { target, court, document }))
-}
-
-pub(crate) fn freeze_lifting(message: &proto::FreezeLifting) -> Decoded {
-    let freeze = freeze_id(message.freeze_id)?;
-    let document = fields::line(&message.document, "document")?;
-    Ok(Command::Freeze(FreezeCommand::Lift { freeze, document }))
-}
-
-pub(crate) fn freeze_execution(message: &proto::FreezeExecution) -> Decoded {
-    Ok(Command::Freeze(FreezeCommand::Execute {
-        freeze: freeze_id(message.freeze_id)?,
-        to: fields::account(message.to_account_id, "to_account_id")?,
-        quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
-        document: fields::line(&message.document, "document")?,
-        document_sha256: fields::sha256(&message.document_sha256, "document_sha256")?,
-    }))
-}
-
 pub(crate) fn set_usable_until(message: &proto::SetUsableUntilRequest) -> Decoded {
     let instrument = fields::instrument(&message.instrument, "instrument")?;
     let usable_until = match &*message.usable_until_date {
@@ -218,10 +182,6 @@ fn seen(id: u64, version: u32) -> Result<(PledgeId, u32), Rejection> {
     Ok((id, version))
 }
 
-fn pledge_id(id: u64) -> Result<PledgeId, Rejection> {
+pub(super) fn pledge_id(id: u64) -> Result<PledgeId, Rejection> {
     if id == 0 { fields::missing("pledge_id") } else { Ok(PledgeId(id)) }
-}
-
-fn freeze_id(id: u64) -> Result<FreezeId, Rejection> {
-    if id == 0 { fields::missing("freeze_id") } else { Ok(FreezeId(id)) }
 }

@@ -57,6 +57,10 @@ const LATER: &[Later] = &[
     Later { of: COMMAND, numbers: &[2], since: 11 },
     Later { of: "registry.v1.ParameterName", numbers: &[35, 36, 37, 38, 39, 40], since: 12 },
     Later { of: "registry.v1.ProposePledgeRequest", numbers: &[9], since: 12 },
+    Later { of: "registry.v1.FreezeOrder", numbers: &[4, 5], since: 13 },
+    Later { of: "registry.v1.FreezeTarget", numbers: &[4], since: 13 },
+    Later { of: "registry.v1.OfficerOrder", numbers: &[12], since: 13 },
+    Later { of: "registry.v1.SecurityTaking", numbers: &[4], since: 13 },
 ];
 
 /// Commands say it in their own table.

@@ -9,8 +9,8 @@ use super::request::request;
 use super::rows::{Operation, caller_of, controlled, decoded, operations, party, rpc, since};
 use super::{control, request as asked};
 use crate::decode::{
-    account, carry_over, cash, cluster, compliance, correction, holder, inclusive, instrument,
-    lock, offset, parameter, pledge, proof, repo, settlement, trading,
+    account, carry_over, cash, cluster, compliance, correction, freeze, holder, inclusive,
+    instrument, lock, offset, parameter, pledge, proof, repo, settlement, trading,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
@@ -199,9 +199,9 @@ controlled! {
     6 PledgeActivation: pledge::activation;
     7 PledgeEnforcement: pledge::enforcement;
     8 CourtRelease: pledge::court_release;
-    9 FreezeOrder: pledge::freeze_order;
-    10 FreezeLifting: pledge::freeze_lifting;
-    11 FreezeExecution: pledge::freeze_execution;
+    9 FreezeOrder: freeze::order;
+    10 FreezeLifting: freeze::lifting;
+    11 FreezeExecution: freeze::execution;
     12 AccountChange: account::change, about account |change| change.account_id, since 6;
     13 ParameterChange: parameter::change, since 7;
     14 AccountRestriction: holder::restriction, of exchange |order| order.by_exchange,
@@ -244,4 +244,8 @@ controlled! {
     75 MaxSecuredAmount: correction::max_secured_amount, since 12;
     76 AccountSectors: correction::sectors, about account |order| order.account_id, since 12;
     77 PersonRegistration: correction::person, since 12;
+    78 FreezeRenewal: freeze::renewal, since 13;
+    79 FrozenMoneyPayment: freeze::payment, since 13;
+    80 TradeReversal: correction::trade_reversal, since 13;
+    81 PendingRecall: correction::pending_recall, about account |order| order.account_id, since 13;
 }

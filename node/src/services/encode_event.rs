@@ -93,6 +93,33 @@ events! {
     MarginPricesSet { date: date, closes: prices };
     SectorsSet { account_id: account, sectors: sectors, document: document };
     PersonRegistered { person: person, identities: identities, document: document };
+    FreezeExpirySet {
+        freeze_id: freeze, account_id: account, expires_on_date: expires_on, document: document
+    };
+    FreezeQueued {
+        freeze_id: freeze, account_id: account, queued_tco2e: quantity, queued_yuan: amount
+    };
+    FreezeAdvanced { freeze_id: freeze, account_id: account };
+    FreezeExpired { freeze_id: freeze, account_id: account, stayed: stayed };
+    FrozenMoneyPaid {
+        freeze_id: freeze, account_id: account, payee: payee, document: document,
+        document_sha256: document_sha256
+    };
+    WithdrawalHeld { withdrawal_id: withdrawal, account_id: account, bank_id: bank };
+    WithdrawalResumed { withdrawal_id: withdrawal, account_id: account, bank_id: bank };
+    TradeReversed { date: date, trade_number: trade, document: document };
+    ProceedsLocked {
+        date: date, trade_number: trade, account_id: account, bank_id: bank, instrument: instrument,
+        repay_by_date: repay_by
+    };
+    ProceedsUnlocked { account_id: account, bank_id: bank, instrument: instrument };
+    LockedProceedsTaken {
+        account_id: account, bank_id: bank, instrument: instrument, owed_tco2e: owed,
+        document: document
+    };
+    PendingRecallSet {
+        account_id: account, instrument: instrument, quantity_tco2e: quantity, document: document
+    };
     BankOpened { bank_id: bank, name: name };
     Deposited {};
     InstrumentRegistered { instrument: instrument, reference_price_yuan: reference_price };

@@ -2,8 +2,8 @@
 
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
-    AccountId, FreePosition, Freeze, FreezeId, FreezeTarget, InstrumentCode, LedgerTime, Pledge,
-    PledgeId, PledgeRef, PledgeState, PledgeTerms, PledgeView, Quantity, Substitution,
+    AccountId, FreePosition, Freeze, FreezeId, FreezeTarget, InstrumentCode, Ledger, LedgerTime,
+    Pledge, PledgeId, PledgeRef, PledgeState, PledgeTerms, PledgeView, Quantity, Substitution,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
@@ -146,7 +146,7 @@ fn position(position: FreePosition) -> proto::Position {
     }
 }
 
-pub(super) fn freeze(freeze: &Freeze) -> proto::Freeze {
+pub(super) fn freeze(ledger: &Ledger, freeze: &Freeze) -> proto::Freeze {
     let target = match freeze.target {
         FreezeTarget::Account { account } => Target::AccountId(account.0.into()),
         FreezeTarget::Tonnes { account, instrument, quantity } => {
@@ -157,7 +157,16 @@ pub(super) fn freeze(freeze: &Freeze) -> proto::Freeze {
             })
         }
         FreezeTarget::Pledge { pledge } => Target::PledgeId(pledge.0),
+        FreezeTarget::Money { account, bank, amount } => Target::Money(proto::FrozenMoney {
+            account_id: account.0.into(),
+            bank_id: bank.0.into(),
+            amount_yuan: format_yuan(amount),
+        }),
     };
+    let (queued_tonnes, queued_money) = ledger.queued_for(freeze);
+    let is_of_money = matches!(target, Target::Money(_));
+    let yuan = |amount| if is_of_money { format_yuan(amount) } else { String::new() };
+    let expires_on = ledger.freeze_expiry(freeze.id);
     proto::Freeze {
         freeze_id: freeze.id.0,
         account_id: freeze.account.0.into(),
@@ -168,6 +177,10 @@ pub(super) fn freeze(freeze: &Freeze) -> proto::Freeze {
         from_registered_tco2e: freeze.registered.0,
         from_trading_tco2e: freeze.trading.0,
         stayed_pledge_ids: freeze.stayed.iter().map(|pledge| pledge.0).collect(),
+        frozen_yuan: yuan(ledger.frozen_money(freeze.id)),
+        queued_yuan: yuan(queued_money),
+        queued_tco2e: queued_tonnes.0,
+        expires_on_date: expires_on.map(|date| date.to_string()).unwrap_or_default(),
     }
 }
 
@@ -215,6 +228,7 @@ pub(super) fn target_kind(target: &FreezeTarget) -> &'static str {
         FreezeTarget::Account { .. } => "ACCOUNT",
         FreezeTarget::Tonnes { .. } => "TONNES",
         FreezeTarget::Pledge { .. } => "PLEDGE",
+        FreezeTarget::Money { .. } => "MONEY",
     }
 }
 

@@ -347,8 +347,9 @@ fn shown(stored: StoredEvent, wanted: Wanted) -> Result<proto::Event, CorruptRec
     let mut event = Event::from_bytes(&stored.bytes)?;
     if let Some(bank) = wanted.only_pledged_to {
         event.postings.clear();
-        if let EventKind::Frozen { stayed, .. } | EventKind::FreezeLifted { stayed, .. } =
-            &mut event.what
+        if let EventKind::Frozen { stayed, .. }
+        | EventKind::FreezeLifted { stayed, .. }
+        | EventKind::FreezeExpired { stayed, .. } = &mut event.what
         {
             stayed.retain(|pledge| pledge.pledgee == bank);
         }

@@ -169,7 +169,13 @@ impl PledgeService for Pledges {
                     ledger.freezes_after(account, after).take(limit + 1).collect();
                 let more = found.len() > limit;
                 found.truncate(limit);
-                Ok((found.into_iter().map(encode_pledge::freeze).collect::<Vec<_>>(), more))
+                Ok((
+                    found
+                        .into_iter()
+                        .map(|it| encode_pledge::freeze(ledger, it))
+                        .collect::<Vec<_>>(),
+                    more,
+                ))
             })
             .await?;
         let last = freezes.last().map_or(0, |last| last.freeze_id);

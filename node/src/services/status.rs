@@ -347,6 +347,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::SecondOfficerNeeded
         | Reason::BankMustConfirm
         | Reason::CoverLimit
+        | Reason::RecallPending
         | Reason::InconsistentState
         | Reason::NotReversible
         | Reason::WrongDeciders

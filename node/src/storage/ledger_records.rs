@@ -16,8 +16,8 @@ use std::thread;
 use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
-    ACCOUNTS_LIVE, Changes, CorruptRecord, Date, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS, Ledger,
-    Loader, MARKET_RULES, PROOFS, REAL_MARKET, is_dense, record_hash,
+    ACCOUNTS_LIVE, Changes, CorruptRecord, Date, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS,
+    FREEZES_HAVE_TERMS, Ledger, Loader, MARKET_RULES, PROOFS, REAL_MARKET, is_dense, record_hash,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
@@ -34,8 +34,10 @@ use crate::env::simulation;
 const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
 /// The latest format of the store that this release writes and reads. It has the records of version
-/// 12 of the rules, which an older release would report as corruption.
-pub(crate) const MARK_FORMAT: u32 = 10;
+/// 13 of the rules, which an older release would report as corruption.
+pub(crate) const MARK_FORMAT: u32 = 11;
+/// The format under version 12 of the rules.
+const MARK_FORMAT_OF_CONTROLS: u32 = 10;
 /// The format under version 11 of the rules.
 const MARK_FORMAT_OF_PROOFS: u32 = 9;
 /// The same before version 11 of the rules is in force.
@@ -344,7 +346,8 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 /// The earliest format that has everything of a ledger: whoever reads that can read it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     match (ledger.rules_version(), ledger.has_payments()) {
-        (FINANCIAL_CONTROLS.., _) => MARK_FORMAT,
+        (FREEZES_HAVE_TERMS.., _) => MARK_FORMAT,
+        (FINANCIAL_CONTROLS, _) => MARK_FORMAT_OF_CONTROLS,
         (PROOFS, _) => MARK_FORMAT_OF_PROOFS,
         (FEWER_RECORDS_CHANGE, _) => MARK_FORMAT_OF_FEWER_RECORDS,
         (REAL_MARKET, _) => MARK_FORMAT_OF_REAL_MARKET,

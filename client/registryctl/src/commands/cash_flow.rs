@@ -247,7 +247,7 @@ pub(crate) enum ReserveCommand {
     /// Propose to take the security for an overdue debt (registry).
     ///
     /// Allowances worth the debt at the last close move to the reserve's account, and the rest
-    /// is unlocked.
+    /// is unlocked. With --instrument, the reserve takes a seller's locked proceeds instead.
     ///
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.

@@ -56,6 +56,14 @@ pub(crate) enum ComplianceCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     CorrectEmissions(CorrectEmissions),
+    /// Propose to record allowances that are still to be recalled (registry).
+    ///
+    /// Until `compliance recall` has collected them, the firm cannot move allowances to trading,
+    /// pledge them or give them away.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    PendingRecall(correction::ClaimRecall),
     /// Propose to return what a firm surrendered in excess (registry).
     ///
     /// An excess arises when emissions are corrected downwards after the surrender.
@@ -376,6 +384,7 @@ impl ComplianceCommand {
             Self::Recall(order) => control::propose(global, order.command(global).await?).await,
             Self::RecordEmissions(record) => record.run(global).await,
             Self::CorrectEmissions(order) => control::propose(global, order.command()?).await,
+            Self::PendingRecall(claim) => claim.propose(global).await,
             Self::ReturnExcess(excess) => excess.propose(global).await,
             Self::Apply(apply) => apply.run(global).await,
             Self::Approve(decision) => decision.approve(global).await,

@@ -7,8 +7,9 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    AccountSectors, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount, PersonRegistration,
-    Reversal, ReversalKind, Sector, SecurityTaking, TopupShortening,
+    AccountSectors, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount, PendingRecall,
+    PersonRegistration, Reversal, ReversalKind, Sector, SecurityTaking, TopupShortening,
+    TradeReversal,
 };
 use time::OffsetDateTime;
 
@@ -17,6 +18,7 @@ use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::Day;
 use crate::exit::Usage;
+use crate::instrument_arg::instrument;
 use crate::lists::item;
 use crate::output::Page;
 
@@ -34,6 +36,33 @@ pub(crate) struct Reverse {
     /// Number of the event to reverse, as `events list --account` shows it.
     #[arg(long, value_parser = value_parser!(u64).range(1..))]
     event: u64,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReverseTrade {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// Number of the delivered trade, as `day trades` shows it.
+    #[arg(long)]
+    trade: u64,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ClaimRecall {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    /// Instrument to recall, such as CEA-2025.
+    #[arg(long, value_parser = instrument)]
+    instrument: String,
+    /// Tonnes that are still to be recalled; 0 ends the claim.
+    #[arg(long, value_parser = value_parser!(i64).range(0..))]
+    quantity: i64,
     #[command(flatten)]
     decision: Decision,
 }
@@ -58,6 +87,9 @@ pub(crate) struct TakeSecurity {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
+    /// Take the locked proceeds for a debt of this instrument, such as CEA-2025.
+    #[arg(long, value_parser = instrument)]
+    instrument: Option<String>,
     #[command(flatten)]
     decision: Decision,
 }
@@ -170,6 +202,29 @@ fn reversal_of(event: &Event) -> Option<Reversal> {
     }
 }
 
+impl ReverseTrade {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = TradeReversal {
+            date: self.date.to_string(),
+            trade_number: self.trade,
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::TradeReversal(order)).await
+    }
+}
+
+impl ClaimRecall {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = PendingRecall {
+            account_id: self.account.number(global).await?,
+            instrument: self.instrument.clone(),
+            quantity_tco2e: self.quantity,
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::PendingRecall(order)).await
+    }
+}
+
 impl ReturnExcess {
     pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = ExcessReturn {
@@ -186,6 +241,7 @@ impl TakeSecurity {
         let order = SecurityTaking {
             account_id: self.account.number(global).await?,
             bank_id: self.bank,
+            instrument: self.instrument.clone().unwrap_or_default(),
             document: self.decision.document.clone(),
         };
         control::propose(global, Command::SecurityTaking(order)).await

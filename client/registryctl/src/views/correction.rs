@@ -2,8 +2,8 @@
 
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
-    AccountSectors, ExcessReturn, MaxSecuredAmount, OfficerOrder, PersonRegistration, Reversal,
-    ReversalKind, SecurityTaking, TopupShortening,
+    AccountSectors, ExcessReturn, MaxSecuredAmount, OfficerOrder, PendingRecall,
+    PersonRegistration, Reversal, ReversalKind, SecurityTaking, TopupShortening, TradeReversal,
 };
 
 use super::{message, word};
@@ -65,6 +65,10 @@ pub(super) fn order(order: &OfficerOrder) -> String {
             let (application, account, reason) = (of.application_id, of.account_id, &of.reason);
             format!("decline carry-over application {application} of account {account} ({reason})")
         }
+        Some(Order::PledgeRefusal(of)) => {
+            let pledge = of.pledge_id;
+            format!("decline pledge {pledge}, which its bank has accepted")
+        }
     }
 }
 
@@ -90,13 +94,38 @@ pub(super) fn reversal(of: &Reversal) -> String {
     }
 }
 
+pub(super) fn trade_reversal(of: &TradeReversal) -> String {
+    let TradeReversal { date, trade_number: trade, document } = of;
+    format!("reverse trade {trade} of {date} ({document})")
+}
+
+pub(super) fn pending_recall(of: &PendingRecall) -> String {
+    let PendingRecall { account_id: account, instrument, document, .. } = of;
+    match of.quantity_tco2e {
+        0 => format!("end the pending recall of {instrument} from account {account} ({document})"),
+        tonnes => {
+            let tonnes = grouped(tonnes);
+            format!(
+                "record that {tonnes} t of {instrument} are still to be recalled from account \
+                 {account} ({document})"
+            )
+        }
+    }
+}
+
 pub(super) fn excess_return(of: &ExcessReturn) -> String {
     let (tonnes, surrender, document) = (grouped(of.quantity_tco2e), of.surrender_id, &of.document);
     format!("return {tonnes} t of surrender {surrender} to their holder ({document})")
 }
 
 pub(super) fn security_taking(of: &SecurityTaking) -> String {
-    let SecurityTaking { account_id: account, bank_id: bank, document } = of;
+    let SecurityTaking { account_id: account, bank_id: bank, instrument, document } = of;
+    if !instrument.is_empty() {
+        return format!(
+            "take the locked proceeds of account {account} at bank {bank} for its debt of \
+             {instrument} ({document})"
+        );
+    }
     format!(
         "take the security of account {account} for its debt to the reserve at bank {bank} ({document})"
     )

@@ -182,6 +182,9 @@ pub(crate) fn target(target: Option<&Target>) -> Record {
         Some(Target::PledgeId(id)) => {
             Record::default().with("what", "pledge").with("pledge_id", *id)
         }
+        Some(Target::Money(money)) => Record::default()
+            .with("what", "money")
+            .and(columns(money, &["account_id", "bank_id", "amount_yuan"])),
         None => Record::default(),
     }
 }
@@ -193,6 +196,7 @@ pub(crate) fn freeze(freeze: &Freeze) -> Record {
         Some(Target::AccountId(_)) => "account",
         Some(Target::Tonnes(_)) => "tonnes",
         Some(Target::PledgeId(_)) => "pledge",
+        Some(Target::Money(_)) => "money",
         None => "unknown to this version",
     };
     let record = columns(freeze, &["freeze_id", "account_id"]).with("what", what);
@@ -201,7 +205,13 @@ pub(crate) fn freeze(freeze: &Freeze) -> Record {
         // These hold no tonnes of their own, and that is not none.
         _ => record.with_nothing("frozen_tco2e", frozen.to_string()),
     };
+    let given = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+    let queued = (what == "tonnes").then(|| freeze.queued_tco2e.to_string());
     record
+        .with("frozen_yuan", given(&freeze.frozen_yuan))
+        .with("queued_tco2e", queued)
+        .with("queued_yuan", given(&freeze.queued_yuan))
+        .with("expires_on_date", given(&freeze.expires_on_date))
         .with("stayed_pledge_ids", stayed.collect::<Vec<_>>())
         .with("court", freeze.court.as_str())
         .with("document", freeze.document.as_str())

@@ -99,6 +99,7 @@ fn sentence(what: &What) -> String {
             "frozen by {}: nothing is released or sold (freeze {}, {})",
             of.court, of.freeze_id, of.document
         ),
+        What::FreezeExpired(of) => format!("freeze {} expired", of.freeze_id),
         What::FreezeLifted(of) => format!("freeze {} was lifted ({})", of.freeze_id, of.document),
         _ => unknown(),
     }

@@ -154,6 +154,8 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
             pledge::target(order.target.as_ref().and_then(|target| target.target.as_ref()))
                 .with("court", order.court)
                 .with("document", order.document)
+                .with("expires_on_date", Some(order.expires_on_date).filter(|it| !it.is_empty()))
+                .with("queue", order.queue)
         }
         Command::NonTradeTransfer(order) => compliance::transfer_order(&order),
         Command::FirmOrder(of) => order::content(&of).context(unknown)?,

@@ -77,6 +77,8 @@ pub(crate) fn does(command: &Command) -> String {
         Command::OfficerOrder(of) => correction::order(of),
         Command::Reversal(of) => correction::reversal(of),
         Command::ExcessReturn(of) => correction::excess_return(of),
+        Command::TradeReversal(of) => correction::trade_reversal(of),
+        Command::PendingRecall(of) => correction::pending_recall(of),
         Command::SecurityTaking(of) => correction::security_taking(of),
         Command::TopupShortening(of) => correction::topup_shortening(of),
         Command::MaxSecuredAmount(of) => correction::max_secured_amount(of),
@@ -104,6 +106,15 @@ pub(crate) fn does(command: &Command) -> String {
             format!("give everything of pledge {pledge} back, as a court orders ({document})")
         }
         Command::FreezeOrder(order) => freeze(order),
+        Command::FreezeRenewal(of) => {
+            let (freeze, date, document) = (of.freeze_id, &of.expires_on_date, &of.document);
+            format!("make {date} the last day of freeze {freeze} ({document})")
+        }
+        Command::FrozenMoneyPayment(of) => {
+            let (yuan, freeze) = (grouped(&of.amount_yuan), of.freeze_id);
+            let (payee, document) = (&of.payee, &of.document);
+            format!("pay {yuan} yuan of freeze {freeze} to {payee}, as a court orders ({document})")
+        }
         Command::FreezeLifting(of) => format!("end freeze {} ({})", of.freeze_id, of.document),
         Command::FreezeExecution(of) => format!(
             "give {} t of freeze {} to account {}, as a court orders ({})",
@@ -262,6 +273,12 @@ fn freeze(order: &FreezeOrder) -> String {
             let account = of.account_id;
             format!(
                 "freeze {tonnes} t of {instrument} in account {account} for {court} ({document})"
+            )
+        }
+        Some(Target::Money(of)) => {
+            let (yuan, account, bank) = (grouped(&of.amount_yuan), of.account_id, of.bank_id);
+            format!(
+                "freeze {yuan} yuan of account {account} at bank {bank} for {court} ({document})"
             )
         }
         Some(Target::PledgeId(pledge)) => {

@@ -96,7 +96,10 @@ pub(crate) fn summary(year: u32, reply: &GetComplianceSummaryReply) -> Page {
             .with_detail("year", year)
     };
     let about = columns(reply, &["minimum_group", "left_out_firm_count"]);
+    // Only the published groups count, so the sum reveals nothing further.
+    let verified: i128 = reply.groups.iter().map(|group| i128::from(group.verified_tco2e)).sum();
     let about = Record::default().with("year", year).and(about);
+    let about = about.with("verified_tco2e", verified.to_string());
     Page::default().one(about).list("groups", &reply.groups, group)
 }
 

@@ -77,6 +77,12 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Sees) -> Page {
             .list("repos", &reply.repos, repo::repo)
             .list("tonnes_owed", &reply.tonnes_owed, |owed| {
                 columns(owed, &["instrument", "owed_tco2e"])
+            })
+            .list("locked_proceeds", &reply.locked_proceeds, |locked| {
+                columns(locked, &["instrument", "bank_id", "amount_yuan", "repay_by_date"])
+            })
+            .list("pending_recalls", &reply.pending_recalls, |pending| {
+                columns(pending, &["instrument", "quantity_tco2e"])
             }),
         false => page,
     };

@@ -83,7 +83,9 @@ impl Ledger {
             let Some(rate) = Some(self.trading_fee(*date)).filter(|rate| rate.0 > 0) else {
                 return Some(sum);
             };
-            let parts = day.turnover(account).checked_mul(rate.0.into())?;
+            let turnover =
+                day.turnover(account).checked_sub(self.reversed_turnover(account, *date))?;
+            let parts = turnover.checked_mul(rate.0.into())?;
             sum.checked_add(Fen(divide_half_up(parts, Percent::WHOLE.0.into())?))
         })
     }

@@ -4,6 +4,7 @@
 mod dated_balances;
 mod fee;
 mod instructions;
+mod locked_proceeds;
 mod payment;
 mod records;
 mod report;
@@ -23,6 +24,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, LedgerTime};
 
 pub use instructions::{PaymentDay, PaymentInstructions, PaymentLine};
+pub use locked_proceeds::LockedProceeds;
 pub use payment::{BANK_REFERENCE_LIMIT, BankReference, BookedAs, Payment};
 pub(crate) use payment::{PaymentKey, Payments};
 pub(crate) use security::Credit;
@@ -118,6 +120,26 @@ impl Ledger {
         }
     }
 
+    /// An account's money at a bank. It is zero if the account does not exist.
+    pub(crate) fn cash_of(&self, account: AccountId, bank: BankId) -> CashBalance {
+        self.balances_at(account).map(|holder| holder.cash(bank)).unwrap_or_default()
+    }
+
+    /// Applies the postings of accounts' money. The caller has checked that the money is there.
+    pub(crate) fn post_cash(&mut self, postings: &[Posting]) {
+        for posting in postings {
+            if let Posting::Cash { account, bank, position, amount } = *posting {
+                let mut balance = self.cash_of(account, bank);
+                let part = match position {
+                    CashPosition::Available => &mut balance.available,
+                    CashPosition::PendingOut => &mut balance.pending_out,
+                };
+                part.0 = part.0.saturating_add(amount.0);
+                self.set_cash(account, bank, balance);
+            }
+        }
+    }
+
     /// Returns an account's balance at a bank, if `amount` may be taken from it for `purpose`.
     pub(crate) fn available_cash(
         &self,
@@ -199,6 +221,28 @@ pub(crate) fn less_in(
     amount: Fen,
 ) -> Posting {
     more_in(account, bank, position, negative(amount))
+}
+
+/// The postings that move money from `available` to `pending_out`. An amount of zero has none.
+pub(crate) fn reserve_money(account: AccountId, bank: BankId, amount: Fen) -> Vec<Posting> {
+    moved(account, bank, [CashPosition::Available, CashPosition::PendingOut], amount)
+}
+
+/// The postings that move money from `pending_out` to `available`. An amount of zero has none.
+pub(crate) fn release_money(account: AccountId, bank: BankId, amount: Fen) -> Vec<Posting> {
+    moved(account, bank, [CashPosition::PendingOut, CashPosition::Available], amount)
+}
+
+fn moved(
+    account: AccountId,
+    bank: BankId,
+    [from, to]: [CashPosition; 2],
+    amount: Fen,
+) -> Vec<Posting> {
+    match amount {
+        Fen(0) => Vec::new(),
+        _ => vec![less_in(account, bank, from, amount), more_in(account, bank, to, amount)],
+    }
 }
 
 /// More money in a control account.

@@ -40,6 +40,17 @@ impl Ledger {
         self.securities.get(&(account, bank))
     }
 
+    /// An instrument's previous close on a settlement day, and the block band around that close.
+    pub(crate) fn block_band(
+        &self,
+        date: Date,
+        instrument: InstrumentCode,
+    ) -> Result<(Price, (Price, Price)), Rejection> {
+        let line = self.known_day(date)?.prices.get(&instrument);
+        let close = line.map_or(Price(0), |line| line.previous_close);
+        Ok((close, self.price_limits(instrument, date, close).block.unwrap_or((close, close))))
+    }
+
     /// Rejects credit at a price outside the block band, or above the debtor's limit.
     pub(crate) fn check_credit(
         &self,
@@ -51,10 +62,7 @@ impl Ledger {
         if !self.is_strict() {
             return Ok(());
         }
-        let line = self.known_day(date)?.prices.get(&trade.instrument);
-        let close = line.map_or(Price(0), |line| line.previous_close);
-        let (lowest, highest) =
-            self.price_limits(trade.instrument, date, close).block.unwrap_or((close, close));
+        let (close, (lowest, highest)) = self.block_band(date, trade.instrument)?;
         let (debtor, value, is_in_band) = match credit {
             Credit::ToBuyer(amount) => (trade.buyer, amount.0.into(), trade.price <= highest),
             Credit::ToSeller(lent) => (trade.seller, value_of(lent, close), trade.price >= lowest),
@@ -96,7 +104,7 @@ impl Ledger {
         claims.map(|(.., claim)| claim.0.into()).chain(lent).fold(0, i128::saturating_add)
     }
 
-    fn close_of(&self, instrument: InstrumentCode) -> Price {
+    pub(super) fn close_of(&self, instrument: InstrumentCode) -> Price {
         self.instruments.get(&instrument).map_or(Price(0), |known| known.last_close)
     }
 
@@ -140,6 +148,18 @@ impl Ledger {
         self.post_and_record(EventKind::SecurityReleased { account, bank }, postings);
     }
 
+    pub(super) fn require_overdue(
+        &self,
+        account: AccountId,
+        repay_by: Date,
+    ) -> Result<(), Rejection> {
+        if self.today() > repay_by {
+            return Ok(());
+        }
+        let message = format!("account {} can repay the reserve until {repay_by}", account.0);
+        Err(Rejection::new(Reason::CurePeriodOpen, "account_id", message))
+    }
+
     /// Moves as much security as pays the debt at the last close to the reserve's account, which
     /// can then sell it. The rest is unlocked.
     pub(crate) fn take_security(
@@ -154,11 +174,7 @@ impl Ledger {
             let message = format!("account {} has no secured debt at bank {}", account.0, bank.0);
             return Err(Rejection::new(Reason::UnknownClaim, ACCOUNT, message));
         };
-        if self.today() <= security.repay_by {
-            let message =
-                format!("account {} can repay the reserve until {}", account.0, security.repay_by);
-            return Err(Rejection::new(Reason::CurePeriodOpen, ACCOUNT, message));
-        }
+        self.require_overdue(account, security.repay_by)?;
         self.check_outflow(Outflow::new(account, Purpose::SecurityTaking), ACCOUNT)?;
         let reserve = self.open_reserve_account()?;
         let (mut claim, mut postings) = (self.claim(account, bank), Vec::new());

@@ -80,6 +80,7 @@ impl Ledger {
 
         self.set_holding(account, instrument, after);
         self.retire(instrument, quantity);
+        self.collect_pending_recall(account, instrument, quantity);
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
             into_control_account(instrument, GoodsControl::Recalled, quantity),

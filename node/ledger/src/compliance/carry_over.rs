@@ -142,6 +142,7 @@ impl Ledger {
     pub(super) fn net_sold(&self, account: AccountId, before: u16, from: Date, to: Date) -> i128 {
         let days = self.days.range(from..).take_while(|(date, _)| **date <= to);
         days.fold(0_i128, |net, (_, day)| net.saturating_add(day.net_sold(account, before)))
+            .saturating_sub(self.reversed_net_sales(account, before, from..=to))
     }
 }
 

@@ -1,13 +1,14 @@
 //! Whether a firm was late, judged only by what the firm could do in time.
 //!
-//! Two things that a firm cannot control give it `grace-days` more days:
+//! Three things that a firm cannot control give it `grace-days` more days:
 //! - An increase of its emissions. Only the increase is due later.
 //! - A declined application. It counts for those days, in which the firm can apply again.
+//! - A purchase that was delivered after the due date. See [`super::late_delivery`].
 //!
 //! For example, a firm surrenders 500,000 t in time, and its emissions are corrected to 500,001 t
 //! on 10 January. With 30 days of grace, it stays punctual if it applies for 1 t by 9 February.
 
-use super::{EntryFilter, Obligation, Surrender, SurrenderState};
+use super::{EntryFilter, Giver, Obligation, Surrender, SurrenderState};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
 use crate::types::{Date, LedgerTime};
@@ -42,15 +43,18 @@ impl Ledger {
     ) -> bool {
         let (dues, applications) = (self.dues(line, deadline), self.applications(line, reduced));
         let ends_of_grace = applications.iter().filter_map(|it| Some(it.declined?.1));
-        let mut dates = dues.iter().map(|(due, _)| *due).chain(ends_of_grace);
+        let dates: Vec<_> = dues.iter().map(|(due, _)| *due).chain(ends_of_grace).collect();
+        let purchases = self.late_purchases(line.account, &dates);
         let first_due = dues.iter().map(|(due, _)| *due).min();
-        dates.any(|date| {
+        dates.iter().copied().chain(purchases.iter().map(|it| it.due_on)).any(|date| {
             let due = dues.iter().filter(|(due, _)| *due <= date).map(|(_, tonnes)| *tonnes).max();
             let mut applied = applied_by(&applications, date);
             if Some(date) == first_due {
                 applied = applied.min(most_at_one_time(&applications, date));
             }
-            date < today && applied < due.unwrap_or(0)
+            let excused = purchases.iter().filter(|it| (it.traded_on..it.due_on).contains(&date));
+            let counted = excused.fold(applied, |sum, it| sum.saturating_add(it.tonnes));
+            date < today && counted < due.unwrap_or(0) && !self.awaits_delivery(date, today)
         })
     }
 
@@ -76,14 +80,19 @@ impl Ledger {
         let counts = |it: &&Surrender| {
             (it.account, it.year) == (line.account, line.year)
                 && it.state != SurrenderState::Asked
-                && !(it.state == SurrenderState::Declined && it.helper().is_some())
+                && (it.state != SurrenderState::Declined
+                    || it.helper().is_none()
+                    || self.refused_help.contains_key(&it.number))
         };
         let own = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(counts);
         let application = |it: &Surrender| {
             let declined_at = it.decided_at.filter(|_| it.state == SurrenderState::Declined);
+            // The province withheld these allowances, so only the province chose the time.
+            let is_withheld =
+                matches!(it.giver, Some(Giver::Province { .. })) && self.excuses_delays();
             Application {
                 quantity: reduced.filter(|of| of.number == it.number).unwrap_or(it).quantity.0,
-                applied_at: it.applied_at,
+                applied_at: if is_withheld { LedgerTime(0) } else { it.applied_at },
                 declined: declined_at.map(|at| (at, self.end_of_grace(self.date_of(at)))),
             }
         };
@@ -94,7 +103,7 @@ impl Ledger {
         beijing_date(time).unwrap_or_else(|| self.today())
     }
 
-    fn end_of_grace(&self, from: Date) -> Date {
+    pub(super) fn end_of_grace(&self, from: Date) -> Date {
         days_after(from, self.grace_days(from))
     }
 }

@@ -139,6 +139,9 @@ impl Ledger {
             None => EventKind::SurrenderDeclined { surrender: number, reason: reason.to_owned() },
             Some(_) => help::declined(&surrender),
         };
+        if open.helper().is_some() && self.excuses_delays() {
+            self.put(record::RefusedHelp(number), self.next_event());
+        }
         self.record(what, postings);
         Ok(self.surrender_receipt(surrender, account))
     }

@@ -5,6 +5,7 @@ mod persons;
 mod procedure;
 mod references;
 mod reversal;
+mod trade_reversal;
 
 use crate::command::Command;
 use crate::compliance::Sector;
@@ -15,12 +16,15 @@ use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
 use crate::rules::FINANCIAL_CONTROLS;
-use crate::types::{AccountId, BankId, Date, Fen, LedgerTime, PledgeId, Quantity};
+use crate::types::{
+    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity, TradeNumber,
+};
 
 pub use persons::IDENTITIES_PER_PERSON_LIMIT;
 pub(crate) use persons::PersonOf;
 pub use procedure::SOLO_TOPUP_WINDOW_LIMIT_MS;
 pub use reversal::Reversible;
+pub(crate) use trade_reversal::ReversedTrade;
 
 /// A command of the financial controls. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +37,22 @@ pub enum ControlsCommand {
         /// What that event posted. The ledger stores no events, so the node that proposes the
         /// approval compares this with its journal.
         original: Reversible,
+        document: String,
+    },
+    /// Returns the allowances and the money of a settled trade after a party's objection.
+    ReverseTrade { date: Date, number: TradeNumber, document: String },
+    /// Sets the quantity that is still to be recalled from an account. Zero ends the claim.
+    SetPendingRecall {
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        document: String,
+    },
+    /// Takes a seller's locked proceeds for its overdue debt of allowances.
+    TakeLockedProceeds {
+        account: AccountId,
+        bank: BankId,
+        instrument: InstrumentCode,
         document: String,
     },
     /// Returns allowances that a firm surrendered beyond its corrected emissions.
@@ -60,6 +80,15 @@ impl Ledger {
             ControlsCommand::Order(command) => self.execute_officers_order(entry, command),
             ControlsCommand::Reverse { event, original, document } => {
                 self.reverse(*event, *original, document)
+            }
+            ControlsCommand::ReverseTrade { date, number, document } => {
+                self.reverse_trade(*date, *number, document)
+            }
+            ControlsCommand::SetPendingRecall { account, instrument, quantity, document } => {
+                self.set_pending_recall(*account, *instrument, *quantity, document)
+            }
+            ControlsCommand::TakeLockedProceeds { account, bank, instrument, document } => {
+                self.take_locked_proceeds((*account, *bank), *instrument, document)
             }
             ControlsCommand::ReturnExcess { surrender, quantity, document } => {
                 self.return_excess(*surrender, *quantity, document)

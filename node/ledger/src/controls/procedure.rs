@@ -9,8 +9,10 @@ use crate::entry::Entry;
 use crate::holder::is_officer;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::pledge::{PledgeCommand, PledgeState};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES;
 use crate::types::BankId;
 
 /// The longest top-up window with which one officer opens a day under `strict`: 24 hours.
@@ -71,9 +73,12 @@ impl Ledger {
         entry: &Entry,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        // The calendar may have changed since the proposal, so every opening is accepted.
-        let is_opening = matches!(command, Command::OpenDay { .. });
-        if !is_opening && self.procedure(command) != Procedure::SecondOfficer {
+        // These need a second officer only in some states, and the state may have changed since the
+        // proposal.
+        let depends_on_state = matches!(command, Command::OpenDay { .. })
+            || (matches!(command, Command::Pledge(PledgeCommand::Decline { .. }))
+                && self.rules_version() >= TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES);
+        if !depends_on_state && self.procedure(command) != Procedure::SecondOfficer {
             let message = "two officers cannot order this command; send it directly";
             return Err(Rejection::new(Reason::Malformed, "order", message));
         }
@@ -91,6 +96,12 @@ impl Ledger {
             Command::ReportBalance { bank, .. } => Procedure::Report(*bank),
             Command::OpenDay { date, topup_window_ms }
                 if *topup_window_ms > SOLO_TOPUP_WINDOW_LIMIT_MS || self.skips_a_day(*date) =>
+            {
+                Procedure::SecondOfficer
+            }
+            Command::Pledge(PledgeCommand::Decline { pledge, .. })
+                if self.rules_version() >= TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES
+                    && self.pledge(*pledge).is_some_and(|it| it.state == PledgeState::Accepted) =>
             {
                 Procedure::SecondOfficer
             }

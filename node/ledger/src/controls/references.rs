@@ -6,7 +6,7 @@ use crate::compliance::{AllocationKind, EntryFilter};
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FINANCIAL_CONTROLS;
+use crate::rules::{EVERY_ISSUANCE_USES_ITS_DOCUMENT, FINANCIAL_CONTROLS};
 use crate::text::comparable;
 use crate::types::{AccountId, InstrumentCode};
 
@@ -55,16 +55,28 @@ impl Ledger {
         instrument: InstrumentCode,
         document: &str,
     ) {
-        if self.rules_version() >= FINANCIAL_CONTROLS {
-            let key = issuance_key(account, instrument, document);
-            self.put(record::Issuance(key), self.next_event());
+        if self.rules_version() < FINANCIAL_CONTROLS {
+            return;
         }
+        let (key, event) = (issuance_key(account, instrument, document), self.next_event());
+        if let Some(&earlier) = self.issuances.get(&key)
+            && self.rules_version() >= EVERY_ISSUANCE_USES_ITS_DOCUMENT
+        {
+            self.put(record::EarlierIssuance(event), earlier);
+        }
+        self.put(record::Issuance(key), event);
     }
 
-    /// Frees the document of an issuance that is reversed.
+    /// Frees the document of an issuance that is reversed, unless an earlier issuance still uses it.
     pub(super) fn forget_issuance(&mut self, event: u64) {
-        if let Some((&key, _)) = self.issuances.iter().find(|(_, issued)| **issued == event) {
-            self.remove(record::Issuance(key));
+        let Some((&key, _)) = self.issuances.iter().find(|(_, issued)| **issued == event) else {
+            return;
+        };
+        let previous = |event: &u64| self.earlier_issuances.get(event).copied();
+        let mut earlier = std::iter::successors(previous(&event), previous);
+        match earlier.find(|event| !self.reversals.contains_key(event)) {
+            Some(earlier) => self.put(record::Issuance(key), earlier),
+            None => self.remove(record::Issuance(key)),
         }
     }
 

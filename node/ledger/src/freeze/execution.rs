@@ -63,6 +63,7 @@ impl Freeze {
             FreezeTarget::Tonnes { instrument, .. } => return Ok(instrument),
             FreezeTarget::Account { .. } => "an account",
             FreezeTarget::Pledge { .. } => "a pledge",
+            FreezeTarget::Money { .. } => "money",
         };
         let message = format!("freeze {} is of {of} and holds no tonnes of its own", self.id.0);
         Err(Rejection::new(Reason::InsufficientHolding, "freeze_id", message))

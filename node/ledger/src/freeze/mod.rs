@@ -1,15 +1,20 @@
-//! Freezes by courts (司法冻结): of a whole account, of tonnes, or of a pledge.
+//! Freezes by courts (司法冻结): of a whole account, of allowances, of money, or of a pledge.
 //!
-//! Tonnes are taken from free positions first, then from offers that are not
-//! recognised yet; what recognised pledges hold stays pledged, with a court stay.
-//! What a freeze holds the court may take (扣划), in whole or in parts.
+//! Allowances are taken from the free positions first, and then from offers of collateral. Active
+//! pledges keep their collateral, under a court stay. A court can take what its freeze holds (扣划),
+//! and can queue for what other freezes hold.
 
 mod execution;
+mod expiry;
+mod money;
+mod queue;
 mod records;
 mod rules;
 mod state;
 
+pub use expiry::FREEZE_TERM_LIMIT_DAYS;
 pub use rules::FreezeCommand;
-pub use state::{Freeze, FreezeTarget};
+pub use state::{Freeze, FreezeTarget, FreezeTerms};
 
+pub(crate) use expiry::FreezeExpiries;
 pub(crate) use state::Freezes;

@@ -1,15 +1,17 @@
 //! Imposing and lifting a freeze; like taking what it holds, by two officers.
 
-use super::state::{Freeze, FreezeTarget};
+use super::state::{Freeze, FreezeTarget, FreezeTerms};
 use crate::account::{overflow, positive_quantity, short_of};
+use crate::cash::{release_money, reserve_money};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::pledge::{Pledge, PledgeRef, PledgeState};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::FREEZES_HAVE_TERMS;
 use crate::text;
-use crate::types::{AccountId, FreezeId, InstrumentCode, PledgeId, Quantity};
+use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
 
 /// A command about freezes; all need a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +24,17 @@ pub enum FreezeCommand {
         court: String,
         /// Reference of its order, 1 to 200 bytes.
         document: String,
+        terms: FreezeTerms,
+    },
+    /// A court gives it another last day.
+    Renew { freeze: FreezeId, expires_on: Date, document: String },
+    /// A court has frozen money paid to somebody outside the market.
+    Pay {
+        freeze: FreezeId,
+        amount: Fen,
+        payee: String,
+        document: String,
+        document_sha256: [u8; 32],
     },
     /// A court ends it.
     Lift {
@@ -53,8 +66,10 @@ struct Plan {
     substitutions: Vec<PledgeId>,
     /// Pledges to put under a stay.
     stays: Vec<PledgeId>,
-    /// Tonnes to freeze, once offers have ended.
-    frozen: Quantity,
+    /// The tonnes or fen to freeze, once offers have ended.
+    frozen: i64,
+    /// The tonnes or fen to queue for.
+    queued: i64,
 }
 
 impl Ledger {
@@ -63,8 +78,14 @@ impl Ledger {
         command: &FreezeCommand,
     ) -> Result<Receipt, Rejection> {
         match command {
-            FreezeCommand::Impose { target, court, document } => {
-                self.impose_freeze(*target, court, document)
+            FreezeCommand::Impose { target, court, document, terms } => {
+                self.impose_freeze(*target, *terms, court, document)
+            }
+            FreezeCommand::Renew { freeze, expires_on, document } => {
+                self.renew_freeze(*freeze, *expires_on, document)
+            }
+            FreezeCommand::Pay { freeze, amount, payee, document, document_sha256 } => {
+                self.pay_frozen_money(*freeze, *amount, payee, (document, *document_sha256))
             }
             FreezeCommand::Lift { freeze, document } => self.lift_freeze(*freeze, document),
             FreezeCommand::Execute { freeze, to, quantity, document, document_sha256 } => {
@@ -76,36 +97,24 @@ impl Ledger {
     fn impose_freeze(
         &mut self,
         target: FreezeTarget,
+        terms: FreezeTerms,
         court: &str,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        let (account, plan) = match target {
-            FreezeTarget::Account { account } => {
-                self.known_balances(account, "account_id")?;
-                (account, Plan::default())
-            }
-            FreezeTarget::Tonnes { account, instrument, quantity } => {
-                (account, self.plan_freeze(account, instrument, quantity)?)
-            }
-            FreezeTarget::Pledge { pledge } => {
-                let pledge = self.known_pledge(pledge)?;
-                if pledge.state.is_offer() || !pledge.state.is_open() {
-                    let message = format!("pledge {} is {}", pledge.id.0, pledge.state.name());
-                    return Err(Rejection::new(Reason::PledgeNotActive, "pledge_id", message));
-                }
-                (pledge.pledgor, Plan { stays: vec![pledge.id], ..Plan::default() })
-            }
-        };
+        if terms != FreezeTerms::default() || matches!(target, FreezeTarget::Money { .. }) {
+            self.require_rules(FREEZES_HAVE_TERMS)?;
+        }
+        let (account, plan) = self.plan_freeze(target, terms.queues)?;
+        terms.expires_on.map_or(Ok(()), |expires_on| self.check_expiry(expires_on))?;
         text::check_line(court, "court")?;
         text::check_line(document, "document")?;
         let number =
             self.pledge_numbers.freezes.checked_add(1).ok_or_else(|| overflow("account_id"))?;
-        let id = FreezeId(number);
+        let (id, was_frozen) = (FreezeId(number), self.is_frozen(account));
 
         plan.offers.iter().for_each(|offer| self.end_offer(*offer, PledgeState::Declined));
         plan.substitutions.iter().for_each(|of| self.end_substitution(*of));
         self.change(record::PledgeNumbers(), |last| last.freezes = number);
-        let (registered, trading, postings) = self.take_frozen(target, plan.frozen);
         for pledge in &plan.stays {
             let stays = self.pledge(*pledge).map_or(0, |pledge| pledge.stays);
             self.set_stays(*pledge, stays.saturating_add(1));
@@ -117,26 +126,63 @@ impl Ledger {
             court: court.to_owned(),
             document: document.to_owned(),
             imposed_at: self.now(),
-            registered,
-            trading,
+            registered: Quantity(0),
+            trading: Quantity(0),
             stayed: plan.stays.clone(),
         };
         self.put(record::Freeze(id), freeze);
+        let postings = self.hold(id, target, plan.frozen);
         let (court, document) = (court.to_owned(), document.to_owned());
         let stayed = self.named(&plan.stays);
         self.record(
             EventKind::Frozen { freeze: id, target, account, court, document, stayed },
             postings,
         );
+        self.enqueue((id, account), target, plan.queued);
+        if let Some(expires_on) = terms.expires_on {
+            self.set_expiry((id, account), expires_on, String::new());
+        }
+        self.notify_banks(account, was_frozen);
         self.freeze_receipt(id, account)
     }
 
-    /// Free positions first, then offers in order, then stays over pledges.
+    /// Freezes of an account or of a pledge do not exclude each other, so they never queue.
     fn plan_freeze(
+        &self,
+        target: FreezeTarget,
+        queues: bool,
+    ) -> Result<(AccountId, Plan), Rejection> {
+        match target {
+            FreezeTarget::Account { account } => {
+                self.known_balances(account, "account_id")?;
+                Ok((account, Plan::default()))
+            }
+            FreezeTarget::Tonnes { account, instrument, quantity } => {
+                Ok((account, self.plan_tonnes(account, instrument, quantity, queues)?))
+            }
+            FreezeTarget::Money { account, bank, amount } => {
+                let Fen(frozen) = self.freezable_money((account, bank), amount, queues)?;
+                let queued = amount.0.saturating_sub(frozen);
+                Ok((account, Plan { frozen, queued, ..Plan::default() }))
+            }
+            FreezeTarget::Pledge { pledge } => {
+                let pledge = self.known_pledge(pledge)?;
+                if pledge.state.is_offer() || !pledge.state.is_open() {
+                    let message = format!("pledge {} is {}", pledge.id.0, pledge.state.name());
+                    return Err(Rejection::new(Reason::PledgeNotActive, "pledge_id", message));
+                }
+                Ok((pledge.pledgor, Plan { stays: vec![pledge.id], ..Plan::default() }))
+            }
+        }
+    }
+
+    /// Takes free positions first, then offers in order, then stays over pledges, and queues last.
+    fn plan_tonnes(
         &self,
         account: AccountId,
         instrument: InstrumentCode,
         quantity: Quantity,
+        queues: bool,
     ) -> Result<Plan, Rejection> {
         let held = self.known_balances(account, "account_id")?.holding(instrument);
         self.known_instrument(instrument, "instrument")?;
@@ -159,7 +205,7 @@ impl Ledger {
                 plan.substitutions.push(pledge.id);
             }
         }
-        plan.frozen = within_reach.min(quantity);
+        plan.frozen = within_reach.min(quantity).0;
         for pledge in own() {
             if within_reach >= quantity {
                 break;
@@ -170,61 +216,94 @@ impl Ledger {
                 plan.stays.push(pledge.id);
             }
         }
+        if queues {
+            plan.queued = quantity.0.saturating_sub(within_reach.0).max(0);
+            within_reach = more(within_reach, held.frozen);
+        }
         if within_reach < quantity {
             return Err(short_of(account, instrument, within_reach, quantity));
         }
         Ok(plan)
     }
 
-    /// From registered first, then from trading; says how much of each.
-    fn take_frozen(
-        &mut self,
-        target: FreezeTarget,
-        frozen: Quantity,
-    ) -> (Quantity, Quantity, Vec<Posting>) {
-        let none = (Quantity(0), Quantity(0), Vec::new());
-        let FreezeTarget::Tonnes { account, instrument, .. } = target else { return none };
-        let held = self.balances_at(account).map(|holder| holder.holding(instrument));
-        let held = held.unwrap_or_default();
-        let registered = held.registered.min(frozen);
-        let trading = frozen.checked_sub(registered).unwrap_or_default();
-        let less = |tonnes: Quantity| Quantity(tonnes.0.saturating_neg());
-        let changes = [
-            (Position::Registered, less(registered)),
-            (Position::Trading, less(trading)),
-            (Position::Frozen, frozen),
-        ];
-        let postings = self.post_positions(account, instrument, held, changes);
-        (registered, trading, postings)
+    /// Adds so many free tonnes or fen of the target's asset to a freeze. Allowances come from
+    /// `registered` first, and then from `trading`.
+    pub(super) fn hold(&mut self, id: FreezeId, target: FreezeTarget, count: i64) -> Vec<Posting> {
+        match target {
+            FreezeTarget::Tonnes { account, instrument, .. } => {
+                let held = self.holding_of(account, instrument);
+                let registered = held.registered.0.min(count);
+                let trading = count.saturating_sub(registered);
+                self.change(record::Freeze(id), |freeze| {
+                    freeze.registered.0 = freeze.registered.0.saturating_add(registered);
+                    freeze.trading.0 = freeze.trading.0.saturating_add(trading);
+                });
+                let changes = [
+                    (Position::Registered, Quantity(registered.saturating_neg())),
+                    (Position::Trading, Quantity(trading.saturating_neg())),
+                    (Position::Frozen, Quantity(count)),
+                ];
+                self.post_positions(account, instrument, held, changes)
+            }
+            FreezeTarget::Money { account, bank, .. } => {
+                self.set_frozen_money(id, Fen(self.frozen_money(id).0.saturating_add(count)));
+                let postings = reserve_money(account, bank, Fen(count));
+                self.post_cash(&postings);
+                postings
+            }
+            FreezeTarget::Account { .. } | FreezeTarget::Pledge { .. } => Vec::new(),
+        }
     }
 
     fn lift_freeze(&mut self, id: FreezeId, document: &str) -> Result<Receipt, Rejection> {
         let freeze = self.standing_freeze(id)?.clone();
         text::check_line(document, "document")?;
 
+        let (account, stayed) = (freeze.account, self.named(&freeze.stayed));
+        let document = document.to_owned();
+        self.end_freeze(&freeze, EventKind::FreezeLifted { freeze: id, account, document, stayed });
+        self.freeze_receipt(id, account)
+    }
+
+    /// Returns what a freeze holds to where it came from, records `what`, and advances the queue.
+    pub(super) fn end_freeze(&mut self, freeze: &Freeze, what: EventKind) {
+        let (id, account) = (freeze.id, freeze.account);
+        let (money, was_frozen) = (self.frozen_money(id), self.is_frozen(account));
         self.remove(record::Freeze(id));
+        self.set_frozen_money(id, Fen(0));
+        if self.freeze_expiry(id).is_some() {
+            self.remove(record::FreezeExpiry(id));
+        }
+        if self.freeze_queue.contains_key(&id) {
+            self.remove(record::FreezeQueue(id));
+        }
         for pledge in &freeze.stayed {
             let stays = self.pledge(*pledge).map_or(0, |pledge| pledge.stays);
             self.set_stays(*pledge, stays.saturating_sub(1));
         }
-        let account = freeze.account;
-        let mut postings = Vec::new();
-        if let FreezeTarget::Tonnes { instrument, .. } = freeze.target
-            && let Some(held) = self.balances_at(account).map(|holder| holder.holding(instrument))
-        {
-            let changes = [
-                (Position::Frozen, Quantity(freeze.frozen().0.saturating_neg())),
-                (Position::Registered, freeze.registered),
-                (Position::Trading, freeze.trading),
-            ];
-            postings = self.post_positions(account, instrument, held, changes);
-        }
-        let (stayed, document) = (self.named(&freeze.stayed), document.to_owned());
-        self.record(EventKind::FreezeLifted { freeze: id, account, document, stayed }, postings);
-        self.freeze_receipt(id, account)
+        let (released, postings) = match freeze.target {
+            FreezeTarget::Tonnes { instrument, .. } => {
+                let held = self.holding_of(account, instrument);
+                let changes = [
+                    (Position::Frozen, Quantity(freeze.frozen().0.saturating_neg())),
+                    (Position::Registered, freeze.registered),
+                    (Position::Trading, freeze.trading),
+                ];
+                (freeze.frozen().0, self.post_positions(account, instrument, held, changes))
+            }
+            FreezeTarget::Money { bank, .. } => {
+                let postings = release_money(account, bank, money);
+                self.post_cash(&postings);
+                (money.0, postings)
+            }
+            FreezeTarget::Account { .. } | FreezeTarget::Pledge { .. } => (0, Vec::new()),
+        };
+        self.record(what, postings);
+        self.advance_queue(freeze.target, released);
+        self.notify_banks(account, was_frozen);
     }
 
-    fn named(&self, pledges: &[PledgeId]) -> Vec<PledgeRef> {
+    pub(super) fn named(&self, pledges: &[PledgeId]) -> Vec<PledgeRef> {
         pledges.iter().filter_map(|id| self.pledge(*id)).map(Pledge::to_ref).collect()
     }
 

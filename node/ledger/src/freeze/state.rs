@@ -8,7 +8,9 @@ use crate::ledger::Ledger;
 use crate::records::{Removable, Table, record};
 use crate::rejection::{Reason, Rejection};
 use crate::stored::stored_enum;
-use crate::types::{AccountId, FreezeId, InstrumentCode, LedgerTime, PledgeId, Quantity};
+use crate::types::{
+    AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Quantity,
+};
 
 stored_enum! {
     /// What a court freezes.
@@ -29,7 +31,22 @@ stored_enum! {
         Pledge = 3 {
             pledge: PledgeId,
         }
+        /// An amount of an account's money at one bank.
+        Money = 4 {
+            account: AccountId,
+            bank: BankId,
+            amount: Fen,
+        }
     }
+}
+
+/// The optional terms of a court's order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct FreezeTerms {
+    /// The freeze ends when this day ends in Beijing.
+    pub expires_on: Option<Date>,
+    /// Whether the freeze queues for assets that other freezes hold (轮候冻结).
+    pub queues: bool,
 }
 
 /// A freeze that has not been lifted.
@@ -140,6 +157,16 @@ impl Ledger {
         if let FreezeTarget::Tonnes { account, instrument, .. } = freeze.target {
             let claim = format_args!("freeze {}", id.0);
             self.require_reserved(claim, (account, instrument), Position::Frozen, freeze.frozen())?;
+        }
+        if let FreezeTarget::Money { account, bank, .. } = freeze.target {
+            let reserved = self.cash_of(account, bank).pending_out;
+            self.require_consistent(
+                reserved >= self.frozen_money(id),
+                format_args!(
+                    "the money of freeze {} is not reserved in account {}",
+                    id.0, account.0
+                ),
+            )?;
         }
         Ok(freeze)
     }

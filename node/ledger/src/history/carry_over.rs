@@ -1,7 +1,8 @@
 //! What an account held at the cut-off of a carry-over.
 
-use super::days::every;
-use super::legs::own;
+use super::balances::Present;
+use super::days::{Days, Settled, every};
+use super::legs::{legs, own};
 use super::{Edge, End, Moment, Source, balances_at, fetch, through};
 use crate::calendar::beijing_day_end;
 use crate::compliance::CarryOverStanding;
@@ -33,7 +34,8 @@ pub fn carry_over_standing<S: Source>(
 }
 
 /// Tonnes of all vintages before `to` at the end of the cut-off in Beijing, or now if that is
-/// earlier: pledged, frozen and locked ones too, but none that were applied for.
+/// earlier: pledged, frozen and locked ones too, but none that were applied for. A trade that was
+/// made by the cut-off and delivered later counts as delivered, because it also counts as a sale.
 ///
 /// # Errors
 /// When there is no such account, or something cannot be read.
@@ -60,8 +62,17 @@ pub fn held_for_carry_over<S: Source>(
         let all = holding.total().unwrap_or_default();
         held = held.saturating_add(all.0.saturating_sub(holding.pending_out.0));
     }
+    if end.now >= over_at {
+        for posting in delivered_late(source, account, cut_off, event)? {
+            if let Posting::Goods { instrument, quantity, .. } = posting
+                && counts(&instrument)
+            {
+                held = held.saturating_add(quantity.0);
+            }
+        }
+    }
     if source.ledger(|ledger| ledger.locks_after(Some(account), 0, 1).is_empty()) {
-        return Ok(Quantity(held));
+        return Ok(Quantity(held.max(0)));
     }
     // What is locked lies among what is applied for.
     for number in every(source, Subject::Account(account), 0, event)? {
@@ -81,5 +92,27 @@ pub fn held_for_carry_over<S: Source>(
             }
         }
     }
-    Ok(Quantity(held))
+    Ok(Quantity(held.max(0)))
+}
+
+/// The account's postings of the trades that were made by `cut_off` and settled after `event`.
+fn delivered_late<S: Source>(
+    source: &S,
+    account: AccountId,
+    cut_off: Date,
+    event: u64,
+) -> Result<Vec<Posting>, S::Error> {
+    let present = Present::read(source, account)?;
+    // Every earlier day was final before this day opened.
+    let first = Days::new(source, &present.dates).last_opened_through(event)?.unwrap_or(0);
+    let mut postings = Vec::new();
+    for date in present.dates.iter().skip(first).take_while(|date| **date <= cut_off) {
+        let mut settled = Settled::new(source, *date);
+        for record in present.trades(source, account, *date)? {
+            if record.status.is_settled() && settled.by(&record)? > event {
+                postings.extend(legs(&record.trade, account));
+            }
+        }
+    }
+    Ok(postings)
 }

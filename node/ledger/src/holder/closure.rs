@@ -68,6 +68,9 @@ impl Ledger {
         if self.owes_reserve(account) {
             return Some(format!("account {id} still owes the reserve"));
         }
+        if self.pending_recalls_of(account).next().is_some() {
+            return Some(format!("allowances are still to be recalled from account {id}"));
+        }
         if self.freezes_after(Some(account), FreezeId(0)).next().is_some() {
             return Some(format!("a court's freeze still stands on account {id}"));
         }

@@ -1106,6 +1106,90 @@ stored_enum! {
             identities: Vec<String>,
             document: String,
         }
+        /// A freeze ends when this day ends in Beijing.
+        FreezeExpirySet = 180 {
+            freeze: FreezeId,
+            account: AccountId,
+            expires_on: Date,
+            /// The court's renewal. It is empty if the order of the freeze stated the day.
+            document: String,
+        }
+        /// A freeze queues behind other freezes for allowances or for money.
+        FreezeQueued = 181 {
+            freeze: FreezeId,
+            account: AccountId,
+            quantity: Quantity,
+            amount: Fen,
+        }
+        /// A queued freeze took allowances or money that another freeze has released.
+        FreezeAdvanced = 182 {
+            freeze: FreezeId,
+            account: AccountId,
+        }
+        /// A freeze ended because its last day is over.
+        FreezeExpired = 183 {
+            freeze: FreezeId,
+            account: AccountId,
+            /// Pledges that were under its stay.
+            stayed: Vec<PledgeRef>,
+        }
+        /// Frozen money left the market, as a court ordered.
+        FrozenMoneyPaid = 184 {
+            freeze: FreezeId,
+            account: AccountId,
+            payee: String,
+            document: String,
+            document_sha256: [u8; 32],
+        }
+        /// The bank must not pay an open withdrawal, because a court has frozen the account.
+        WithdrawalHeld = 185 {
+            withdrawal: u64,
+            account: AccountId,
+            bank: BankId,
+        }
+        /// The bank can pay a withdrawal again, because the account is no longer frozen.
+        WithdrawalResumed = 186 {
+            withdrawal: u64,
+            account: AccountId,
+            bank: BankId,
+        }
+        /// The allowances and the money of a settled trade went back.
+        TradeReversed = 187 {
+            date: Date,
+            trade: TradeNumber,
+            document: String,
+        }
+        /// The proceeds of allowances that the reserve lent are locked as security.
+        ProceedsLocked = 188 {
+            date: Date,
+            trade: TradeNumber,
+            account: AccountId,
+            bank: BankId,
+            instrument: InstrumentCode,
+            repay_by: Date,
+        }
+        /// A debt of allowances has ended, and its security is unlocked.
+        ProceedsUnlocked = 189 {
+            account: AccountId,
+            bank: BankId,
+            instrument: InstrumentCode,
+        }
+        /// The reserve took locked proceeds for an overdue debt of allowances.
+        LockedProceedsTaken = 190 {
+            account: AccountId,
+            bank: BankId,
+            instrument: InstrumentCode,
+            /// The remaining debt.
+            owed: Quantity,
+            document: String,
+        }
+        /// This quantity is still to be recalled from an account. Zero ends the claim.
+        PendingRecallSet = 191 {
+            account: AccountId,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+            document: String,
+        }
     }
 }
 

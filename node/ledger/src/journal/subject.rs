@@ -106,12 +106,26 @@ impl EventKind {
                 subjects
             }
             Self::Frozen { account, ref stayed, .. }
-            | Self::FreezeLifted { account, ref stayed, .. } => {
+            | Self::FreezeLifted { account, ref stayed, .. }
+            | Self::FreezeExpired { account, ref stayed, .. } => {
                 let mut subjects = vec![Subject::Account(account)];
                 subjects.extend(stayed.iter().flat_map(PledgeRef::subjects));
                 subjects
             }
-            Self::FreezeExecuted { account, .. } => vec![Subject::Account(account)],
+            Self::FreezeExecuted { account, .. }
+            | Self::FreezeExpirySet { account, .. }
+            | Self::FreezeQueued { account, .. }
+            | Self::FreezeAdvanced { account, .. }
+            | Self::FrozenMoneyPaid { account, .. }
+            | Self::ProceedsLocked { account, .. }
+            | Self::ProceedsUnlocked { account, .. }
+            | Self::LockedProceedsTaken { account, .. }
+            | Self::PendingRecallSet { account, .. } => vec![Subject::Account(account)],
+            Self::WithdrawalHeld { account, bank, .. }
+            | Self::WithdrawalResumed { account, bank, .. } => {
+                vec![Subject::Account(account), Subject::Bank(bank)]
+            }
+            Self::TradeReversed { date, .. } => vec![Subject::Day(date)],
             Self::UsableUntilSet { instrument, .. } => vec![Subject::Instrument(instrument)],
             Self::AccountOpened { account, .. }
             | Self::AccountChanged { account, .. }

@@ -44,6 +44,7 @@ pub(crate) enum Blocker {
     /// Undelivered trades need this amount of money.
     MoneyOwed(BankId, Fen),
     ReserveDebt,
+    PendingRecall,
     ProvincialAccount,
 }
 
@@ -102,6 +103,9 @@ impl Ledger {
             }
             Claim::UndeliveredTrades => self.needed_for_trades(account, asset?),
             Claim::ReserveDebt => self.owes_reserve(account).then_some(Blocker::ReserveDebt),
+            Claim::PendingRecall => {
+                self.pending_recalls_of(account).next().map(|_| Blocker::PendingRecall)
+            }
             Claim::ProvincialAccount => {
                 self.provincial_accounts.contains(&account).then_some(Blocker::ProvincialAccount)
             }
@@ -165,6 +169,14 @@ impl Blocker {
                     account.0
                 );
                 Rejection::new(Reason::ReserveOwed, field, message)
+            }
+            Self::PendingRecall => {
+                let message = format!(
+                    "allowances are still to be recalled from account {}; the registry must \
+                     complete the recall first",
+                    account.0
+                );
+                Rejection::new(Reason::RecallPending, field, message)
             }
             Self::ProvincialAccount => {
                 let message = format!(

@@ -65,6 +65,7 @@ impl Ledger {
             Command::SettleTrade { .. } => checked_by_rule(&[
                 Purpose::TradeAcceptance,
                 Purpose::OrdinarySale,
+                Purpose::ImmediateTrade,
                 Purpose::Delivery,
             ]),
             Command::DeliverTrades { .. }
@@ -80,15 +81,18 @@ impl Ledger {
             Command::CarryOver(
                 CarryOverCommand::Apply { .. } | CarryOverCommand::Process { .. },
             ) => checked_by_rule(&[Purpose::CarryOver]),
-            Command::Freeze(FreezeCommand::Execute { .. }) => {
+            Command::Freeze(FreezeCommand::Execute { .. } | FreezeCommand::Pay { .. }) => {
                 checked_by_rule(&[Purpose::CourtOrder])
             }
             Command::Controls(ControlsCommand::Reverse { .. }) => {
                 checked_by_rule(&[Purpose::Reversal])
             }
-            Command::Controls(ControlsCommand::TakeSecurity { .. }) => {
-                checked_by_rule(&[Purpose::SecurityTaking])
+            Command::Controls(ControlsCommand::ReverseTrade { .. }) => {
+                checked_by_rule(&[Purpose::TradeReversal])
             }
+            Command::Controls(
+                ControlsCommand::TakeSecurity { .. } | ControlsCommand::TakeLockedProceeds { .. },
+            ) => checked_by_rule(&[Purpose::SecurityTaking]),
 
             // The command inside these is checked when it is executed.
             Command::Approve(_)
@@ -134,7 +138,11 @@ impl Ledger {
             | Command::ReturnSuspense { .. }
             | Command::FundReserve { .. }
             | Command::Cluster(_)
-            | Command::Freeze(FreezeCommand::Impose { .. } | FreezeCommand::Lift { .. })
+            | Command::Freeze(
+                FreezeCommand::Impose { .. }
+                | FreezeCommand::Renew { .. }
+                | FreezeCommand::Lift { .. },
+            )
             | Command::SetUsableUntil { .. }
             | Command::ReportBalance { .. }
             | Command::SetParameter { .. }
@@ -157,6 +165,7 @@ impl Ledger {
                 | ControlsCommand::ShortenTopups { .. }
                 | ControlsCommand::SetPledgeCeiling { .. }
                 | ControlsCommand::SetSectors { .. }
+                | ControlsCommand::SetPendingRecall { .. }
                 | ControlsCommand::RegisterPerson { .. },
             )
             | Command::Proof(_) => Ok(()),
@@ -188,7 +197,11 @@ impl Ledger {
                 return checked_by_rule(&[Purpose::PledgeAcceptance]);
             }
             PledgeCommand::Sell { .. } => {
-                return checked_by_rule(&[Purpose::TradeAcceptance, Purpose::Delivery]);
+                return checked_by_rule(&[
+                    Purpose::TradeAcceptance,
+                    Purpose::ImmediateTrade,
+                    Purpose::Delivery,
+                ]);
             }
             PledgeCommand::Decline { .. }
             | PledgeCommand::Release { .. }

@@ -4,11 +4,14 @@
 //! apply. Old log entries must get their old rejection, so a new cell needs a new version.
 //! `docs/market/outflows.md` is generated from this table.
 
-use self::Claim::{Freeze, ProvincialAccount, ReserveDebt, Restriction, UndeliveredTrades};
+use self::Claim::{
+    Freeze, PendingRecall, ProvincialAccount, ReserveDebt, Restriction, UndeliveredTrades,
+};
 use crate::holder::Restricted::{self, Cash, Trading, Units};
 use crate::rules::{
     ACCOUNTS_LIVE, AUTHORITIES_SELL_BY_AUCTION, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZE_BINDS_PROVINCES, REAL_MARKET, RESTRICTIONS_BIND_EVERY_STEP, TRADES_BIND_EVERY_PAYMENT,
+    FREEZE_BINDS_PROVINCES, REAL_MARKET, RECALLS_CAN_BE_PENDING, RESTRICTIONS_BIND_EVERY_STEP,
+    TRADES_BIND_EVERY_PAYMENT, TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED,
 };
 
 /// Something about an account that can block an outflow.
@@ -22,6 +25,8 @@ pub(super) enum Claim {
     UndeliveredTrades,
     /// The account owes the reserve money or allowances.
     ReserveDebt,
+    /// Allowances are still to be recalled from the account.
+    PendingRecall,
     /// The account holds a province's undistributed allowances.
     ProvincialAccount,
 }
@@ -65,6 +70,8 @@ const TRADES_ON_EXECUTION: Cell = on_execution(UndeliveredTrades, TRADES_BIND_EV
 const UNITS_ON_EXECUTION: Cell = on_execution(Restriction(&[Units]), RESTRICTIONS_BIND_EVERY_STEP);
 const DEBT: Cell = Cell { only_strict: true, ..on_request(ReserveDebt, FINANCIAL_CONTROLS) };
 const DEBT_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..DEBT };
+const RECALL: Cell = on_request(PendingRecall, RECALLS_CAN_BE_PENDING);
+const RECALL_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..RECALL };
 const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION);
 
 /// Defines each purpose together with its row, so that no purpose exists without a row.
@@ -96,7 +103,7 @@ purposes! {
     /// The bank has already paid, and the ledger must not differ from the bank's books.
     WithdrawalConfirmation: [];
     Fee: [FREEZE, TRADES_ON_EXECUTION];
-    MoveToTrading: [restriction(&[Trading, Units]), FREEZE];
+    MoveToTrading: [restriction(&[Trading, Units]), FREEZE, RECALL];
     MoveFromTrading: [TRADES, FREEZE];
     /// Checked for both parties, but only if `Holders::bars` finds a restriction that is at least
     /// as old as the trade.
@@ -109,18 +116,24 @@ purposes! {
     ];
     /// Checked for both parties.
     Delivery: [FREEZE];
+    /// A trade that settles on request, ahead of the accepted trades. Checked for the buyer's money,
+    /// and for the seller's allowances unless they come from a pledge.
+    ImmediateTrade: [
+        Cell { only_strict: true, ..on_execution(UndeliveredTrades, TRADES_BIND_IMMEDIATE_TRADES) },
+    ];
     /// A default moves the seller's own allowances to `trading`.
     CoverFromRegistered: [
         on_execution(Freeze, REAL_MARKET),
         on_execution(Restriction(&[Trading, Units]), RESTRICTIONS_BIND_EVERY_STEP),
+        RECALL_ON_EXECUTION,
     ];
     /// The reserve's account lends allowances to a seller in default.
     CoverFromReserve: [on_execution(Freeze, REAL_MARKET), UNITS_ON_EXECUTION];
     ReserveRepayment: [FREEZE, TRADES_ON_EXECUTION];
-    RepoOffer: [PROVINCE, restriction(&[Trading, Units]), DEBT];
+    RepoOffer: [PROVINCE, restriction(&[Trading, Units]), DEBT, RECALL];
     /// The return price is above the opening price, so the seller also promises money.
-    RepoOfferWithInterest: [PROVINCE, restriction(&[Trading, Units, Cash]), DEBT];
-    RepoSale: [restriction(&[Trading, Units]), TRADES, PROVINCE, FREEZE, DEBT];
+    RepoOfferWithInterest: [PROVINCE, restriction(&[Trading, Units, Cash]), DEBT, RECALL];
+    RepoSale: [restriction(&[Trading, Units]), TRADES, PROVINCE, FREEZE, DEBT, RECALL];
     RepoSaleWithInterest: [
         restriction(&[Trading, Units]),
         TRADES,
@@ -128,31 +141,37 @@ purposes! {
         on_request(Restriction(&[Cash]), RESTRICTIONS_BIND_EVERY_STEP),
         FREEZE,
         DEBT,
+        RECALL,
     ];
     RepoPurchase: [TRADES, restriction(&[Trading, Cash]), FREEZE, DEBT];
     /// Checked for both parties.
     RepoReturn: [FREEZE, TRADES_ON_EXECUTION];
     /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
-    PledgeOffer: [TRADES, restriction(&[Units]), FREEZE, DEBT];
+    PledgeOffer: [TRADES, restriction(&[Units]), FREEZE, DEBT, RECALL];
     /// A step that makes an offer binding: the bank's acceptance, or the activation.
-    PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION];
+    PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
     PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE, DEBT];
-    LockOffer: [restriction(&[Units]), FREEZE, DEBT];
-    LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION];
+    LockOffer: [restriction(&[Units]), FREEZE, DEBT, RECALL];
+    LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
     /// The lock is the clearing house's security, so a later restriction does not block it.
     LockTaking: [FREEZE];
     Surrender: [FREEZE];
     SurrenderApproval: [];
-    Help: [restriction(&[Units]), FREEZE, DEBT];
-    Cancellation: [restriction(&[Units]), FREEZE, DEBT];
+    Help: [restriction(&[Units]), FREEZE, DEBT, RECALL];
+    Cancellation: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     CarryOver: [FREEZE];
     /// A province allocates allowances, or entrusts their surrender to the registry.
     Allocation: [on_execution(Freeze, FREEZE_BINDS_PROVINCES)];
     /// A merger, a division or a succession.
-    Reorganisation: [restriction(&[Units]), FREEZE, DEBT];
+    Reorganisation: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     SecurityTaking: [on_execution(Freeze, FINANCIAL_CONTROLS)];
     /// Money that was never paid in must not pay for trades, so they do not block its reversal.
     Reversal: [on_execution(Freeze, FINANCIAL_CONTROLS)];
+    /// Checked for the buyer's allowances and the seller's money.
+    TradeReversal: [
+        on_execution(Freeze, TRADES_CAN_BE_REVERSED),
+        on_execution(UndeliveredTrades, TRADES_CAN_BE_REVERSED),
+    ];
     Recall: [];
     CourtOrder: [];
 }

@@ -10,16 +10,17 @@ use crate::rules::RULES_KNOWN;
 
 const PAGES: [&str; 2] = ["docs/market/outflows.md", "docs/zh/market/outflows.md"];
 const HEADERS: [&str; 2] = [
-    "| Purpose | Freeze | `trading` | `units` | `cash` | Undelivered trades | Reserve debt | Provincial account |",
-    "| 用途 | 冻结 | `trading` | `units` | `cash` | 待交收成交 | 欠准备金 | 省级账户 |",
+    "| Purpose | Freeze | `trading` | `units` | `cash` | Undelivered trades | Reserve debt | Pending recall | Provincial account |",
+    "| 用途 | 冻结 | `trading` | `units` | `cash` | 待交收成交 | 欠准备金 | 待收回配额 | 省级账户 |",
 ];
-const COLUMNS: [Claim; 7] = [
+const COLUMNS: [Claim; 8] = [
     Claim::Freeze,
     Claim::Restriction(&[Restricted::Trading]),
     Claim::Restriction(&[Restricted::Units]),
     Claim::Restriction(&[Restricted::Cash]),
     Claim::UndeliveredTrades,
     Claim::ReserveDebt,
+    Claim::PendingRecall,
     Claim::ProvincialAccount,
 ];
 
@@ -36,6 +37,9 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
         }
         Purpose::AuthorityAuction => ["Announcing an authority's auction", "主管部门公告单向竞价"],
         Purpose::Delivery => ["Delivering a trade (either party)", "成交交收（任一方）"],
+        Purpose::ImmediateTrade => {
+            ["Settling a trade immediately (either party)", "成交即时交收（任一方）"]
+        }
         Purpose::CoverFromRegistered => {
             ["Covering a default from the seller's `registered`", "以卖方的 `registered` 弥补违约"]
         }
@@ -70,6 +74,7 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
             ["Taking the security for a debt to the reserve", "处置欠准备金的担保配额"]
         }
         Purpose::Reversal => ["Reversing a deposit or an issuance", "冲正入金或配额发放"],
+        Purpose::TradeReversal => ["Reversing a trade (either party)", "冲正成交（任一方）"],
         Purpose::Recall => ["Recalling allowances", "收回配额"],
         Purpose::CourtOrder => ["Executing a court order", "执行法院裁定"],
     }
@@ -88,7 +93,7 @@ fn table(language: usize) -> String {
         let cells = COLUMNS.map(|column| {
             let cell = purpose.row().iter().find(|cell| includes(cell.claim, column));
             cell.map_or("–".to_owned(), |cell| match cell.only_strict {
-                true => "`strict`".to_owned(),
+                true => format!("{}, `strict`", cell.since),
                 false => cell.since.to_string(),
             })
         });

@@ -1,4 +1,4 @@
-//! What an account must keep for its trades, from their acceptance until they settle or fail.
+//! The allowances and money that an account must keep for its trades until they settle or fail.
 
 use super::{Asset, Blocker};
 use crate::ledger::Ledger;
@@ -43,6 +43,9 @@ impl Ledger {
         let rest = balance.checked_sub(outflow).filter(|rest| outflow > 0 && *rest >= 0)?;
         // A final day has no undelivered trade, and may have to be read from disk.
         let day = self.days.values().next_back().filter(|day| day.state != DayState::Final)?;
+        if day.stream.count == 0 {
+            return None;
+        }
         let trades = day.whole().trades_of(account).into_iter();
         let undelivered =
             trades.filter(|it| matches!(it.status, TradeStatus::Accepted | TradeStatus::Held(_)));

@@ -2,7 +2,7 @@
 //! the rest to the pledgor.
 
 use crate::account::overflow;
-use crate::amount::format_yuan;
+use crate::amount::{format_price, format_yuan};
 use crate::bank::Bank;
 use crate::calendar::beijing_day_end;
 use crate::cash::{
@@ -15,7 +15,7 @@ use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ENFORCEMENT_CAN_END, REAL_MARKET};
+use crate::rules::{ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, REAL_MARKET};
 use crate::text;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 
@@ -109,6 +109,7 @@ impl Ledger {
         refuse_stay(pledge)?;
         check_sale(pledge, trade)?;
         let checked = self.check_single(date, trade, trade.quantity, log_index)?;
+        self.check_lowest_price(date, trade)?;
         let amount = trade.amount().ok_or_else(|| overflow("trade.quantity_tco2e"))?;
         let due = minus(pledge.claim, pledge.proceeds)?;
         let share = amount.min(due);
@@ -145,6 +146,23 @@ impl Ledger {
             postings,
         );
         Ok(receipt)
+    }
+
+    /// An auction has no price band. Without a lowest price, a buyer could get the whole collateral
+    /// for almost nothing, and the pledgor would still owe the loan.
+    fn check_lowest_price(&self, date: Date, trade: &Trade) -> Result<(), Rejection> {
+        if !self.is_strict_since(ENFORCEMENT_HAS_LOWEST_PRICE) {
+            return Ok(());
+        }
+        let (_, (lowest, _)) = self.block_band(date, trade.instrument)?;
+        if trade.price >= lowest {
+            return Ok(());
+        }
+        let message = format!(
+            "under strict controls collateral is sold for at least {} yuan a tonne",
+            format_price(lowest)
+        );
+        Err(Rejection::new(Reason::PriceLimit, "trade.price_yuan", message))
     }
 
     /// From the seller's money at the pledgee to the pledgee itself.

@@ -27,9 +27,9 @@ use crate::cluster::{self, Restoration};
 use crate::codec::{Problem, Reader, Writer};
 use crate::compliance::{self, Book, Compliance};
 use crate::control::Counters;
-use crate::controls::PersonOf;
+use crate::controls::{PersonOf, ReversedTrade};
 use crate::entry;
-use crate::freeze::Freezes;
+use crate::freeze::{FreezeExpiries, Freezes};
 use crate::holder::{self, Holders};
 use crate::inclusive::{Inclusive, InclusiveAccountId, PlatformId, VoucherId};
 use crate::instrument::Instrument;
@@ -163,6 +163,25 @@ records! {
     64 Sectors(account: AccountId) in sectors: BTreeMap<AccountId, Vec<compliance::Sector>>;
     /// The person who holds an identity, by the identity's hash.
     65 Person(key: [u8; 32]) in persons: BTreeMap<[u8; 32], PersonOf>;
+    /// The last day of a freeze.
+    66 FreezeExpiry(id: FreezeId) in freeze_expiries: FreezeExpiries;
+    /// The money that a freeze holds. A freeze without money has no record.
+    67 FrozenMoney(id: FreezeId) in frozen_money: BTreeMap<FreezeId, Fen>;
+    /// The tonnes or fen for which a freeze queues behind other freezes.
+    68 FreezeQueue(id: FreezeId) in freeze_queue: BTreeMap<FreezeId, i64>;
+    69 ReversedTrade(date: Date, number: u64)
+        in reversed_trades: BTreeMap<(Date, u64), ReversedTrade>;
+    /// The proceeds that secure a seller's debt of allowances to the reserve.
+    70 LockedProceeds(account: AccountId, instrument: InstrumentCode, bank: BankId)
+        in locked_proceeds: BTreeMap<(AccountId, InstrumentCode, BankId), cash::LockedProceeds>;
+    71 PendingRecall(account: AccountId, instrument: InstrumentCode)
+        in pending_recalls: BTreeMap<(AccountId, InstrumentCode), Quantity>;
+    /// The later date on which a settlement day's trades were delivered.
+    72 LateDelivery(date: Date) in late_deliveries: BTreeMap<Date, Date>;
+    /// The event in which a province declined a surrender that a helper had given.
+    73 RefusedHelp(surrender: u64) in refused_help: BTreeMap<u64, u64>;
+    /// The event of the previous issuance with the same account, instrument and document.
+    74 EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;
 }
 
 macro_rules! changed_by_hand {

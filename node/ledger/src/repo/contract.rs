@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{REAL_MARKET, REPO_OPENS_BEFORE_ITS_RETURN};
+use crate::rules::{REAL_MARKET, REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET};
 use crate::span;
 use crate::text;
 use crate::types::{AccountId, LedgerTime};
@@ -234,6 +234,8 @@ impl Ledger {
     ) -> Rejection {
         let terms = &repo.terms;
         let leg = if opening { terms.opening_leg() } else { terms.return_leg() };
+        // The caller may be the other party.
+        let is_discreet = self.rules_version() >= REPO_REJECTIONS_ARE_DISCREET;
         match short {
             RepoShortage::Frozen => {
                 let message = format!("a court froze account {} or {}", leg.giver.0, leg.taker.0);
@@ -243,6 +245,13 @@ impl Ledger {
                 let held = self.balances_at(leg.giver).map(|a| a.holding(terms.instrument));
                 if held.is_some_and(|held| held.trading >= terms.quantity) {
                     return needed_for_trades(leg.giver, repo.id);
+                }
+                if is_discreet {
+                    let message = format!(
+                        "account {} has too few allowances to trade for repo {}",
+                        leg.giver.0, repo.id.0
+                    );
+                    return Rejection::new(Reason::GoodsShort, "repo_id", message);
                 }
                 let message = format!(
                     "account {} has {} t of {} to trade, repo {} needs {} t",
@@ -259,6 +268,13 @@ impl Ledger {
                 let cash = self.balances_at(leg.taker).map(|a| a.cash(bank));
                 if cash.is_some_and(|cash| cash.available >= leg.amount) {
                     return needed_for_trades(leg.taker, repo.id);
+                }
+                if is_discreet {
+                    let message = format!(
+                        "account {} has too little money at bank {} for repo {}",
+                        leg.taker.0, bank.0, repo.id.0
+                    );
+                    return Rejection::new(Reason::CashShort, "repo_id", message);
                 }
                 let message = format!(
                     "account {} has {} yuan at bank {}, repo {} needs {}",

@@ -1,4 +1,5 @@
-//! The payments of repo legs, for the banks' payment instructions.
+//! The payments of repo legs, for the banks' payment instructions. The refund of a reversed trade
+//! is instructed in the same way.
 //!
 //! A leg can settle at any time, but the instructions of a delivered day must not change. A leg
 //! therefore belongs to the first settlement day whose trades have not been delivered yet.
@@ -12,15 +13,15 @@ use crate::types::{AccountId, BankId, Date, DayState, Fen};
 /// The money of one leg.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RepoPayment {
-    pub(super) payer: (AccountId, BankId),
-    pub(super) payee: (AccountId, BankId),
-    pub(super) amount: Fen,
+    pub(crate) payer: (AccountId, BankId),
+    pub(crate) payee: (AccountId, BankId),
+    pub(crate) amount: Fen,
 }
 
 stored_struct!(RepoPayment: payer, payee, amount);
 
 impl Ledger {
-    pub(super) fn note_repo_payment(&mut self, payment: RepoPayment) {
+    pub(crate) fn note_repo_payment(&mut self, payment: RepoPayment) {
         if self.rules_version() < REPOS_ARE_INSTRUCTED {
             return;
         }

@@ -58,9 +58,17 @@ impl Ledger {
             };
             self.set_status(date, *place, status);
             tried.push(TradeResult { number, status });
-            if let Some(cover) = cover.ok().filter(|cover| cover.credit.0 > 0) {
+            let cover = cover.unwrap_or_default();
+            if cover.credit.0 > 0 {
                 self.record_tried(date, &std::mem::take(&mut tried));
                 status = self.cover_money(date, trade, cover.fees);
+            }
+            if let Some((_, lent)) = cover.lent
+                && status.is_settled()
+                && self.locks_proceeds()
+            {
+                self.record_tried(date, &std::mem::take(&mut tried));
+                self.lock_proceeds(date, trade, lent);
             }
             results.push(TradeResult { number, status });
         }
@@ -209,6 +217,7 @@ impl Ledger {
             more_of(lender, instrument, Position::Registered, quantity),
         ];
         self.post_and_record(EventKind::TonnesReturned { account, instrument, owed }, postings);
+        self.unlock_proceeds_if_repaid(account, instrument);
         Ok(MarketReceipt::TonnesReturned { owed }.into())
     }
 
@@ -221,11 +230,16 @@ impl Ledger {
         owed.filter(|(_, owed)| owed.0 > 0)
     }
 
-    fn owed_tonnes(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
+    pub(crate) fn owed_tonnes(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
         self.tonnes_owed.get(&(account, instrument)).copied().unwrap_or_default()
     }
 
-    fn set_owed_tonnes(&mut self, account: AccountId, instrument: InstrumentCode, owed: Quantity) {
+    pub(crate) fn set_owed_tonnes(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        owed: Quantity,
+    ) {
         if owed.0 == 0 {
             self.remove(record::TonnesOwed(account, instrument));
         } else {

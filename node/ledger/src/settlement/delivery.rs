@@ -160,6 +160,9 @@ impl Ledger {
                 day.begin_topups(now);
             }
         });
+        if end == last {
+            self.note_delivery(date);
+        }
     }
 
     /// Moves both legs, or nothing when one falls short.

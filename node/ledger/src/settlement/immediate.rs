@@ -2,6 +2,7 @@
 
 use crate::amount::format_yuan;
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::chunk::{Tally, check_room, place_number};
@@ -48,7 +49,22 @@ impl Ledger {
         tally.add(day, trade, true, place)?;
         let help = Help { from_pledge, ..Help::default() };
         let legs = self.legs_with(trade, help).map_err(|short| self.shortage(trade, short))?;
+        self.check_spares_accepted_trades(trade, from_pledge)?;
         Ok(SingleTrade { legs, tally, first: day.immediate_batch(log_index) })
+    }
+
+    fn check_spares_accepted_trades(
+        &self,
+        trade: &Trade,
+        from_pledge: Quantity,
+    ) -> Result<(), Rejection> {
+        let of = |account| Outflow::new(account, Purpose::ImmediateTrade);
+        let from_trading = Quantity(trade.quantity.0.saturating_sub(from_pledge.0));
+        let sale = of(trade.seller).of_trading(trade.instrument, from_trading);
+        let payment =
+            of(trade.buyer).of_money(trade.buyer_bank, trade.amount().unwrap_or_default());
+        self.check_outflow(sale, "trade.seller_account")?;
+        self.check_outflow(payment, "trade.buyer_account")
     }
 
     /// Settles a trade that was checked; cannot fail.

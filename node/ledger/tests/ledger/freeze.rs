@@ -1,8 +1,9 @@
 //! Freezes by courts: of accounts, of tonnes, of pledges.
 
 use registry_ledger::{
-    AccountId, Command, DayState, Fen, FreezeCommand, FreezeId, FreezeTarget, HeldReason, Ledger,
-    PledgeId, PledgeState, Quantity, Reason, Receipt, Rejection, Trade, TradeStatus,
+    AccountId, Command, DayState, Fen, FreezeCommand, FreezeId, FreezeTarget, FreezeTerms,
+    HeldReason, Ledger, PledgeId, PledgeState, Quantity, Reason, Receipt, Rejection, Trade,
+    TradeStatus,
 };
 
 use crate::control::{approval, propose};
@@ -15,7 +16,12 @@ use crate::world::{
 
 pub(crate) fn impose(target: FreezeTarget) -> Command {
     let (court, document) = ("武汉市中级人民法院".to_owned(), "(2021) 12".to_owned());
-    Command::Freeze(FreezeCommand::Impose { target, court, document })
+    Command::Freeze(FreezeCommand::Impose {
+        target,
+        court,
+        document,
+        terms: FreezeTerms::default(),
+    })
 }
 
 pub(crate) fn lift(freeze: u64) -> Command {
@@ -275,7 +281,12 @@ fn every_refusal_names_reason_and_field() {
     let court = |court: &str, document: &str| {
         let target = FreezeTarget::Account { account: SELLER };
         let (court, document) = (court.to_owned(), document.to_owned());
-        Command::Freeze(FreezeCommand::Impose { target, court, document })
+        Command::Freeze(FreezeCommand::Impose {
+            target,
+            court,
+            document,
+            terms: FreezeTerms::default(),
+        })
     };
     let rows: [Row; 8] = [
         (Reason::UnknownAccount, "account_id", || {

@@ -45,6 +45,11 @@ fn concerns(ledger: &Ledger, open: &Proposal, account: AccountId) -> bool {
     let named = |id: u64| id == u64::from(account.0);
     let pledged =
         |id: u64| ledger.pledge(PledgeId(id)).is_some_and(|pledge| pledge.pledgor == account);
+    let frozen = |id: u64| ledger.freeze(FreezeId(id)).is_some_and(|it| it.account == account);
+    let traded = |date: &str, number: u64| {
+        let trade = Date::parse(date).and_then(|date| ledger.trade(date, TradeNumber(number)));
+        trade.is_some_and(|it| [it.trade.buyer, it.trade.seller].contains(&account))
+    };
     // It was decoded before it was proposed.
     let command = ControlledCommand::decode(&open.content[..]).ok().and_then(|c| c.command);
     if let Some(id) = command.as_ref().and_then(account_named) {
@@ -52,26 +57,23 @@ fn concerns(ledger: &Ledger, open: &Proposal, account: AccountId) -> bool {
     }
     // What names it in another way.
     match command {
-        Some(Command::ReserveUse(cover)) => {
-            let date = Date::parse(&cover.date);
-            let trade = date.and_then(|d| ledger.trade(d, TradeNumber(cover.trade_number)));
-            trade.is_some_and(|t| [t.trade.buyer, t.trade.seller].contains(&account))
-        }
+        Some(Command::ReserveUse(cover)) => traded(&cover.date, cover.trade_number),
+        Some(Command::TradeReversal(order)) => traded(&order.date, order.trade_number),
         Some(Command::PledgeActivation(asked)) => pledged(asked.pledge_id),
         Some(Command::PledgeEnforcement(asked)) => pledged(asked.pledge_id),
         Some(Command::CourtRelease(asked)) => pledged(asked.pledge_id),
         Some(Command::FreezeOrder(order)) => match order.target.and_then(|target| target.target) {
             Some(Target::AccountId(id)) => named(id),
             Some(Target::Tonnes(tonnes)) => named(tonnes.account_id),
+            Some(Target::Money(money)) => named(money.account_id),
             Some(Target::PledgeId(id)) => pledged(id),
             None => false,
         },
-        Some(Command::FreezeLifting(lifting)) => ledger
-            .freeze(FreezeId(lifting.freeze_id))
-            .is_some_and(|freeze| freeze.account == account),
+        Some(Command::FreezeLifting(order)) => frozen(order.freeze_id),
+        Some(Command::FreezeRenewal(order)) => frozen(order.freeze_id),
+        Some(Command::FrozenMoneyPayment(order)) => frozen(order.freeze_id),
         Some(Command::FreezeExecution(order)) => {
-            let freeze = ledger.freeze(FreezeId(order.freeze_id));
-            named(order.to_account_id) || freeze.is_some_and(|freeze| freeze.account == account)
+            named(order.to_account_id) || frozen(order.freeze_id)
         }
         Some(Command::Allocation(order)) => {
             let own = ProvinceCode::from_code(order.province)

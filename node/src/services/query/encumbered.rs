@@ -28,6 +28,6 @@ pub(super) fn add(
         .collect();
     if bank.is_none() {
         let freezes = ledger.freezes_after(Some(account), FreezeId(0));
-        to.freezes = freezes.map(encode_pledge::freeze).collect::<Vec<Freeze>>();
+        to.freezes = freezes.map(|it| encode_pledge::freeze(ledger, it)).collect::<Vec<Freeze>>();
     }
 }

@@ -1,14 +1,15 @@
 //! What an account owes and what waits for it, for its overview.
 
+use registry_ledger::amount::format_yuan;
 use registry_ledger::{AccountId, Ledger};
-use registry_proto::registry::{GetOverviewReply, TonnesOwed};
+use registry_proto::registry::{GetOverviewReply, LockedProceeds, RecallOwed, TonnesOwed};
 
 use crate::services::{encode_compliance, repo};
 
 /// Of each kind, in one overview.
 const MOST: usize = 100;
 
-/// Adds obligations, surrenders that wait, repos, and tonnes owed to the reserve.
+/// Adds obligations, surrenders that wait, repos, debts of allowances and pending recalls.
 pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply) {
     let obligations = ledger.obligations_of(account);
     to.obligations =
@@ -22,4 +23,18 @@ pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply
         owed_tco2e: owed.0,
     });
     to.tonnes_owed = owed.collect();
+    let locked = ledger.tonnes_owed_by(account).flat_map(|(instrument, _)| {
+        ledger.locked_proceeds_of(account, instrument).map(move |(bank, locked)| LockedProceeds {
+            instrument: instrument.to_string(),
+            bank_id: bank.0.into(),
+            amount_yuan: format_yuan(locked.amount),
+            repay_by_date: locked.repay_by.to_string(),
+        })
+    });
+    to.locked_proceeds = locked.collect();
+    let recalls = ledger.pending_recalls_of(account).map(|(instrument, quantity)| RecallOwed {
+        instrument: instrument.to_string(),
+        quantity_tco2e: quantity.0,
+    });
+    to.pending_recalls = recalls.collect();
 }

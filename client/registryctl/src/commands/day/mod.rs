@@ -82,6 +82,13 @@ pub(crate) enum DayCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     ShortenTopups(correction::ShortenTopups),
+    /// Propose to reverse a delivered trade after a party's objection (registry).
+    ///
+    /// The buyer returns the allowances, and the seller returns the money.
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    ReverseTrade(correction::ReverseTrade),
     /// List the trades of a day in the order of acceptance (registry, exchange, auditor).
     Trades(trade::List),
     /// Settle one trade at once, apart from the day's file (exchange).
@@ -153,6 +160,7 @@ impl DayCommand {
             Self::RetryHeld(numbers) => numbers.retry(global).await,
             Self::FailHeld(numbers) => numbers.fail(global).await,
             Self::ShortenTopups(shorten) => shorten.propose(global).await,
+            Self::ReverseTrade(reverse) => reverse.propose(global).await,
             Self::Trades(list) => list.run(global).await,
             Self::Settle(settle) => settle.run(global).await,
             Self::Statements(date) => steps::statements(global, date).await,

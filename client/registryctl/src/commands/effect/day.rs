@@ -1,7 +1,7 @@
 //! What stops or goes on with a settlement day.
 
 use registry_client::proto::{
-    Day, DayState, GetDayRequest, GetTradeHistoryRequest, ReserveUse, Trade,
+    Day, DayState, GetDayRequest, GetTradeHistoryRequest, ReserveUse, Trade, TradeReversal,
 };
 use registry_client::{ClientError, ReadClient};
 
@@ -40,6 +40,18 @@ impl Look<'_> {
         Ok(vec![format!(
             "the reserve at bank {bank} pays what {buyer} lacks for {quantity} t of {instrument} at \
              {price} yuan; the account then owes the reserve that sum"
+        )])
+    }
+
+    pub(super) async fn trade_reversal(&self, order: &TradeReversal) -> Effects {
+        let trade = trade(&self.reads, &order.date, order.trade_number).await?;
+        let buyer = named(&self.account(trade.buyer_account).await?);
+        let seller = named(&self.account(trade.seller_account).await?);
+        let (quantity, instrument, price) =
+            (trade.quantity_tco2e, trade.instrument, trade.price_yuan);
+        Ok(vec![format!(
+            "{buyer} returns {quantity} t of {instrument} to {seller}, and is refunded {price} yuan \
+             a tonne"
         )])
     }
 }

@@ -1,6 +1,5 @@
 //! Who loses tonnes, and who gets them.
 
-use registry_client::proto::freeze_target::Target;
 use std::collections::BTreeSet;
 
 use registry_client::ClientError;
@@ -8,9 +7,8 @@ use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    Account, AccountChange, EventFilter, Freeze, FreezeExecution, FreezeOrder, GetOverviewRequest,
-    Holding, Issuance, ListEventsRequest, ListFreezesRequest, ListInstrumentsRequest,
-    NonTradeTransfer, Obligation, Posting, RecallOrder,
+    Account, AccountChange, EventFilter, GetOverviewRequest, Holding, Issuance, ListEventsRequest,
+    ListInstrumentsRequest, NonTradeTransfer, Obligation, Posting, RecallOrder,
 };
 
 use super::{Effects, Look, named};
@@ -96,76 +94,6 @@ impl Look<'_> {
         let to = self.account(order.to_account_id).await?;
         Ok(transferred(order, &from, &to))
     }
-
-    pub(super) async fn freeze(&self, order: &FreezeOrder) -> Effects {
-        let effect = match order.target.as_ref().and_then(|target| target.target.as_ref()) {
-            None => return Ok(Vec::new()),
-            Some(Target::AccountId(account_id)) => {
-                let who = named(&self.account(*account_id).await?);
-                format!(
-                    "nothing leaves {who} by its holder's will from then on: its trades are held, \
-                     and it neither moves, pledges, surrenders nor withdraws"
-                )
-            }
-            Some(Target::Tonnes(tonnes)) => {
-                let account = self.account(tonnes.account_id).await?;
-                let (who, instrument) = (named(&account), &tonnes.instrument);
-                let held = holding(&account, instrument);
-                let free = held.registered_tco2e.saturating_add(held.trading_tco2e);
-                let quantity = tonnes.quantity_tco2e;
-                format!(
-                    "{who} can no longer use {quantity} t of {instrument}; {free} t of it are free \
-                     now"
-                )
-            }
-            Some(Target::PledgeId(pledge_id)) => return self.stay(*pledge_id).await,
-        };
-        Ok(vec![effect])
-    }
-
-    pub(super) async fn lifting(&self, freeze_id: u64) -> Effects {
-        let Some(freeze) = self.standing(freeze_id).await? else { return Ok(no_freeze(freeze_id)) };
-        let who = named(&self.account(freeze.account_id).await?);
-        let (court, frozen) = (&freeze.court, frozen(&freeze));
-        Ok(vec![format!("{who} has back what {court} froze; {frozen} t are frozen by it now")])
-    }
-
-    pub(super) async fn execution(&self, order: &FreezeExecution) -> Effects {
-        let Some(freeze) = self.standing(order.freeze_id).await? else {
-            return Ok(no_freeze(order.freeze_id));
-        };
-        let loses = named(&self.account(freeze.account_id).await?);
-        let receives = named(&self.account(order.to_account_id).await?);
-        let target = freeze.target.as_ref().and_then(|target| target.target.as_ref());
-        let instrument = match target {
-            Some(Target::Tonnes(tonnes)) => tonnes.instrument.as_str(),
-            _ => "",
-        };
-        let (quantity, court, frozen) = (order.quantity_tco2e, &freeze.court, frozen(&freeze));
-        Ok(vec![format!(
-            "{loses} loses {quantity} t of {instrument} for good, out of {frozen} t that {court} \
-             froze; {receives} gets them"
-        )])
-    }
-
-    async fn standing(&self, freeze_id: u64) -> Result<Option<Freeze>, ClientError> {
-        let request = ListFreezesRequest {
-            after_freeze_id: freeze_id.saturating_sub(1),
-            page_size: 1,
-            consistency: self.global.consistency(),
-            ..Default::default()
-        };
-        let next = self.reads.list_freezes(request).await?.freezes.into_iter().next();
-        Ok(next.filter(|freeze| freeze.freeze_id == freeze_id))
-    }
-}
-
-fn no_freeze(freeze_id: u64) -> Vec<String> {
-    vec![format!("as things stand this would be refused: no freeze {freeze_id} stands")]
-}
-
-fn frozen(freeze: &Freeze) -> i64 {
-    freeze.from_registered_tco2e.saturating_add(freeze.from_trading_tco2e)
 }
 
 pub(super) fn holding(account: &Account, instrument: &str) -> Holding {

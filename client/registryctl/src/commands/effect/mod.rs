@@ -5,6 +5,7 @@
 
 mod cluster;
 mod day;
+mod freeze;
 mod goods;
 mod holder;
 mod late_firms;
@@ -18,7 +19,8 @@ mod surrender;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
-    Account, AccountSectors, GetAccountRequest, OfficerOrder, Reversal, SecurityTaking,
+    Account, AccountSectors, GetAccountRequest, OfficerOrder, PendingRecall, Reversal,
+    SecurityTaking,
 };
 use registry_client::{ClientError, OperatorClient, ReadClient};
 
@@ -94,6 +96,9 @@ impl Look<'_> {
             Command::FreezeOrder(order) => self.freeze(order).await,
             Command::FreezeLifting(order) => self.lifting(order.freeze_id).await,
             Command::FreezeExecution(order) => self.execution(order).await,
+            Command::FreezeRenewal(order) => self.renewal(order).await,
+            Command::FrozenMoneyPayment(order) => self.frozen_money_payment(order).await,
+            Command::TradeReversal(order) => self.trade_reversal(order).await,
             Command::PledgeActivation(order) => self.activation(order.pledge_id).await,
             Command::PledgeEnforcement(order) => self.enforcement(order.pledge_id).await,
             Command::CourtRelease(order) => self.court_release(order.pledge_id).await,
@@ -110,6 +115,7 @@ impl Look<'_> {
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id, .. })
             | Command::SecurityTaking(SecurityTaking { account_id, .. })
+            | Command::PendingRecall(PendingRecall { account_id, .. })
             | Command::AccountSectors(AccountSectors { account_id, .. }) => {
                 self.concerns(*account_id).await
             }

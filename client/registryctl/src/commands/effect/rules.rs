@@ -1,7 +1,7 @@
 //! What changes for callers when a version of the rules is activated.
 
 /// The changes of each version that can be activated, beginning with version 2.
-const CHANGES: [&[&str]; 11] = [
+const CHANGES: [&[&str]; 12] = [
     // Version 2.
     &["Surrenders and carry-overs of an instrument are refused after its last usable day \
          (VINTAGE_EXPIRING)."],
@@ -89,6 +89,19 @@ const CHANGES: [&[&str]; 11] = [
         "Parameters that contradict each other or the calendar are refused (IMPLAUSIBLE).",
         "Reversals and the parameter controls become available. The stricter procedures apply \
          only after two officers set it to strict.",
+    ],
+    // Version 13.
+    &[
+        "Freezes can name money, expire and queue. Trades can be reversed after an objection, and \
+         a recall can be pending (RECALL_PENDING).",
+        "A bank gets an event when a court freezes an account with an open withdrawal.",
+        "A late delivery, a province's refusal of help and a late entrusted surrender no longer \
+         make a firm late.",
+        "Under strict controls, the proceeds of allowances that the reserve lent are locked, and \
+         an immediate trade cannot take what undelivered trades need (OWED_FOR_TRADES).",
+        "Under strict controls, imported accounts bring no money (BANK_MUST_CONFIRM), enforced \
+         collateral has a lowest price (PRICE_LIMIT), and declining an accepted pledge needs two \
+         officers.",
     ],
 ];
 

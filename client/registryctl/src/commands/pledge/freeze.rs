@@ -5,13 +5,15 @@ use clap::{Args, Subcommand};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
-    FreezeExecution, FreezeLifting, FreezeOrder, FreezeTarget, FrozenTonnes, ListFreezesRequest,
+    FreezeExecution, FreezeLifting, FreezeOrder, FreezeRenewal, FreezeTarget, FrozenMoney,
+    FrozenMoneyPayment, FrozenTonnes, ListFreezesRequest,
 };
 
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::compliance::Hashed;
 use crate::commands::control;
+use crate::date::Day;
 use crate::exit::Usage;
 use crate::instrument_arg::instrument;
 use crate::output::Page;
@@ -20,7 +22,7 @@ use crate::views::{next, pledge, stamp};
 /// Freezes by courts; imposing, executing and lifting need two officers.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FreezeCommand {
-    /// Propose to freeze an account, tonnes of it, or a pledge (registry).
+    /// Propose to freeze an account, its allowances or money, or a pledge (registry).
     ///
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
@@ -30,6 +32,16 @@ pub(crate) enum FreezeCommand {
     /// This only proposes it: another officer of the registry looks at it with `control show` and
     /// has it carried out with `control approve`.
     Execute(Execute),
+    /// Propose to pay frozen money out of the market, as a court orders (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Pay(Pay),
+    /// Propose another last day for a freeze, which keeps its rank (registry).
+    ///
+    /// This only proposes it: another officer of the registry looks at it with `control show` and
+    /// has it carried out with `control approve`.
+    Renew(Renew),
     /// Propose to end a freeze (registry).
     ///
     /// This only proposes it: another officer of the registry looks at it with `control show` and
@@ -41,7 +53,7 @@ pub(crate) enum FreezeCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Impose {
-    /// Account to freeze: all of it, or the tonnes that --instrument and --quantity name.
+    /// Account to freeze: all of it, unless --instrument or --bank names a part.
     #[arg(long)]
     account: Option<AccountArg>,
     /// Freeze only tonnes of this instrument, such as CEA-2020; needs --quantity.
@@ -50,8 +62,20 @@ pub(crate) struct Impose {
     /// Whole tonnes to freeze; needs --instrument.
     #[arg(long, requires = "instrument", allow_negative_numbers = true)]
     quantity: Option<i64>,
+    /// Freeze only money at this settlement bank; needs --amount.
+    #[arg(long, requires = "amount", conflicts_with_all = ["instrument", "quantity"])]
+    bank: Option<u32>,
+    /// Yuan to freeze, with at most two decimals; needs --bank.
+    #[arg(long, requires = "bank")]
+    amount: Option<String>,
+    /// Queue for the allowances or the money that other courts have frozen.
+    #[arg(long)]
+    queue: bool,
+    /// Last day of the freeze, YYYY-MM-DD; left out, it lasts until it is lifted.
+    #[arg(long)]
+    until: Option<Day>,
     /// Freeze a recognised pledge in place of an account: it is neither released nor sold.
-    #[arg(long, conflicts_with_all = ["account", "instrument", "quantity"])]
+    #[arg(long, conflicts_with_all = ["account", "instrument", "quantity", "bank", "amount"])]
     pledge: Option<u64>,
     /// Name of the court.
     ///
@@ -86,6 +110,43 @@ pub(crate) struct Execute {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct Pay {
+    /// Number of the freeze, as `freeze list` shows it.
+    #[arg(long)]
+    freeze: u64,
+    /// Yuan to pay, at most what the freeze holds; the rest stays frozen.
+    #[arg(long)]
+    amount: String,
+    /// Whom the bank pays, as the order says.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    payee: String,
+    /// Reference of the court's order, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+    #[command(flatten)]
+    hashed: Hashed,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Renew {
+    /// Number of the freeze, as `freeze list` shows it.
+    #[arg(long)]
+    freeze: u64,
+    /// New last day of the freeze, YYYY-MM-DD, at most three years ahead.
+    #[arg(long)]
+    until: Day,
+    /// Reference of the court's order, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Lift {
     /// Number of the freeze, as `freeze list` shows it.
     #[arg(long)]
@@ -115,6 +176,8 @@ impl FreezeCommand {
         match self {
             Self::Impose(impose) => impose.propose(global).await,
             Self::Execute(order) => control::propose(global, order.command(global).await?).await,
+            Self::Pay(order) => control::propose(global, order.command()?).await,
+            Self::Renew(order) => control::propose(global, order.command()).await,
             Self::Lift(lift) => {
                 let (freeze_id, document) = (lift.freeze, lift.document.clone());
                 let lifting = FreezeLifting { freeze_id, document };
@@ -137,13 +200,20 @@ impl Impose {
                 let instrument = instrument.clone();
                 Target::Tonnes(FrozenTonnes { account_id, instrument, quantity_tco2e })
             }
-            (Some(account), ..) => Target::AccountId(account),
+            (Some(account_id), ..) => match self.bank.zip(self.amount.clone()) {
+                Some((bank_id, amount_yuan)) => {
+                    Target::Money(FrozenMoney { account_id, bank_id, amount_yuan })
+                }
+                None => Target::AccountId(account_id),
+            },
             _ => bail!(Usage("say what is frozen: --account or --pledge".to_owned())),
         };
         let order = FreezeOrder {
             target: Some(FreezeTarget { target: Some(target) }),
             court: self.court.clone(),
             document: self.document.clone(),
+            expires_on_date: self.until.as_ref().map(Day::to_string).unwrap_or_default(),
+            queue: self.queue,
         };
         control::propose(global, Command::FreezeOrder(order)).await
     }
@@ -158,6 +228,28 @@ impl Execute {
             document: self.document.clone(),
             document_sha256: self.hashed.bytes()?.into(),
         }))
+    }
+}
+
+impl Pay {
+    fn command(&self) -> Result<Command> {
+        Ok(Command::FrozenMoneyPayment(FrozenMoneyPayment {
+            freeze_id: self.freeze,
+            amount_yuan: self.amount.clone(),
+            payee: self.payee.clone(),
+            document: self.document.clone(),
+            document_sha256: self.hashed.bytes()?.into(),
+        }))
+    }
+}
+
+impl Renew {
+    fn command(&self) -> Command {
+        Command::FreezeRenewal(FreezeRenewal {
+            freeze_id: self.freeze,
+            expires_on_date: self.until.to_string(),
+            document: self.document.clone(),
+        })
     }
 }
 

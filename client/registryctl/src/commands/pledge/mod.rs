@@ -9,10 +9,12 @@ mod story;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{PledgeReply, PledgeRequest};
 
 use crate::args::Global;
 use crate::commands::correction;
+use crate::commands::officer_order::propose_if_needed;
 use crate::commands::proof::certificate::OfPledge;
 use crate::output::Page;
 use crate::views::{self, stamp};
@@ -167,7 +169,15 @@ impl PledgeCommand {
     async fn answer(&self, global: &Global) -> Result<Page> {
         let reply = match self {
             Self::Accept(seen) => global.bank()?.accept_pledge(seen.request(global)).await?,
-            Self::Decline(seen) => global.bank()?.decline_pledge(seen.request(global)).await?,
+            Self::Decline(seen) => {
+                let request = seen.request(global);
+                let reply = global.bank()?.decline_pledge(request.clone()).await;
+                let order = OfficersOrder::PledgeRefusal(request);
+                if let Some(page) = propose_if_needed(global, &reply, order).await? {
+                    return Ok(page);
+                }
+                reply?
+            }
             Self::TakeBack(seen) => global.firm()?.decline_pledge(seen.request(global)).await?,
             Self::Release(release) => release.run(global).await?,
             Self::AcceptSubstitution(seen) => {

@@ -1,0 +1,130 @@
+//! Under `strict`, a seller who borrows allowances from the reserve gives their proceeds as
+//! security. The money stays in the seller's `pending_out` until the allowances are returned.
+
+use super::{
+    ControlAccounts, into_control_account, less_in, minus, plus, release_money, reserve_money,
+};
+use crate::calendar::days_after;
+use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::SELLERS_GIVE_SECURITY;
+use crate::stored::stored_struct;
+use crate::text;
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
+
+/// The money at one bank that secures one account's debt of one instrument.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LockedProceeds {
+    /// The last day to return the allowances. After it, two officers can take the money.
+    pub repay_by: Date,
+    pub amount: Fen,
+}
+
+stored_struct!(LockedProceeds: repay_by, amount);
+
+impl Ledger {
+    /// An account's locked proceeds for one instrument, in order of bank.
+    pub fn locked_proceeds_of(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> impl Iterator<Item = (BankId, LockedProceeds)> {
+        let banks = (account, instrument, BankId(0))..=(account, instrument, BankId(u16::MAX));
+        self.locked_proceeds.range(banks).map(|((.., bank), locked)| (*bank, *locked))
+    }
+
+    /// Whether the proceeds of lent allowances are locked now.
+    pub(crate) fn locks_proceeds(&self) -> bool {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::ProceedsAreLocked) {
+            return false;
+        }
+        self.is_strict_since(SELLERS_GIVE_SECURITY)
+    }
+
+    /// Locks what the `lent` allowances of a trade have just brought its seller.
+    pub(crate) fn lock_proceeds(&mut self, date: Date, trade: &Trade, lent: Quantity) {
+        let Trade { seller: account, seller_bank: bank, instrument, .. } = *trade;
+        // This is at most the trade's amount, which was checked.
+        let amount = Fen(lent.0.saturating_mul(trade.price.0));
+        let before = self.locked_proceeds.get(&(account, instrument, bank));
+        let repay_by = before
+            .map_or_else(|| days_after(self.today(), self.repayment_days()), |it| it.repay_by);
+        let sum = Fen(before.map_or(0, |it| it.amount.0).saturating_add(amount.0));
+
+        self.put(
+            record::LockedProceeds(account, instrument, bank),
+            LockedProceeds { repay_by, amount: sum },
+        );
+        let postings = reserve_money(account, bank, amount);
+        self.post_cash(&postings);
+        let trade = trade.number;
+        let what = EventKind::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
+        self.record(what, postings);
+    }
+
+    /// Unlocks the proceeds at all banks, if the account no longer owes the instrument.
+    pub(crate) fn unlock_proceeds_if_repaid(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) {
+        if self.owed_tonnes(account, instrument).0 > 0 {
+            return;
+        }
+        for (bank, locked) in self.locked_proceeds_of(account, instrument).collect::<Vec<_>>() {
+            self.remove(record::LockedProceeds(account, instrument, bank));
+            let postings = release_money(account, bank, locked.amount);
+            self.post_cash(&postings);
+            self.record(EventKind::ProceedsUnlocked { account, bank, instrument }, postings);
+        }
+    }
+
+    /// Pays as many owed tonnes as the locked money buys at the last close into the reserve, and
+    /// unlocks the rest of the money.
+    pub(crate) fn take_locked_proceeds(
+        &mut self,
+        (account, bank): (AccountId, BankId),
+        instrument: InstrumentCode,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        const ACCOUNT: &str = "account_id";
+        self.require_rules(SELLERS_GIVE_SECURITY)?;
+        text::check_line(document, "document")?;
+        let Some(&locked) = self.locked_proceeds.get(&(account, instrument, bank)) else {
+            let message = format!(
+                "account {} has no locked proceeds of {instrument} at bank {}",
+                account.0, bank.0
+            );
+            return Err(Rejection::new(Reason::UnknownClaim, ACCOUNT, message));
+        };
+        self.require_overdue(account, locked.repay_by)?;
+        self.check_outflow(Outflow::new(account, Purpose::SecurityTaking), ACCOUNT)?;
+        let (price, debt) = (self.close_of(instrument).0, self.owed_tonnes(account, instrument));
+        let paid = locked.amount.0.checked_div(price).unwrap_or(0).min(debt.0);
+        let (taken, owed) =
+            (Fen(paid.saturating_mul(price)), Quantity(debt.0.saturating_sub(paid)));
+        let controls = self.control_accounts(bank);
+        let controls = ControlAccounts { reserve: plus(controls.reserve, taken)?, ..controls };
+        let mut postings = Vec::new();
+        if taken.0 > 0 {
+            postings.push(less_in(account, bank, CashPosition::PendingOut, taken));
+            postings.push(into_control_account(bank, CashControl::Reserve, taken));
+        }
+        postings.extend(release_money(account, bank, minus(locked.amount, taken)?));
+
+        self.remove(record::LockedProceeds(account, instrument, bank));
+        self.set_owed_tonnes(account, instrument, owed);
+        self.set_control_accounts(bank, controls);
+        self.post_cash(&postings);
+        let document = document.to_owned();
+        let what = EventKind::LockedProceedsTaken { account, bank, instrument, owed, document };
+        let receipt = self.record_decision(what, postings);
+        self.unlock_proceeds_if_repaid(account, instrument);
+        Ok(receipt)
+    }
+}

@@ -1,0 +1,61 @@
+//! A firm cannot surrender a purchase that officers have not delivered yet.
+//!
+//! For example, a firm buys 100 t on 31 December, and the day is delivered on 4 January. With 30
+//! days of grace, those 100 t of its obligation are due on 3 February.
+
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::rules::DELAYS_ARE_EXCUSED;
+use crate::types::{AccountId, Date, DayState};
+
+/// A firm's net purchase of allowances on a day that was delivered after a due date.
+pub(super) struct LatePurchase {
+    pub(super) tonnes: i64,
+    pub(super) traded_on: Date,
+    /// The last day on which the firm can surrender the purchase in time.
+    pub(super) due_on: Date,
+}
+
+impl Ledger {
+    /// Notes that a day's trades have just been delivered. A day that is delivered more than
+    /// `grace-days` after its date is a historical day that is being loaded, and excuses nobody.
+    pub(crate) fn note_delivery(&mut self, date: Date) {
+        let today = self.today();
+        if self.excuses_delays() && date < today && today <= self.end_of_grace(date) {
+            self.put(record::LateDelivery(date), today);
+        }
+    }
+
+    pub(super) fn excuses_delays(&self) -> bool {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::DelaysAreExcused) {
+            return false;
+        }
+        self.rules_version() >= DELAYS_ARE_EXCUSED
+    }
+
+    /// Whether trades that were made by `due` still wait for their delivery. Until then nobody can
+    /// know whether a firm was late on that date.
+    pub(super) fn awaits_delivery(&self, due: Date, today: Date) -> bool {
+        self.days.last_key_value().is_some_and(|(date, day)| {
+            !matches!(day.underlying_state(), DayState::Delivered | DayState::Final)
+                && *date <= due
+                && today <= self.end_of_grace(*date)
+                && self.excuses_delays()
+        })
+    }
+
+    /// The firm's purchases on days that were traded by one of `dues` and delivered after it.
+    pub(super) fn late_purchases(&self, account: AccountId, dues: &[Date]) -> Vec<LatePurchase> {
+        let spans_a_due_date = |(traded_on, delivered_on): &(&Date, &Date)| {
+            dues.iter().any(|due| (**traded_on..**delivered_on).contains(due))
+        };
+        let late = self.late_deliveries.iter().filter(spans_a_due_date);
+        let purchases = late.filter_map(|(&traded_on, &delivered_on)| {
+            let bought = self.net_sold(account, u16::MAX, traded_on, traded_on).saturating_neg();
+            let tonnes = i64::try_from(bought).ok().filter(|tonnes| *tonnes > 0)?;
+            Some(LatePurchase { tonnes, traded_on, due_on: self.end_of_grace(delivered_on) })
+        });
+        purchases.collect()
+    }
+}

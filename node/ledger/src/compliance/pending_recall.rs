@@ -1,0 +1,73 @@
+//! A recall takes only registered allowances. Officers record the rest as a claim on the account,
+//! which keeps further allowances in `registered` until later recalls have collected it.
+
+use super::QUANTITY;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::RECALLS_CAN_BE_PENDING;
+use crate::text;
+use crate::types::{AccountId, InstrumentCode, Quantity};
+
+impl Ledger {
+    /// The allowances that are still to be recalled from an account, in order of instrument.
+    pub fn pending_recalls_of(
+        &self,
+        account: AccountId,
+    ) -> impl Iterator<Item = (InstrumentCode, Quantity)> {
+        let pending = move |code: &InstrumentCode| {
+            Some((*code, *self.pending_recalls.get(&(account, *code))?))
+        };
+        self.instruments.keys().filter_map(pending)
+    }
+
+    pub(crate) fn set_pending_recall(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(RECALLS_CAN_BE_PENDING)?;
+        self.known_balances(account, "account_id")?;
+        self.known_province_of(account, "account_id")?;
+        self.known_instrument(instrument, "instrument")?;
+        if quantity.0 < 0 {
+            let message = format!("{QUANTITY} is {} t, it must be at least 0 t", quantity.0);
+            return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
+        }
+        if quantity.0 == 0 && !self.pending_recalls.contains_key(&(account, instrument)) {
+            let message = format!("account {} has no pending recall of {instrument}", account.0);
+            return Err(Rejection::new(Reason::UnknownClaim, "account_id", message));
+        }
+        text::check_line(document, "document")?;
+
+        self.store_pending_recall(account, instrument, quantity);
+        let document = document.to_owned();
+        let what = EventKind::PendingRecallSet { account, instrument, quantity, document };
+        Ok(self.record_decision(what, Vec::new()))
+    }
+
+    /// Deducts an executed recall from the claim.
+    pub(super) fn collect_pending_recall(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        recalled: Quantity,
+    ) {
+        if let Some(pending) = self.pending_recalls.get(&(account, instrument)) {
+            let rest = Quantity(pending.0.saturating_sub(recalled.0));
+            self.store_pending_recall(account, instrument, rest);
+        }
+    }
+
+    fn store_pending_recall(&mut self, account: AccountId, code: InstrumentCode, rest: Quantity) {
+        if rest.0 > 0 {
+            self.put(record::PendingRecall(account, code), rest);
+        } else {
+            self.remove(record::PendingRecall(account, code));
+        }
+    }
+}

@@ -1,0 +1,158 @@
+//! Two officers uphold an objection by reversing a settled trade. The trade keeps its status, and
+//! the day's clearing, prices and payment instructions do not change.
+
+use std::ops::RangeInclusive;
+
+use crate::account::short_of;
+use crate::cash::{less_in, minus, more_in, plus};
+use crate::compliance::{less_of, more_of};
+use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::repo::RepoPayment;
+use crate::rules::TRADES_CAN_BE_REVERSED;
+use crate::stored::stored_struct;
+use crate::text;
+use crate::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
+
+const TRADE: &str = "trade_number";
+
+/// The figures of a reversed trade. Fees and carry-over limits deduct them from the day's sums.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ReversedTrade {
+    /// The event of the reversal.
+    event: u64,
+    buyer: AccountId,
+    seller: AccountId,
+    instrument: InstrumentCode,
+    quantity: Quantity,
+    amount: Fen,
+}
+
+stored_struct!(ReversedTrade: event, buyer, seller, instrument, quantity, amount);
+
+impl Ledger {
+    /// The event that reversed a trade.
+    #[must_use]
+    pub fn trade_reversal(&self, date: Date, number: TradeNumber) -> Option<u64> {
+        self.reversed_trades.get(&(date, number.0)).map(|reversed| reversed.event)
+    }
+
+    pub(super) fn reverse_trade(
+        &mut self,
+        date: Date,
+        number: TradeNumber,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(TRADES_CAN_BE_REVERSED)?;
+        text::check_line(document, "document")?;
+        let trade = self.reversible_trade(date, number)?;
+        let Trade { buyer, seller, buyer_bank, seller_bank, instrument, quantity, .. } = trade;
+        let amount = trade.amount().unwrap_or_default();
+        let mut postings = self.returned_allowances(&trade)?;
+        self.available_cash(Purpose::TradeReversal, seller, seller_bank, amount)?;
+        postings.push(less_in(seller, seller_bank, CashPosition::Available, amount));
+        postings.push(more_in(buyer, buyer_bank, CashPosition::Available, amount));
+        let interbank = |bank| self.known_bank(bank, TRADE).map(|known| known.books.interbank);
+        let (paying, receiving) = (interbank(seller_bank)?, interbank(buyer_bank)?);
+        let positions =
+            [(seller_bank, minus(paying, amount)?), (buyer_bank, plus(receiving, amount)?)];
+
+        if buyer_bank != seller_bank {
+            self.note_opening_balances();
+            for (bank, position) in positions {
+                self.change(record::Bank(bank), |known| known.interbank = position);
+            }
+            let control = CashControl::Interbank;
+            postings.push(Posting::CashControl { bank: seller_bank, control, amount });
+            let amount = Fen(amount.0.saturating_neg());
+            postings.push(Posting::CashControl { bank: buyer_bank, control, amount });
+        }
+        self.post_cash(&postings);
+        let (payer, payee) = ((seller, seller_bank), (buyer, buyer_bank));
+        self.note_repo_payment(RepoPayment { payer, payee, amount });
+        let event = self.next_event();
+        let reversed = ReversedTrade { event, buyer, seller, instrument, quantity, amount };
+        self.put(record::ReversedTrade(date, number.0), reversed);
+        let what = EventKind::TradeReversed { date, trade: number, document: document.to_owned() };
+        Ok(self.record_decision(what, postings))
+    }
+
+    fn reversible_trade(&self, date: Date, number: TradeNumber) -> Result<Trade, Rejection> {
+        let (day, trade_number) = (self.known_day(date)?, number.0);
+        let refuse = |reason, message: String| Err(Rejection::new(reason, TRADE, message));
+        let Some(found) = self.trade(date, number) else {
+            return refuse(Reason::UnknownTrade, format!("trade {trade_number} is not of {date}"));
+        };
+        if !found.status.is_settled() {
+            let message = format!("trade {trade_number} of {date} was not delivered");
+            return refuse(Reason::NotReversible, message);
+        }
+        if let Some(event) = self.trade_reversal(date, number) {
+            let message =
+                format!("event {event} has already reversed trade {trade_number} of {date}");
+            return refuse(Reason::AlreadyReversed, message);
+        }
+        let has_objected = |party| day.objections.contains_key(&(party, 1));
+        if !has_objected(found.trade.buyer) && !has_objected(found.trade.seller) {
+            let message = format!(
+                "neither party of trade {trade_number} has objected to its statement of {date}"
+            );
+            return refuse(Reason::UnknownObjection, message);
+        }
+        Ok(found.trade)
+    }
+
+    /// The allowances come from the buyer's `pending_in`, `trading` and `registered`, in that order.
+    fn returned_allowances(&self, trade: &Trade) -> Result<Vec<Posting>, Rejection> {
+        let Trade { buyer, seller, instrument, quantity, .. } = *trade;
+        let mut held = self.known_balances(buyer, TRADE)?.holding(instrument);
+        let mut missing = quantity.0;
+        let parts =
+            [Position::PendingIn, Position::Trading, Position::Registered].map(|position| {
+                let part = held.position_mut(position).0.min(missing);
+                missing = missing.saturating_sub(part);
+                (position, Quantity(part))
+            });
+        let [_, (_, from_trading), _] = parts;
+        let outflow = Outflow::new(buyer, Purpose::TradeReversal);
+        self.check_outflow(outflow.of_trading(instrument, from_trading), TRADE)?;
+        if missing > 0 {
+            let free = Quantity(quantity.0.saturating_sub(missing));
+            return Err(short_of(buyer, instrument, free, quantity));
+        }
+        let taken = parts.into_iter().filter(|(_, part)| part.0 > 0);
+        let taken = taken.map(|(position, part)| less_of(buyer, instrument, position, part));
+        Ok(taken.chain([more_of(seller, instrument, Position::Trading, quantity)]).collect())
+    }
+
+    fn reversed_on(&self, dates: RangeInclusive<Date>) -> impl Iterator<Item = &ReversedTrade> {
+        let later = self.reversed_trades.range((*dates.start(), 0)..);
+        later.take_while(move |((date, _), _)| date <= dates.end()).map(|(_, reversed)| reversed)
+    }
+
+    /// An account's sales less its purchases among the reversed trades of some days, in tonnes of
+    /// the vintages before `before`.
+    pub(crate) fn reversed_net_sales(
+        &self,
+        account: AccountId,
+        before: u16,
+        dates: RangeInclusive<Date>,
+    ) -> i128 {
+        let counts = |it: &&ReversedTrade| it.instrument.vintage().is_some_and(|of| of < before);
+        self.reversed_on(dates).filter(counts).fold(0_i128, |net, it| {
+            let tonnes_of = |party| if party == account { it.quantity.0.into() } else { 0 };
+            net.saturating_add(tonnes_of(it.seller)).saturating_sub(tonnes_of(it.buyer))
+        })
+    }
+
+    /// The fen of an account's reversed trades of one day.
+    pub(crate) fn reversed_turnover(&self, account: AccountId, date: Date) -> i128 {
+        let own =
+            self.reversed_on(date..=date).filter(|it| [it.buyer, it.seller].contains(&account));
+        own.fold(0, |sum, it| sum.saturating_add(it.amount.0.into()))
+    }
+}

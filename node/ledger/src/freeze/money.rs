@@ -1,0 +1,123 @@
+//! Freezes and money. A frozen amount waits in the account's `pending_out` at its bank, and a
+//! freeze of the whole account holds the withdrawals that are open.
+
+use super::state::FreezeTarget;
+use crate::amount::format_yuan;
+use crate::cash::{
+    ControlAccounts, WithdrawalFilter, into_control_account, less_in, minus, plus, positive_amount,
+};
+use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::{BANKS_LEARN_OF_FREEZES, FREEZES_HAVE_TERMS};
+use crate::text;
+use crate::types::{AccountId, BankId, Fen, FreezeId};
+
+const AMOUNT: &str = "amount_yuan";
+
+impl Ledger {
+    /// The money that a freeze holds.
+    #[must_use]
+    pub fn frozen_money(&self, id: FreezeId) -> Fen {
+        self.frozen_money.get(&id).copied().unwrap_or_default()
+    }
+
+    pub(super) fn set_frozen_money(&mut self, id: FreezeId, amount: Fen) {
+        if amount.0 > 0 {
+            self.put(record::FrozenMoney(id), amount);
+        } else if self.frozen_money.contains_key(&id) {
+            self.remove(record::FrozenMoney(id));
+        }
+    }
+
+    /// Returns the part of `amount` that is available. The freeze must queue for the rest.
+    pub(super) fn freezable_money(
+        &self,
+        (account, bank): (AccountId, BankId),
+        amount: Fen,
+        queues: bool,
+    ) -> Result<Fen, Rejection> {
+        let available = self.known_balances(account, "account_id")?.cash(bank).available;
+        self.known_bank(bank, "bank_id")?;
+        positive_amount(amount)?;
+        let target = FreezeTarget::Money { account, bank, amount };
+        let others = self.freezes_after(Some(account), FreezeId(0));
+        let mut others = others.filter(|it| it.target.has_same_asset(target));
+        let frozen = others.try_fold(Fen(0), |sum, it| plus(sum, self.frozen_money(it.id)))?;
+        let reachable = if queues { plus(available, frozen)? } else { available };
+        if amount <= reachable {
+            return Ok(amount.min(available));
+        }
+        let message = format!(
+            "account {} has {} yuan available at bank {} and {} yuan under other freezes, and the \
+             order names {} yuan; freeze less, queue behind the other freezes, or freeze the account",
+            account.0,
+            format_yuan(available),
+            bank.0,
+            format_yuan(frozen),
+            format_yuan(amount)
+        );
+        Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message))
+    }
+
+    /// Pays frozen money out of the market (扣划). The rest stays frozen.
+    pub(super) fn pay_frozen_money(
+        &mut self,
+        id: FreezeId,
+        amount: Fen,
+        payee: &str,
+        (document, document_sha256): (&str, [u8; 32]),
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(FREEZES_HAVE_TERMS)?;
+        let (target, frozen) = (self.standing_freeze(id)?.target, self.frozen_money(id));
+        positive_amount(amount)?;
+        let (FreezeTarget::Money { account, bank, .. }, true) = (target, amount <= frozen) else {
+            let message = format!(
+                "freeze {} holds {} yuan, and the order names {} yuan",
+                id.0,
+                format_yuan(frozen),
+                format_yuan(amount)
+            );
+            return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
+        };
+        self.check_outflow(Outflow::new(account, Purpose::CourtOrder), "freeze_id")?;
+        text::check_line(payee, "payee")?;
+        text::check_line(document, "document")?;
+        let controls = self.control_accounts(bank);
+        let controls = ControlAccounts { withdrawn: plus(controls.withdrawn, amount)?, ..controls };
+        let rest = minus(frozen, amount)?;
+
+        self.set_frozen_money(id, rest);
+        self.set_control_accounts(bank, controls);
+        let postings = vec![
+            less_in(account, bank, CashPosition::PendingOut, amount),
+            into_control_account(bank, CashControl::Withdrawn, amount),
+        ];
+        self.post_cash(&postings);
+        let (payee, document) = (payee.to_owned(), document.to_owned());
+        let what =
+            EventKind::FrozenMoneyPaid { freeze: id, account, payee, document, document_sha256 };
+        self.record(what, postings);
+        self.freeze_receipt(id, account)
+    }
+
+    /// Records an event for the bank of each open withdrawal, if the account has just become frozen
+    /// or unfrozen.
+    pub(super) fn notify_banks(&mut self, account: AccountId, was_frozen: bool) {
+        if self.rules_version() < BANKS_LEARN_OF_FREEZES || self.is_frozen(account) == was_frozen {
+            return;
+        }
+        let filter = WithdrawalFilter { bank: None, account: Some(account) };
+        for open in self.withdrawals_after(filter, 0, usize::MAX) {
+            let (withdrawal, bank) = (open.number, open.bank);
+            let what = match was_frozen {
+                true => EventKind::WithdrawalResumed { withdrawal, account, bank },
+                false => EventKind::WithdrawalHeld { withdrawal, account, bank },
+            };
+            self.record(what, Vec::new());
+        }
+    }
+}

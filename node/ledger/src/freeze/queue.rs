@@ -1,0 +1,79 @@
+//! A freeze can queue for the allowances or the money that other freezes hold (轮候冻结).
+//!
+//! When a freeze ends, the queued freezes take what it releases, in the order of their numbers and
+//! in the same log entry. The holder therefore never has the assets in between.
+
+use super::state::{Freeze, FreezeTarget};
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::types::{AccountId, Fen, FreezeId, Quantity};
+
+impl FreezeTarget {
+    /// Whether both targets name one account's holding of one instrument, or its money at one bank.
+    pub(super) fn has_same_asset(self, other: Self) -> bool {
+        match (self, other) {
+            (
+                Self::Tonnes { account, instrument, .. },
+                Self::Tonnes { account: other_account, instrument: other_instrument, .. },
+            ) => (account, instrument) == (other_account, other_instrument),
+            (
+                Self::Money { account, bank, .. },
+                Self::Money { account: other_account, bank: other_bank, .. },
+            ) => (account, bank) == (other_account, other_bank),
+            _ => false,
+        }
+    }
+
+    /// A count of the target's asset, as allowances and as money. The other part is zero.
+    fn split(self, count: i64) -> (Quantity, Fen) {
+        match self {
+            Self::Money { .. } => (Quantity(0), Fen(count)),
+            Self::Account { .. } | Self::Tonnes { .. } | Self::Pledge { .. } => {
+                (Quantity(count), Fen(0))
+            }
+        }
+    }
+}
+
+impl Ledger {
+    /// The allowances and the money for which a freeze still queues.
+    #[must_use]
+    pub fn queued_for(&self, freeze: &Freeze) -> (Quantity, Fen) {
+        freeze.target.split(self.freeze_queue.get(&freeze.id).copied().unwrap_or(0))
+    }
+
+    pub(super) fn enqueue(
+        &mut self,
+        (freeze, account): (FreezeId, AccountId),
+        target: FreezeTarget,
+        missing: i64,
+    ) {
+        if missing > 0 {
+            self.put(record::FreezeQueue(freeze), missing);
+            let (quantity, amount) = target.split(missing);
+            self.record(EventKind::FreezeQueued { freeze, account, quantity, amount }, Vec::new());
+        }
+    }
+
+    /// Passes the tonnes or fen that a freeze of `target` has just released to the queued freezes.
+    pub(super) fn advance_queue(&mut self, target: FreezeTarget, mut released: i64) {
+        let queued = self.freeze_queue.iter().filter_map(|(id, missing)| {
+            let freeze = self.freeze(*id).filter(|it| it.target.has_same_asset(target))?;
+            Some((*id, freeze.account, *missing))
+        });
+        for (id, account, missing) in queued.collect::<Vec<_>>() {
+            let taken = missing.min(released);
+            if taken == 0 {
+                return;
+            }
+            released = released.saturating_sub(taken);
+            match missing.saturating_sub(taken) {
+                0 => self.remove(record::FreezeQueue(id)),
+                rest => self.put(record::FreezeQueue(id), rest),
+            }
+            let postings = self.hold(id, target, taken);
+            self.record(EventKind::FreezeAdvanced { freeze: id, account }, postings);
+        }
+    }
+}
