@@ -12,6 +12,8 @@ DAY = "2021-12-16"
 FIGURES = "deploy/sample-days/figures.csv"
 FIRMS = 60
 OFFICER = "registry-officer-1"
+CHECKER = "registry-officer-2"
+EXIT_REJECTED = 3
 
 
 class Books:
@@ -20,6 +22,7 @@ class Books:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.deposits = 0
+        self._depositor = OFFICER
         self._settle_day()
         opened = self._officer("account open --uscc 91420100MA4EXAMP9F --name Depositor")
         self._account = opened["account_id"]
@@ -35,11 +38,23 @@ class Books:
         ):
             office.run(command.filled({"3768": FIRMS}).typed_by(OFFICER))
 
-    def deposit(self) -> None:
-        self._officer(
-            f"cash deposit --account {self._account} --bank 102 --amount 1.00"
+    def switch_to_strict_controls(self) -> None:
+        """Follows the installation page. From then on, only the bank can book a deposit."""
+        (switch,) = Section("install", "Strict controls").commands("parameter set")
+        show = Command("registryctl control show --proposal N").typed_by(CHECKER)
+        approve = Command("registryctl control approve --proposal N --sha256 HASH").typed_by(CHECKER)
+        self.cluster.approve(self.cluster.office.query(switch.typed_by(OFFICER)), show, approve)
+        self.cluster.office.run(self._next_deposit(), EXIT_REJECTED)
+        self._depositor = "bank-102"
+
+    def _next_deposit(self) -> Command:
+        return Command(
+            f"registryctl cash deposit --account {self._account} --bank 102 --amount 1.00"
             f" --bank-reference payment-{self.deposits}"
-        )
+        ).typed_by(self._depositor)
+
+    def deposit(self) -> None:
+        self.cluster.office.query(self._next_deposit())
         self.deposits += 1
 
     def check(self) -> None:

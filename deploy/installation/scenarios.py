@@ -42,7 +42,11 @@ def _first_start(lab: Lab) -> tuple[Cluster, Books]:
         policy.set_policy(cluster)
     with step("systemd confines every node"):
         in_parallel(service.check_confinement, cluster.nodes())
-    return cluster, _settle(cluster)
+    books = _settle(cluster)
+    with step("two officers switch on strict controls"):
+        books.switch_to_strict_controls()
+        books.check()
+    return cluster, books
 
 
 def _lose(cluster: Cluster, books: Books, lost: str) -> None:

@@ -131,6 +131,22 @@ async fn payments_reach_their_account_or_suspense_exactly_once() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn under_strict_controls_only_the_bank_imports_its_statement() -> Result<()> {
+    let scene = Scene::with_controls("bank-import-strict").await?;
+    scene.by_two([OFFICER, CHECKER], "parameter set controls strict --document d").await?;
+    let rows = "2021-12-15,A,100,,,登记账户1\n2021-12-15,B,4,,,货款\n";
+    let statement = table(&scene, "a.csv", rows)?;
+    let by_officer = import(&scene, OFFICER, &[&statement], "").await?;
+    assert!(format!("{by_officer:?}").contains("BANK_MUST_CONFIRM"), "{by_officer:#?}");
+    assert_ne!(by_officer.code, 0);
+    assert_eq!(reconciled(&scene, "expected_yuan").await?, "10000.00");
+
+    import(&scene, &format!("bank-{BANK}"), &[&statement], "").await?.assert(0, "DEPOSIT SUSPENSE");
+    assert_eq!(available(&scene, 1).await?, "10100.00");
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_batch_is_not_booked_again_after_its_total() -> Result<()> {
     let scene = Scene::start("bank-import-camt").await?;
     let foreign = import(&scene, OFFICER, &[&file(&scene, "102.xml", CAMT)?], "").await?;

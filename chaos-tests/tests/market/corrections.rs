@@ -13,10 +13,8 @@ use super::strict::{DAY, OFFICERS};
 
 /// An account's latest event, in JSON.
 async fn last_event_of(scene: &Scene, account: u64) -> anyhow::Result<Value> {
-    let line = format!("events list --account {account} --output json");
-    let events = scene.cluster.registryctl(OFFICER, line.split(' ')).await?;
-    let mut events = events.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    events.rfind(|it| it["event"].is_u64()).context("the account has no event")
+    let mut events = scene.events(OFFICER, &format!("--account {account}")).await?;
+    events.pop().context("the account has no event")
 }
 
 async fn last_event(scene: &Scene, account: u64) -> anyhow::Result<u64> {
@@ -153,5 +151,66 @@ async fn a_repo_is_instructed_and_a_long_window_is_shortened() -> anyhow::Result
     }
     let opened = scene.run(OFFICER, "day open --date 2021-12-20").await?;
     assert!(opened["warning"].to_string().contains("skips the trading day 2021-12-17"), "{opened}");
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_trade_is_reversed_after_an_objection_and_the_banks_are_instructed() -> anyhow::Result<()>
+{
+    let (scene, folder) = (Scene::with_controls("trade-reversal").await?, tempfile::tempdir()?);
+    scene.run(OFFICER, &format!("day open --date {DAY}")).await?;
+    scene.deliver(folder.path(), &[(2, 1, 100, 40)]).await?;
+    scene.run(OFFICER, &format!("day statements --date {DAY}")).await?;
+    let reverse = format!("day reverse-trade --date {DAY} --trade 1 --document d");
+    let proposed = scene.run(OFFICER, &reverse).await?;
+    assert!(proposed.to_string().contains("returns 100 t of CEA-2020 to account 1"), "{proposed}");
+    scene.assert_refused(CHECKER, &approval(&proposed), "UNKNOWN_OBJECTION").await;
+
+    scene
+        .run(OFFICER, &format!("day objection raise --date {DAY} --account 2 --text wrong"))
+        .await?;
+    scene.run(CHECKER, &approval(&proposed)).await?;
+    for party in [1, 2] {
+        let account = scene.account(party).await?;
+        assert_eq!(account["cash"][0]["available_yuan"], "10000.00");
+        assert_eq!(account["holdings"][0]["total_tco2e"], "1000");
+    }
+    let again = approval(&scene.run(OFFICER, &reverse).await?);
+    scene.assert_refused(CHECKER, &again, "ALREADY_REVERSED").await;
+
+    scene
+        .run(OFFICER, &format!("day objection resolve --date {DAY} --account 2 --text upheld"))
+        .await?;
+    scene.run(OFFICER, &format!("day finalize --date {DAY}")).await?;
+    scene.run(OFFICER, "day open --date 2021-12-17").await?;
+    scene.deliver_on("2021-12-17", folder.path(), &[]).await?;
+    let (bank, file) = (bank_of(2), folder.path().join("payments.csv"));
+    for (date, expected) in [(DAY, "-4000.00"), ("2021-12-17", "4000.00")] {
+        let save =
+            format!("cash instructions --date {date} --bank {bank} --out {}", file.display());
+        assert_eq!(scene.run(OFFICER, &save).await?["interbank_yuan"], expected);
+    }
+    let report = scene.run(OFFICER, "exceptions").await?.to_string();
+    assert!(report.contains("trade_reversed"), "{report}");
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pending_recall_keeps_allowances_registered_until_it_is_collected() -> anyhow::Result<()>
+{
+    let scene = Scene::with_controls("pending-recall").await?;
+    scene.year.assign(7, 42).await?;
+    let of_firm = "--account 7 --instrument CEA";
+    let claim = format!("compliance pending-recall {of_firm} --quantity 80 --document d");
+    scene.by_two(OFFICERS, &claim).await?;
+    scene.year.issue(7, INSTRUMENT, 100).await?;
+    let to_trading = format!("account move {of_firm} --from registered --quantity 20");
+    scene.assert_refused(OFFICER, &to_trading, "RECALL_PENDING").await;
+
+    let recall = |tonnes| format!("compliance recall {of_firm} --quantity {tonnes} --document d");
+    scene.by_two(OFFICERS, &recall(30)).await?;
+    assert_eq!(scene.overview(7).await?["pending_recalls"][0]["quantity_tco2e"], "50");
+    scene.by_two(OFFICERS, &recall(50)).await?;
+    scene.run(OFFICER, &to_trading).await?;
     scene.audit().await
 }

@@ -5,10 +5,10 @@ use registry_chaos_tests::scratch;
 use tokio::process::Command;
 
 /// The dearest day of 2021, the cheapest with few firms, and blocks only of another instrument:
-/// prices and quantities of every act must follow from the day.
+/// prices and quantities of every act must follow from the day. One run has strict controls.
 const RUNS: [&[&str]; 3] = [
     &["--day", "2021-07-21"],
-    &["--day", "2021-09-30", "--firms", "60"],
+    &["--day", "2021-09-30", "--firms", "60", "--controls", "strict"],
     &["--day", "2026-03-18", "--firms", "60"],
 ];
 /// Of the years 2023 to 2025, which are the same whatever the day.

@@ -15,6 +15,7 @@ mod earlier_totals;
 mod exceptions;
 mod finding;
 mod first_hour;
+mod freezes;
 mod inclusive;
 mod look_first;
 mod numbered;

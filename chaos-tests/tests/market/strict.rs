@@ -2,8 +2,11 @@
 
 use std::path::Path;
 
+use registry_chaos_tests::beijing::date_in;
 use registry_chaos_tests::market::{INSTRUMENT, bank_of, opening_ms};
+use registry_chaos_tests::pledging::recent_trading_days;
 use registry_client::proto::ChargeFeeRequest;
+use registry_ledger::RULES_KNOWN;
 use serde_json::Value;
 
 use super::real_market::{CHECKER, OFFICER, Scene, approval};
@@ -14,10 +17,10 @@ pub(super) const DAY: &str = "2021-12-16";
 const EXCHANGE: &str = "exchange-sh";
 
 impl Scene {
-    /// The scene of [`Scene::start`] under version 12 of the rules and `basic`.
+    /// The scene of [`Scene::start`] under the newest rules and `basic`.
     pub(super) async fn with_controls(name: &str) -> anyhow::Result<Self> {
         let scene = Self::start(name).await?;
-        for version in 10..=12 {
+        for version in 10..=RULES_KNOWN {
             let activate = format!("cluster rules activate --to {version} --document d");
             scene.by_two(OFFICERS, &activate).await?;
         }
@@ -30,6 +33,15 @@ impl Scene {
         folder: &Path,
         trades: &[(u64, u64, i64, i64)],
     ) -> anyhow::Result<()> {
+        self.deliver_on(DAY, folder, trades).await
+    }
+
+    pub(super) async fn deliver_on(
+        &self,
+        day: &str,
+        folder: &Path,
+        trades: &[(u64, u64, i64, i64)],
+    ) -> anyhow::Result<()> {
         let mut lines = vec![
             "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,seller_bank,\
              quantity_tco2e,price_yuan,traded_at"
@@ -39,17 +51,29 @@ impl Scene {
             let (pays, receives) = (bank_of(*buyer), bank_of(*seller));
             lines.push(format!(
                 "{number},listed,{INSTRUMENT},{buyer},{seller},{pays},{receives},{tonnes},{price},\
-                 {DAY} 10:00"
+                 {day} 10:00"
             ));
         }
         let file = folder.join("trades.csv");
         std::fs::write(&file, lines.join("\n"))?;
-        let with_file = |step: &str| format!("day {step} --date {DAY} --trades {}", file.display());
+        let with_file = |step: &str| format!("day {step} --date {day} --trades {}", file.display());
         self.run(EXCHANGE, &with_file("submit")).await?;
         self.run(EXCHANGE, &with_file("manifest")).await?;
-        self.run(OFFICER, &format!("day clear --date {DAY}")).await?;
+        self.run(OFFICER, &format!("day clear --date {day}")).await?;
         self.run(EXCHANGE, &with_file("confirm")).await?;
-        self.run(EXCHANGE, &format!("day deliver --date {DAY}")).await.map(drop)
+        self.run(EXCHANGE, &format!("day deliver --date {day}")).await.map(drop)
+    }
+
+    pub(super) async fn overview(&self, account: u64) -> anyhow::Result<Value> {
+        self.run(OFFICER, &format!("query overview --account {account}")).await
+    }
+
+    /// The events that `user` gets from `events list` with these flags.
+    pub(super) async fn events(&self, user: &str, flags: &str) -> anyhow::Result<Vec<Value>> {
+        let line = format!("events list {flags} --output json");
+        let lines = self.cluster.registryctl(user, line.split(' ')).await?;
+        let values = lines.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        Ok(values.filter(|it| it["event"].is_u64()).collect())
     }
 
     pub(super) async fn account(&self, account: u64) -> anyhow::Result<Value> {
@@ -165,6 +189,54 @@ async fn cover_is_limited_and_its_security_pays_an_overdue_debt() -> anyhow::Res
         scene.run(OFFICER, "cash reconciliation").await?["claims"],
         Value::Array(Vec::new())
     );
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_proceeds_of_lent_allowances_secure_the_sellers_debt() -> anyhow::Result<()> {
+    let (mut scene, folder) = (strict("strict-proceeds").await?, tempfile::tempdir()?);
+    scene.by_two(OFFICERS, "parameter set reserve-account 5 --document d").await?;
+    scene.year.issue(5, INSTRUMENT, 100).await?;
+    scene.run(OFFICER, &format!("day open --date {DAY} --topup-window-ms 1")).await?;
+    scene.deliver(folder.path(), &[(1, 7, 100, 40)]).await?;
+    scene.run(OFFICER, &format!("day fail-held --date {DAY} --trades 1")).await?;
+    let locked = &scene.overview(7).await?["locked_proceeds"][0];
+    assert_eq!(locked["amount_yuan"], "4000.00");
+    assert_eq!(scene.account(7).await?["cash"][0]["available_yuan"], "0.00");
+
+    let last_day = opening_ms(locked["repay_by_date"].as_str().unwrap_or_default())?;
+    scene.cluster.restart_at(last_day + 24 * 3_600_000).await?;
+    let bank = bank_of(7);
+    let take = format!("cash reserve take-security --account 7 --bank {bank} --instrument CEA");
+    scene.by_two(OFFICERS, &format!("{take} --document d")).await?;
+    assert_eq!(scene.overview(7).await?["tonnes_owed"], Value::Array(Vec::new()));
+    let banks = scene.run(OFFICER, &format!("cash reconciliation --bank {bank}")).await?;
+    assert_eq!(banks["banks"][0]["reserve_yuan"], "4000.00");
+    scene.audit().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_officers_decline_a_pledge_that_the_bank_has_accepted() -> anyhow::Result<()> {
+    let (scene, folder) = (Scene::with_controls("strict-decline").await?, tempfile::tempdir()?);
+    let (day, bank) = (recent_trading_days(1)?.remove(0), bank_of(1));
+    scene.run(OFFICER, &format!("day open --date {day}")).await?;
+    scene.deliver_on(&day, folder.path(), &[(2, 1, 1, 40)]).await?;
+    scene.certify("firm", "1").await?;
+    let offer = format!(
+        "pledge propose --account 1 --bank {bank} --instrument CEA --quantity 500 --from trading \
+         --contract loan --principal 100 --maturity {} --loan-to-value-bp 5000 \
+         --reference-price 40 --reference-date {day} --warning-price 30 --disposal-price 20 \
+         --cure-period-ms 1",
+        date_in(90)
+    );
+    scene.run("firm-1", &offer).await?;
+    scene.run(&format!("bank-{bank}"), "pledge accept --pledge 1 --version 1").await?;
+    scene.by_two(OFFICERS, "parameter set controls strict --document d").await?;
+
+    let proposed = scene.run(OFFICER, "pledge decline --pledge 1 --version 2").await?;
+    assert_eq!(scene.account(1).await?["holdings"][0]["pledged_tco2e"], "500");
+    scene.run(CHECKER, &approval(&proposed)).await?;
+    assert_eq!(scene.account(1).await?["holdings"][0]["pledged_tco2e"], "0");
     scene.audit().await
 }
 

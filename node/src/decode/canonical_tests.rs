@@ -24,6 +24,7 @@ const TEXTS: &[&str] = &[
     "instrument",
     "name",
     "node_name",
+    "payee",
     "peer_address",
     "person",
     "platform",

@@ -131,6 +131,7 @@ impl Officers {
             target: Some(FreezeTarget { target: Some(target) }),
             court: "Intermediate court".to_owned(),
             document: document.to_owned(),
+            ..Default::default()
         };
         match self.carry_out(what, request_id, Command::FreezeOrder(order)).await? {
             approve_reply::Result::Freeze(step) => Some(step.freeze_id),

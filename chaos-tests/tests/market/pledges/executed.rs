@@ -34,6 +34,7 @@ fn order(target: Target) -> Command {
         target: Some(FreezeTarget { target: Some(target) }),
         court: "武汉市中级人民法院".to_owned(),
         document: "(2021) 12".to_owned(),
+        ..Default::default()
     })
 }
 

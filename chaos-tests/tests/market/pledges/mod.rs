@@ -167,6 +167,7 @@ async fn life(bed: &Bed) -> anyhow::Result<()> {
         target: Some(FreezeTarget { target: Some(Target::PledgeId(1)) }),
         court: "武汉市中级人民法院".to_owned(),
         document: "(2021) 12".to_owned(),
+        ..Default::default()
     };
     bed.officers.freeze_step("", Command::FreezeOrder(order)).await?;
     let found = verified_everywhere(bed, bank_id, 1).await?;

@@ -377,6 +377,7 @@ impl Table<'_> {
                 target: target.map(|target| FreezeTarget { target: Some(target) }),
                 court: court.to_owned(),
                 document: "order".to_owned(),
+                ..Default::default()
             })
         };
         let tonnes = |account_id, quantity_tco2e| {
@@ -554,8 +555,12 @@ impl Table<'_> {
         self.refusals.denied("another bank's proceeds", outcome, "NOT_AUTHORISED").await;
 
         let target = Some(FreezeTarget { target: Some(Target::AccountId(2)) });
-        let order =
-            FreezeOrder { target, court: "a court".to_owned(), document: "order".to_owned() };
+        let order = FreezeOrder {
+            target,
+            court: "a court".to_owned(),
+            document: "order".to_owned(),
+            ..Default::default()
+        };
         self.bed.officers.freeze_step("", Command::FreezeOrder(order)).await?;
         self.refusals.accept_changes().await?;
         let frozen = "ACCOUNT_FROZEN";
@@ -632,7 +637,12 @@ async fn set_up(bed: &Bed) -> anyhow::Result<Close> {
     };
     owner.offer_substitution(others).await?;
     let target = Some(FreezeTarget { target: Some(Target::PledgeId(STAYED)) });
-    let order = FreezeOrder { target, court: "a court".to_owned(), document: "order".to_owned() };
+    let order = FreezeOrder {
+        target,
+        court: "a court".to_owned(),
+        document: "order".to_owned(),
+        ..Default::default()
+    };
     bed.officers.freeze_step("", Command::FreezeOrder(order)).await?;
     let brief = ProposePledgeRequest { time_to_live_ms: 1, ..offer(2, ICBC, 10, &fallen) };
     firm.propose_pledge(brief).await?;

@@ -59,7 +59,7 @@ impl Messages {
         let (tag, name, mut encoded) = (field.number().unsigned_abs(), field.name(), Vec::new());
         let content = match (field.r#type(), name) {
             // An order has no request id.
-            (Type::Message, "claim_payment" | "lock" | "carry_over_refusal") => {
+            (Type::Message, "claim_payment" | "lock" | "pledge_refusal") => {
                 self.without_request_id(field.type_name())
             }
             (Type::Message, _) => self.full(field.type_name()),

@@ -153,6 +153,10 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         12 MaxSecuredAmount { pledge_id: NOBODY, max_secured_yuan: "1.00", document: why };
         12 AccountSectors { account_id: NOBODY, sectors: [i32::from(proto::Sector::Power)], document: why };
         12 PersonRegistration { person: why, document: unseen };
+        13 FreezeRenewal { freeze_id: NOBODY, expires_on_date: DATE, document: why };
+        13 FrozenMoneyPayment { freeze_id: NOBODY, amount_yuan: "1.00", payee: why, document: why, document_sha256: vec![7_u8; 32] };
+        13 TradeReversal { date: DATE, trade_number: NOBODY, document: unseen };
+        13 PendingRecall { account_id: NOBODY, instrument: INSTRUMENT, quantity_tco2e: 1, document: why };
     }
 }
 

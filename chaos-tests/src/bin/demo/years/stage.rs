@@ -97,6 +97,7 @@ impl Stage {
             target: Some(FreezeTarget { target: Some(target) }),
             court: "A court in Wuhan".to_owned(),
             document: "order to freeze".to_owned(),
+            ..Default::default()
         };
         Ok(self.year.officers().freeze_step("", Command::FreezeOrder(order)).await?.freeze_id)
     }

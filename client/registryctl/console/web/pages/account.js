@@ -61,7 +61,8 @@ const occasional = (isConfirmed) => [
   ]],
   ['freezes', t('Frozen by a court'), [
     text(t('Court'), 'court', 14), text(t('Document'), 'document', 14), text(t('Since'), (of) => moment(of.imposed_at_ms), 11),
-    { title: t('Tonnes'), cell: (of) => (of.what === 'tonnes' ? grouped(of.frozen_tco2e) : of.what === 'pledge' ? t('a pledge') : t('the whole account')), isFigure: true },
+    { title: t('Tonnes'), cell: (of) => (of.what === 'tonnes' ? grouped(of.frozen_tco2e) : of.what === 'pledge' ? t('a pledge') : of.what === 'money' ? '' : t('the whole account')), isFigure: true },
+    figure(t('Amount, CNY'), 'frozen_yuan', 9), figure(t('Queued, t'), 'queued_tco2e'), figure(t('Queued, CNY'), 'queued_yuan', 9), text(t('Last day'), 'expires_on_date'),
   ]],
   ['obligations', t('Compliance'), [text(t('Year'), 'year'), figure(t('Owed, t'), 'obligation_tco2e'), figure(t('Shortfall, t'), 'shortfall_tco2e'), text(t('Deadline'), deadline)]],
   ['surrenders', t('Surrenders that wait'), [
@@ -72,6 +73,10 @@ const occasional = (isConfirmed) => [
   ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Asked for'), (of) => moment(of.requested_at_ms), 11)]],
   ['claims', t('Owed to the risk reserve'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'claim_yuan', 9)]],
   ['tonnes_owed', t('Tonnes owed to the risk reserve'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'owed_tco2e')]],
+  ['locked_proceeds', t('Proceeds locked for the risk reserve'), [
+    text(t('Instrument'), 'instrument'), text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Last day'), 'repay_by_date'),
+  ]],
+  ['pending_recalls', t('Pending recalls'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
   ['objections', t('Objections'), [text(t('Date'), 'date'), text(t('Why'), 'text', 30)]],
   ['proposals', t('Approvals'), [text(t('Number'), 'proposal_id'), text(t('Proposed by'), 'maker', 11), text(t('Expires'), (of) => moment(of.expires_at_ms), 11)]],
 ];
