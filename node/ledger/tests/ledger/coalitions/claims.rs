@@ -12,7 +12,8 @@ use registry_ledger::{
 };
 
 use self::Purpose::{
-    AcceptedTrade, Fee, ImmediateTrade, OwnCover, Recall, Repayment, RepoReturn, Surrender,
+    AcceptedTrade, CourtOrder, Fee, ImmediateTrade, OwnCover, Recall, Repayment, RepoReturn,
+    Surrender, TradeReversal,
 };
 use super::market::PROVINCE;
 use super::step::{Position, Step, accounts};
@@ -24,6 +25,8 @@ enum Claim {
     CashRestriction,
     OwedForTrades,
     ReserveDebt,
+    /// The registered allowances of an account from which allowances are still to be recalled.
+    PendingRecall,
     /// A province's undistributed allowances. No province allocates or auctions in these runs.
     Undistributed,
 }
@@ -39,28 +42,45 @@ enum Purpose {
     Repayment,
     Surrender,
     Recall,
+    CourtOrder,
+    TradeReversal,
     Other,
 }
 
 impl Claim {
     fn permits(self) -> &'static [Purpose] {
         match self {
-            Self::Freeze => &[Recall],
-            Self::UnitsRestriction => {
-                &[AcceptedTrade, ImmediateTrade, RepoReturn, Repayment, Surrender, Recall]
-            }
-            Self::CashRestriction => &[AcceptedTrade, ImmediateTrade, RepoReturn, Repayment, Fee],
-            Self::OwedForTrades => &[AcceptedTrade, OwnCover],
-            Self::ReserveDebt => &[Repayment, Surrender, Fee, Recall],
+            Self::Freeze => &[Recall, CourtOrder],
+            Self::UnitsRestriction => &[
+                AcceptedTrade,
+                ImmediateTrade,
+                RepoReturn,
+                Repayment,
+                Surrender,
+                Recall,
+                CourtOrder,
+                TradeReversal,
+            ],
+            Self::CashRestriction => &[
+                AcceptedTrade,
+                ImmediateTrade,
+                RepoReturn,
+                Repayment,
+                Fee,
+                CourtOrder,
+                TradeReversal,
+            ],
+            Self::OwedForTrades => &[AcceptedTrade, OwnCover, CourtOrder],
+            Self::ReserveDebt => &[Repayment, Surrender, Fee, Recall, CourtOrder, TradeReversal],
+            Self::PendingRecall => &[Repayment, Surrender, Recall, CourtOrder, TradeReversal],
             Self::Undistributed => &[],
         }
     }
 
     /// Purposes that should not be permitted, but that the rules permit. `open_holes.rs` has an
-    /// example for each of the two claims.
+    /// example.
     fn open_holes(self) -> &'static [Purpose] {
         match self {
-            Self::OwedForTrades => &[ImmediateTrade],
             Self::ReserveDebt => &[AcceptedTrade, ImmediateTrade, OwnCover, RepoReturn],
             _ => &[],
         }
@@ -81,6 +101,8 @@ fn purpose(command: &Command, before: &Position, after: &Position) -> Purpose {
         Command::RepayReserve { .. } | Command::ReturnTonnes { .. } => Repayment,
         Command::Compliance(ComplianceCommand::ApplySurrender { .. }) => Surrender,
         Command::Compliance(ComplianceCommand::Recall { .. }) => Recall,
+        Command::Freeze(FreezeCommand::Impose { .. }) => CourtOrder,
+        Command::Controls(ControlsCommand::ReverseTrade { .. }) => TradeReversal,
         _ => Purpose::Other,
     }
 }
@@ -89,7 +111,7 @@ fn unbound_tonnes(it: &Position) -> i64 {
     it.holding.registered.0 + it.holding.trading.0 + it.holding.pending_in.0 + it.offered
 }
 
-/// The claims that honest authorities have imposed, and the allowances that the reserve paid for.
+/// The claims that honest authorities have imposed, and the assets that came from the reserve.
 #[derive(Default)]
 pub(super) struct Claims {
     /// The number of each frozen account's freeze.
@@ -98,6 +120,8 @@ pub(super) struct Claims {
     units: BTreeSet<AccountId>,
     cash: BTreeSet<AccountId>,
     paid_by_reserve: BTreeMap<AccountId, i64>,
+    /// The fen that each seller received for allowances that the reserve lent.
+    proceeds_of_loans: BTreeMap<AccountId, i64>,
 }
 
 impl Claims {
@@ -111,6 +135,7 @@ impl Claims {
                 }
             }
             self.check_security(account, step)?;
+            self.check_proceeds(account, step)?;
         }
         self.follow(step.command);
         Ok(())
@@ -125,7 +150,9 @@ impl Claims {
         let is_short = (trading < before.holding.trading.0 && trading < after.tonnes_for_trades)
             || (0..2).any(|at| paid_at(at) && after.available[at] < after.money_for_trades[at]);
         let is_debtor = before.money_owed_to_reserve > 0 || before.tonnes_owed_to_reserve > 0;
+        let registered = |it: &Position| it.holding.registered.0 + it.offered;
         let claims = [
+            (Claim::PendingRecall, before.to_recall > 0 && registered(after) < registered(before)),
             (Claim::Freeze, (money_left || tonnes_left) && self.freezes.contains_key(&account)),
             (Claim::UnitsRestriction, tonnes_left && self.units.contains(&account)),
             (Claim::CashRestriction, money_left && self.cash.contains(&account)),
@@ -156,15 +183,39 @@ impl Claims {
         Err(format!("{account:?} has {kept} t of the {paid_for} t that the reserve paid for"))
     }
 
-    /// An account has at most one freeze and one restriction at a time.
+    /// The proceeds of lent allowances stay until the debt is repaid or the reserve takes them.
+    fn check_proceeds(&mut self, account: AccountId, step: &Step) -> Result<(), String> {
+        let (before, after) = (step.before.of(account), step.after.of(account));
+        let proceeds = self.proceeds_of_loans.entry(account).or_default();
+        let is_taken = matches!(
+            step.command,
+            Command::Controls(ControlsCommand::TakeLockedProceeds { account: of, .. }) if *of == account
+        );
+        let lent = after.tonnes_owed_to_reserve - before.tonnes_owed_to_reserve;
+        if lent > 0 {
+            // A step settles one trade, so these differences give its price.
+            let sold = before.tonnes_for_trades - after.tonnes_for_trades;
+            *proceeds += (after.money() - before.money()) / sold * lent;
+        } else if after.tonnes_owed_to_reserve == 0 || is_taken {
+            *proceeds = 0;
+        }
+        if after.money() >= *proceeds {
+            return Ok(());
+        }
+        Err(format!(
+            "{account:?} has {} of the {proceeds} fen that lent allowances brought",
+            after.money()
+        ))
+    }
+
+    /// An account has at most one freeze of the whole account and one restriction at a time.
     fn follow(&mut self, command: &Command) {
         match *command {
-            Command::Freeze(FreezeCommand::Impose {
-                target: FreezeTarget::Account { account },
-                ..
-            }) => {
+            Command::Freeze(FreezeCommand::Impose { target, .. }) => {
                 self.freezes_imposed += 1;
-                self.freezes.insert(account, self.freezes_imposed);
+                if let FreezeTarget::Account { account } = target {
+                    self.freezes.insert(account, self.freezes_imposed);
+                }
             }
             Command::Freeze(FreezeCommand::Lift { freeze, .. }) => {
                 self.freezes.retain(|_, number| *number != freeze.0);

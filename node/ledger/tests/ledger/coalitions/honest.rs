@@ -2,10 +2,10 @@
 //! and two traders. They do what the coalition requests of them whenever the ledger lets them.
 
 use registry_ledger::{
-    AccountId, AuctionNotice, Authority, Chunk, Command, ControlsCommand, DayState, Fen, Hours,
-    LockCommand, LockState, Pledge, PledgeCommand, PledgeFilter, PledgeId, PledgeState, Price,
-    Quantity, RepoCommand, RepoState, Restricted, StatusFilter, SurrenderState, Trade, TradeKind,
-    TradeNumber, WithdrawalFilter,
+    AccountId, AuctionNotice, AuctionSide, Authority, BankId, Chunk, Command, ControlsCommand,
+    Date, DayState, Fen, FreezeId, FreezeTarget, Hours, LockCommand, LockState, Pledge,
+    PledgeCommand, PledgeFilter, PledgeId, PledgeState, Price, Quantity, RepoCommand, RepoState,
+    Restricted, StatusFilter, SurrenderState, Trade, TradeKind, TradeNumber, WithdrawalFilter,
 };
 
 use super::market::{
@@ -13,7 +13,10 @@ use super::market::{
     TRADERS, YEAR,
 };
 use crate::compliance::{approve, hubei, record};
-use crate::controls::{document, order_of_officers, payment};
+use crate::controls::{
+    document, impose_with, order_of_officers, pay_frozen_money, payment, reverse_trade,
+    set_pending_recall,
+};
 use crate::holder::{lift, restrict};
 use crate::real_market::freeze;
 use crate::world::{HOUR_MS, cea, open_day, trade};
@@ -69,6 +72,11 @@ impl Market {
     fn settle(&mut self) {
         let date = self.date();
         assert!(self.act(EXCHANGE, self.world.manifest_of(date)));
+        if self.day == DEADLINE_DAY && self.random.percent(30) {
+            // The officers deliver this day at 01:00, after the deadline.
+            self.the_punctual_firm_applies();
+            self.world.now.0 += 10 * HOUR_MS;
+        }
         assert!(self.act(OFFICER, Command::ClearDay(date)));
         let clearing_sha256 = self.world.ledger.clearing(date).unwrap().sha256;
         assert!(self.act(EXCHANGE, Command::ConfirmClearing { date, clearing_sha256 }));
@@ -87,10 +95,24 @@ impl Market {
         }
         assert!(self.act(OFFICER, Command::IssueStatements(date)));
         assert!(self.act(OFFICER, Command::FinalizeDay(date)));
+        if self.random.percent(15) {
+            self.uphold_an_objection(date);
+        }
+    }
+
+    fn uphold_an_objection(&mut self, date: Date) {
+        let account = self.random.pick(self.coalition.accounts());
+        let mut trades = self.world.ledger.trades_after(date, None, 0, usize::MAX).unwrap();
+        trades.retain(|it| [it.trade.buyer, it.trade.seller].contains(&account));
+        let Some(disputed) = self.random.one_of(&trades) else { return };
+        self.act_for(account, Command::RaiseObjection { date, account, text: document() });
+        self.decide(reverse_trade(&date.to_string(), disputed.trade.number.0));
+        self.act(OFFICER, Command::ResolveObjection { date, account, resolution: document() });
     }
 
     pub(super) fn held_trades(&self) -> Vec<TradeNumber> {
-        let held = self.world.ledger.trades_after(self.date(), Some(StatusFilter::Held), 0, 1_000);
+        let date = self.world.ledger.last_day().unwrap().date;
+        let held = self.world.ledger.trades_after(date, Some(StatusFilter::Held), 0, 1_000);
         held.unwrap_or_default().iter().map(|record| record.trade.number).collect()
     }
 
@@ -114,20 +136,25 @@ impl Market {
         self.act(EXCHANGE, Command::SubmitTrades(chunk));
     }
 
+    fn announce_an_auction(&mut self, applicant: AccountId, side: AuctionSide) {
+        let notice = AuctionNotice {
+            date: self.date(),
+            side,
+            applicant,
+            quantity: Quantity(10_000_000),
+            lowest: Price(1),
+            highest: None,
+            hours: Hours::parse("09:00-15:00").unwrap(),
+            ..auctions::notice()
+        };
+        self.act(EXCHANGE, auctions::announce(notice));
+    }
+
     /// The exchange passes on what two parties have agreed, without checking their balances.
     pub(super) fn exchange_reports(&mut self, trade: Trade) {
         let date = self.date();
         if trade.kind == TradeKind::Auction {
-            let notice = AuctionNotice {
-                date,
-                applicant: trade.seller,
-                quantity: Quantity(10_000_000),
-                lowest: Price(1),
-                highest: None,
-                hours: Hours::parse("09:00-15:00").unwrap(),
-                ..auctions::notice()
-            };
-            self.act(EXCHANGE, auctions::announce(notice));
+            self.announce_an_auction(trade.seller, AuctionSide::Sell);
         }
         if self.random.percent(20) {
             self.act(EXCHANGE, Command::SettleTrade { date, trade });
@@ -149,7 +176,7 @@ impl Market {
         let (account, bank) =
             (self.random.pick(self.coalition.accounts()), self.random.pick(&BANKS));
         let (banker, document) = (format!("bank/{}", bank.0), self.new_reference());
-        match self.random.below(20) {
+        match self.random.below(23) {
             0..=4 => self.advance_a_pledge(),
             5..=7 => self.advance_a_lock(),
             8 | 9 => self.impose_or_lift_a_restriction(account),
@@ -190,6 +217,20 @@ impl Market {
             18 => {
                 self.act("province/42", record(account, YEAR, EMISSIONS));
             }
+            19 => {
+                let taking = ControlsCommand::TakeLockedProceeds {
+                    account,
+                    bank,
+                    instrument: cea(),
+                    document,
+                };
+                self.act_jointly(OFFICERS, Command::Controls(taking));
+            }
+            20 => self.a_court_acts(account, bank),
+            21 => {
+                let tonnes = self.random.pick(&[0, 0, 1_000]);
+                self.decide(set_pending_recall(account, tonnes));
+            }
             _ => {
                 let waiting = self.world.ledger.surrenders_waiting(account, 1);
                 let pending = waiting.first().filter(|it| it.state == SurrenderState::Pending);
@@ -198,6 +239,26 @@ impl Market {
                 }
             }
         }
+    }
+
+    /// A court freezes or queues for a third of an asset until tonight, or has frozen money paid.
+    fn a_court_acts(&mut self, account: AccountId, bank: BankId) {
+        let (it, ledger) = (*self.balances.of(account), &self.world.ledger);
+        let frozen = ledger.freezes_after(Some(account), FreezeId(0));
+        let frozen = frozen.map(|it| (it.id.0, ledger.frozen_money(it.id).0)).find(|it| it.1 > 0);
+        let targets = [
+            FreezeTarget::Money { account, bank, amount: Fen(it.money() / 3) },
+            FreezeTarget::Tonnes {
+                account,
+                instrument: cea(),
+                quantity: Quantity(it.tonnes() / 3),
+            },
+        ];
+        let command = match frozen {
+            Some((freeze, fen)) if self.random.percent(50) => pay_frozen_money(freeze, fen / 2),
+            _ => impose_with(self.random.pick(&targets), true, Some(&self.date().to_string())),
+        };
+        self.decide(command);
     }
 
     fn impose_or_lift_a_restriction(&mut self, account: AccountId) {
@@ -238,7 +299,13 @@ impl Market {
                 let tonnes = ((it.claim.0 - it.proceeds.0) / price + 1).min(it.quantity.0);
                 let buyer = self.random.pick(&[FIRST, TRADERS[0]]);
                 let sale = self.trade(buyer, it.pledgor, tonnes.min(90_000), price);
-                let trade = Trade { seller_bank: it.pledgee, ..sale };
+                let mut trade = Trade { seller_bank: it.pledgee, ..sale };
+                if buyer == FIRST && self.random.percent(30) {
+                    // The coalition's firm is the only bidder.
+                    let price = Price(self.random.pick(&[1, self.balances.close * 7 / 10 + 1]));
+                    trade = Trade { kind: TradeKind::Auction, price, ..trade };
+                    self.announce_an_auction(buyer, AuctionSide::Buy);
+                }
                 let sell = PledgeCommand::Sell { pledge, date: self.date(), trade };
                 self.act(EXCHANGE, Command::Pledge(sell));
             }

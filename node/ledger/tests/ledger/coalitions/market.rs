@@ -18,7 +18,7 @@ use super::{Coalition, Violation};
 use crate::cash::{fund, suspense};
 use crate::compliance::{assign, hubei, issue, record};
 use crate::control::{approval, propose};
-use crate::controls::{basic, document, strict};
+use crate::controls::{document, strict, version_13};
 use crate::holder::{allowance, order, set_limits};
 use crate::pledge::{self, DAY_MS};
 use crate::random::Random;
@@ -105,7 +105,7 @@ fn honest_parties() -> World {
     let person =
         ControlsCommand::RegisterPerson { person: "Li".into(), identities, document: document() };
     let first_trade = Trade { price: Price(FAIR_PRICE), ..trade(1) };
-    basic(world).day("2021-12-24", &[first_trade], DayState::Final).after([
+    version_13(world).day("2021-12-24", &[first_trade], DayState::Final).after([
         issue(PROVINCE, cea(), 5_000_000),
         issue(RESERVE, cea(), 5_000_000),
         set(Name::ReserveAccount, &RESERVE.0.to_string()),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use registry_ledger::{BankId, Command, PledgeCommand};
+use registry_ledger::{BankId, Command, FreezeCommand, PledgeCommand};
 
 use super::step::{Snapshot, Step, accounts};
 
@@ -15,7 +15,7 @@ pub(super) struct ConfirmedMoney {
 /// Includes the control accounts, because their money can become available.
 fn in_the_books(all: &Snapshot) -> i64 {
     let of_accounts: i64 = accounts().map(|account| all.of(account).money()).sum();
-    of_accounts + all.reserve + all.suspense + all.proceeds
+    of_accounts + all.reserve + all.suspense + all.proceeds + all.imported
 }
 
 impl ConfirmedMoney {
@@ -25,7 +25,7 @@ impl ConfirmedMoney {
 
     /// Returns the money that banks confirmed in this step. A payout is negative.
     pub(super) fn check(&mut self, step: &Step) -> Result<i64, String> {
-        let withdrawing = |all: &Snapshot| accounts().map(|it| all.of(it).withdrawing).sum::<i64>();
+        let reserved = |all: &Snapshot| accounts().map(|it| all.of(it).reserved).sum::<i64>();
         let inflow = match step.command {
             Command::Payment { reference, booking } => match **booking {
                 Command::Deposit { bank, amount, .. }
@@ -38,8 +38,9 @@ impl ConfirmedMoney {
                 }
                 _ => 0,
             },
-            Command::ConfirmWithdrawal { .. } => withdrawing(step.after) - withdrawing(step.before),
-            Command::Pledge(PledgeCommand::TakeProceeds { amount, .. }) => -amount.0,
+            Command::ConfirmWithdrawal { .. } => reserved(step.after) - reserved(step.before),
+            Command::Pledge(PledgeCommand::TakeProceeds { amount, .. })
+            | Command::Freeze(FreezeCommand::Pay { amount, .. }) => -amount.0,
             _ => 0,
         };
         self.fen += inflow;

@@ -17,7 +17,7 @@ use crate::controls::{order_of_officers, payment};
 use crate::holder::{close, give_help, order};
 use crate::pledge::{self, DAY_MS};
 use crate::world::{ABC, HOUR_MS, cea};
-use crate::{cash, default, fees, locks, repo};
+use crate::{cash, default, fees, locks, opening, repo};
 
 impl Market {
     pub(super) fn coalition_acts(&mut self) {
@@ -175,7 +175,7 @@ impl Market {
         let (bank, date) = (self.random.pick(&BANKS), self.date());
         let amount = Fen(self.random.pick(&[1, 100_000_000]));
         let numbers = self.held_trades().into_iter().take(1).collect();
-        let command = match self.random.below(20) {
+        let command = match self.random.below(21) {
             0 => Command::Deposit { account: FIRST, bank, amount },
             1 => payment(&self.new_reference(), Command::Deposit { account: FIRST, bank, amount }),
             2 => payment(&self.new_reference(), cash::fund(bank, amount)),
@@ -204,6 +204,15 @@ impl Market {
                     true => self.decide(issuance),
                     false => self.act_jointly([ROGUE[0], OFFICERS[1]], issuance),
                 };
+                return;
+            }
+            16 => {
+                // The second officer cannot tell whether a bank holds the money of an import.
+                let number = 100 + u32::try_from(self.world.log_index).unwrap();
+                self.act_jointly(
+                    [ROGUE[0], OFFICERS[1]],
+                    opening::load(vec![opening::books(number)]),
+                );
                 return;
             }
             _ => self.request_for(account, bank),

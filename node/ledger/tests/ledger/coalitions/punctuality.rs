@@ -1,11 +1,12 @@
 //! Property: a firm that surrendered in time is never late.
 //!
 //! One firm applies for every tonne by the last day that it was given, and often on that day. Its
-//! province approves late or declines. Officers correct its emissions and return its excess.
+//! province approves late or declines. Officers correct its emissions and return its excess. They
+//! sometimes deliver its purchase of the deadline day after midnight.
 
 use registry_ledger::{
-    Command, ControlsCommand, EntryFilter, FreePosition, Obligation, ObligationStatus, Quantity,
-    Surrender, SurrenderState,
+    Command, ControlsCommand, DayState, EntryFilter, FreePosition, Obligation, ObligationStatus,
+    Quantity, Surrender, SurrenderState,
 };
 
 use super::market::{DEADLINE_DAY, Market, OFFICERS, PUNCTUAL, YEAR};
@@ -93,7 +94,12 @@ impl Market {
             let pending = self.applications(SurrenderState::Pending);
             let missing = self.obligation().shortfall().0
                 - pending.iter().map(|it| it.quantity.0).sum::<i64>();
-            self.act(&actor, apply(PUNCTUAL, YEAR, cea(), duty.tonnes.min(missing)));
+            let is_accepted =
+                self.act(&actor, apply(PUNCTUAL, YEAR, cea(), duty.tonnes.min(missing)));
+            if !is_accepted && self.world.ledger.last_day().unwrap().state == DayState::Closed {
+                // The firm applies again once its purchase is delivered.
+                self.duties.push(duty);
+            }
         }
         self.has_applied_for_all |= self.duties.is_empty();
     }

@@ -17,11 +17,13 @@ pub(super) struct Position {
     /// Tonnes in binding pledges.
     pub(super) collateral: i64,
     pub(super) available: [i64; 2],
-    pub(super) withdrawing: i64,
+    /// Open withdrawals, frozen money and locked proceeds.
+    pub(super) reserved: i64,
     pub(super) tonnes_for_trades: i64,
     pub(super) money_for_trades: [i64; 2],
     pub(super) money_owed_to_reserve: i64,
     pub(super) tonnes_owed_to_reserve: i64,
+    pub(super) to_recall: i64,
     /// The recorded emissions less the approved surrenders.
     pub(super) to_surrender: Option<i64>,
     pub(super) is_closed: bool,
@@ -33,7 +35,7 @@ impl Position {
     }
 
     pub(super) fn money(&self) -> i64 {
-        self.available.iter().sum::<i64>() + self.withdrawing
+        self.available.iter().sum::<i64>() + self.reserved
     }
 }
 
@@ -45,6 +47,8 @@ pub(super) struct Snapshot {
     pub(super) suspense: i64,
     /// What pledgees received from enforcements and have not taken out yet.
     pub(super) proceeds: i64,
+    /// The money of accounts that were imported during the run.
+    pub(super) imported: i64,
     pub(super) close: i64,
 }
 
@@ -65,12 +69,16 @@ impl Snapshot {
             it.holding = view.holdings.first().map(|(_, holding)| *holding).unwrap_or_default();
             for (bank, cash) in view.cash {
                 it.available[index_of(bank)] = cash.available.0;
-                it.withdrawing += cash.pending_out.0;
+                it.reserved += cash.pending_out.0;
             }
             it.tonnes_owed_to_reserve = ledger.tonnes_owed_by(view.id).map(|(_, t)| t.0).sum();
+            it.to_recall = ledger.pending_recalls_of(view.id).map(|(_, t)| t.0).sum();
             let obligation = ledger.obligation(view.id, year(YEAR), None).ok();
             it.to_surrender = obligation.map(|it| it.verified.0 - it.surrendered.allowances.0);
             it.is_closed = ledger.holder(view.id).is_some_and(|holder| holder.closure.is_some());
+        }
+        for view in ledger.accounts_after(ACCOUNTS, usize::MAX) {
+            all.imported += view.cash.iter().map(|(_, cash)| cash.available.0).sum::<i64>();
         }
         for (account, _, claim) in ledger.claims() {
             all.of_mut(account).money_owed_to_reserve += claim.0;

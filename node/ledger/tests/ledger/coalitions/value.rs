@@ -4,7 +4,7 @@
 //! The band is checked for each step, so that the tolerance of large fair trades cannot hide a
 //! small theft. A coalition's value does not subtract its debts, because it may never repay them.
 
-use registry_ledger::{AccountId, Command, PledgeCommand};
+use registry_ledger::{AccountId, Command, ControlsCommand, PledgeCommand};
 
 use super::Coalition;
 use super::market::{BORROWER, EMISSIONS, FIRST, RESERVE, SECOND};
@@ -91,8 +91,15 @@ impl Values {
         if money > highest * delivered {
             return Err(format!("the reserve paid {money} fen for {delivered} t"));
         }
-        self.money_lent += money;
-        self.tonnes_lent += tonnes;
+        // Locked proceeds that the reserve takes at the close repay tonnes.
+        let paid_off = match *step.command {
+            Command::Controls(ControlsCommand::TakeLockedProceeds { account, .. }) => {
+                before.of(account).tonnes_owed_to_reserve - after.of(account).tonnes_owed_to_reserve
+            }
+            _ => 0,
+        };
+        self.money_lent += money + paid_off * close;
+        self.tonnes_lent += tonnes - paid_off;
         let lent = self.money_lent + self.tonnes_lent * close;
         // Allowances that the reserve lent or took as security were valued at another close. That
         // difference is tolerated, but never beyond the band.

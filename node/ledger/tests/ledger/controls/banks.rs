@@ -1,10 +1,10 @@
 //! Banks confirm their receipts, and their reports are compared with the books of the same date.
 
-use registry_ledger::{BankId, Command, DayState, Fen, Reason};
+use registry_ledger::{AccountId, BankId, Command, DayState, Fen, OpeningBooks, Reason};
 
 use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, basic, both_modes, both_versions,
-    next_event, payment, reverse_deposit,
+    assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, available,
+    basic, both_modes, both_versions, next_event, payment, reverse_deposit,
 };
 use crate::cash::{confirm, fund, report, suspense, withdraw};
 use crate::holder::{OFFICER, deposit};
@@ -48,7 +48,7 @@ fn the_books_show_who_reported_last() {
 }
 
 /// What the bank reported for a date, less what it had to hold.
-fn difference(it: &mut Checked, bank: BankId, as_of: &str, balance: i64) -> i64 {
+pub(super) fn difference(it: &mut Checked, bank: BankId, as_of: &str, balance: i64) -> i64 {
     it.play(Command::ReportBalance { bank, as_of: date(as_of), balance: Fen(balance) });
     it.world.ledger.banks().iter().find(|view| view.id == bank).unwrap().difference().unwrap().0
 }
@@ -86,4 +86,15 @@ fn no_kind_of_movement_changes_the_balance_of_an_earlier_date() {
         assert_eq!(difference(&mut it, ICBC, "2021-12-16", MONEY.0 + 7), 0, "row {row}");
         assert_eq!(difference(&mut it, ABC, "2021-12-16", 0), 0, "row {row}");
     }
+}
+
+#[test]
+fn an_imported_account_gets_its_money_from_its_bank() {
+    let without_money = |number| OpeningBooks { cash: Vec::new(), ..books(number) };
+    let (import, expected) =
+        (load(vec![without_money(20), books(21)]), (Reason::BankMustConfirm, "accounts[1].cash"));
+    let it = assert_strict_since_13(market(), OFFICER, import, expected);
+    let mut it = it.after([load(vec![without_money(20)])]);
+    assert_accepted(&mut it, "bank/102", payment("P1", deposit(AccountId(6), 1_000_005)));
+    assert_eq!(available(&it.world, AccountId(6)), 1_000_005);
 }

@@ -1,14 +1,17 @@
-//! Under `strict`, allowances that came back by repo do not count as sold in a carry-over.
+//! What counts as sold and as held in a carry-over. Under `strict`, allowances that came back by
+//! repo do not count as sold.
 
-use registry_ledger::{Command, DayState, Quantity, RepoTerms, Trade, TradeKind};
+use registry_ledger::{Command, DayState, Quantity, RepoTerms, Trade, TradeKind, history};
 
-use super::{basic, both_modes};
-use crate::carry_over::{figures, limit};
+use super::{basic, both_modes, version_13};
+use crate::carry_over::{figures, later_vintage, limit};
 use crate::compliance::issue;
 use crate::holder::deposit;
-use crate::real_market::{Plays, market};
+use crate::real_market::{Checked, Plays, market};
 use crate::repo;
-use crate::world::{BUYER, HOUR_MS, ICBC, SELLER, World, cea, date, to_trading, trade};
+use crate::world::{
+    BUYER, GOODS, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, to_trading, trade,
+};
 
 /// Firm 1 sells 700,000 t on the exchange and takes `tonnes` back in a repo, on 30 December 2025.
 fn sold_and_taken_back(tonnes: i64, return_date: &str) -> World {
@@ -55,4 +58,38 @@ fn a_repo_that_failed_counts_as_a_purchase() {
     let all_money = super::available(&world, BUYER);
     let spent = crate::cash::withdraw(BUYER, ICBC, registry_ledger::Fen(all_money));
     assert_eq!(limits(world.after([spent, Command::ExpireDue])), [1_060_000, 10_000]);
+}
+
+/// What the firms 1 to 3 held at the cut-off on 31 December 2025.
+fn held(it: &Checked) -> [i64; 3] {
+    let (to, cut_off) = (later_vintage(), date("2025-12-31"));
+    [SELLER, BUYER, POOR]
+        .map(|of| history::held_for_carry_over(it, it.end(), of, to, cut_off).unwrap().0)
+}
+
+#[test]
+fn a_trade_of_the_cut_off_day_is_held_by_its_buyer_whenever_it_is_delivered() {
+    for delivered_on in ["2025-12-31", "2026-01-01"] {
+        let it =
+            Checked::new(version_13(market())).day("2025-12-31", &[trade(1)], DayState::Closed);
+        let it = it.on(delivered_on).until(DayState::Final).on("2026-01-02");
+        assert_eq!(held(&it), [GOODS.0 - 100, 100, 0], "{delivered_on}");
+        let it = it.day("2026-01-05", &[trade(1)], DayState::Final).day(
+            "2026-01-06",
+            &[],
+            DayState::Final,
+        );
+        assert_eq!(held(&it), [GOODS.0 - 100, 100, 0], "{delivered_on}");
+    }
+}
+
+#[test]
+fn a_held_trade_of_the_cut_off_day_counts_only_if_it_settles() {
+    let trades = [1, 2].map(|number| Trade { seller: POOR, ..trade(number) });
+    let it = Checked::new(version_13(market())).after([issue(POOR, cea(), 130)]);
+    let it = it.day("2025-12-31", &trades, DayState::Delivered).on("2026-01-01");
+    let numbers = trades.map(|it| it.number).to_vec();
+    let it =
+        it.after([Command::FailHeld { date: date("2025-12-31"), numbers }]).until(DayState::Final);
+    assert_eq!(held(&it), [GOODS.0, 100, 30]);
 }

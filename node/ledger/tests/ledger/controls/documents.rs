@@ -1,11 +1,14 @@
 //! Under `strict`, one document issues, allocates or recalls only once.
 
-use registry_ledger::{AccountId, Command, Quantity, Reason, Reversible};
+use registry_ledger::{AccountId, Command, ParameterName as Name, Quantity, Reason, Reversible};
 
-use super::{assert_newly_rejected, basic, both_modes, both_versions, next_event, reverse, strict};
+use super::{
+    assert_newly_rejected, assert_rejected, basic, both_modes, both_versions, next_event, reverse,
+    strict, version_13, versions_12_and_13,
+};
 use crate::compliance::{self, allocate, code, recall};
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, market};
+use crate::real_market::{Checked, Plays, market, set};
 use crate::world::{BUYER, POOR, SELLER, cea};
 
 const USED: (Reason, &str) = (Reason::DocumentUsed, "document");
@@ -53,5 +56,34 @@ fn one_document_allocates_and_recalls_once_for_each_firm() {
     for again in [allocate(SELLER, 1), recall(SELLER, cea(), 1)] {
         let it = assert_newly_rejected(both_modes(world.clone()), OFFICER, again, USED);
         it.after([allocate(BUYER, 100), recall(BUYER, cea(), 10)]);
+    }
+}
+
+fn reverse_issuance(event: u64) -> Command {
+    reverse(event, Reversible::Issuance { account: POOR, instrument: cea(), quantity: Quantity(5) })
+}
+
+#[test]
+fn the_reversal_of_a_duplicate_keeps_the_document_in_use_from_version_13_on() {
+    let issuance = issue(POOR, 5, "Notice 7");
+    let worlds = versions_12_and_13(market()).map(|it| {
+        let duplicate = reverse_issuance(next_event(&it.world) + 1);
+        it.after([issuance.clone(), issuance.clone(), set(Name::Controls, "strict"), duplicate])
+    });
+    assert_newly_rejected(worlds, OFFICER, issuance, USED);
+}
+
+#[test]
+fn a_document_is_free_only_after_all_its_issuances_are_reversed_in_any_order() {
+    let (world, issuance) = (version_13(market()), issue(POOR, 5, "Notice 7"));
+    let first = next_event(&world);
+    let world = strict(world.after(vec![issuance.clone(); 3]));
+    for order in [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
+        let mut it = Checked::new(world.clone());
+        for index in order {
+            assert_rejected(&mut it, OFFICER, issuance.clone(), USED);
+            it.play(reverse_issuance(first + index));
+        }
+        it.play(issuance.clone());
     }
 }

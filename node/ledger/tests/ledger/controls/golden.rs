@@ -17,7 +17,7 @@ use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, date, fail,
 use crate::{pledge, repo};
 
 /// A number below 128, which takes one byte.
-fn small(number: u64) -> String {
+pub(super) fn small(number: u64) -> String {
     assert!(number < 128);
     format!("{number:02x}")
 }

@@ -1,5 +1,5 @@
-//! The financial controls of version 12 of the rules. A stricter procedure is tested under `basic`
-//! and `strict` side by side, and a correction under versions 11 and 12.
+//! The financial controls of versions 12 and 13 of the rules. A stricter procedure is tested under
+//! `basic` and `strict` side by side, and a correction under its version and the previous one.
 //!
 //! Commands run through [`Checked`]. It asserts after each command that a rejection changed
 //! nothing, that the invariants hold, and that a ledger loaded from its records responds alike.
@@ -7,14 +7,22 @@
 mod banks;
 mod carry_over;
 mod closure;
+mod court_queue;
 mod cover;
 mod days;
 mod debtors;
+mod delays;
 mod documents;
 mod excess;
+mod freeze_expiry;
+mod frozen_money;
 mod golden;
+mod golden_courts_and_claims;
+mod immediate_trades;
+mod locked_proceeds;
 mod overlapping_grace;
 mod parameter_checks;
+mod pending_recalls;
 mod persons;
 mod pledges;
 mod procedures;
@@ -23,17 +31,22 @@ mod punctuality;
 mod repos;
 mod reversals;
 mod sectors;
+mod trade_reversals;
 
 use registry_ledger::{
-    AccountId, BankReference, Command, ControlsCommand, FINANCIAL_CONTROLS, Fen, PROOFS,
-    ParameterName as Name, Reason, Receipt, Reversible, Scope,
+    AccountId, BankId, BankReference, Command, ControlsCommand, FINANCIAL_CONTROLS,
+    FREEZES_HAVE_TERMS, Fen, PROOFS, ParameterName as Name, Reason, Receipt, Reversible, Scope,
 };
 
+pub(crate) use self::court_queue::impose_with;
+pub(crate) use self::frozen_money::pay as pay_frozen_money;
+pub(crate) use self::pending_recalls::set_pending as set_pending_recall;
+pub(crate) use self::trade_reversals::reverse_trade;
 use crate::cash::{self, fee, fund};
-use crate::compliance::{issue, year};
+use crate::compliance::{cancel, issue, year};
 use crate::control::{approval, propose};
 use crate::default::{overdue, purchase};
-use crate::holder::{deposit, why};
+use crate::holder::{OFFICER, deposit, why};
 use crate::parameters;
 use crate::real_market::{Checked, Plays, market, set};
 use crate::rejections::Row;
@@ -53,6 +66,24 @@ pub(crate) fn basic(world: World) -> World {
 
 pub(crate) fn strict(world: World) -> World {
     basic(world).after([set(Name::Controls, "strict")])
+}
+
+/// The world under version 13 of the rules, in the mode that it has.
+pub(crate) fn version_13(world: World) -> World {
+    under_version(FREEZES_HAVE_TERMS, world)
+}
+
+pub(crate) fn strict_13(world: World) -> World {
+    strict(version_13(world))
+}
+
+fn versions_12_and_13(world: World) -> [Checked; 2] {
+    [basic(world.clone()), version_13(world)].map(Checked::new)
+}
+
+/// The world under `strict` of version 12, `basic` of version 13 and `strict` of version 13.
+fn three_regimes(world: World) -> [Checked; 3] {
+    [strict(world.clone()), version_13(world.clone()), strict_13(world)].map(Checked::new)
 }
 
 /// The world under versions 11 and 12 of the rules.
@@ -90,6 +121,27 @@ fn assert_newly_rejected(
     after
 }
 
+/// Asserts that only version 13 accepts a command. Returns that world after the command.
+#[track_caller]
+fn assert_needs_version_13(world: World, command: Command) -> Checked {
+    let [mut old, new] = versions_12_and_13(world);
+    assert_rejected(&mut old, OFFICER, command.clone(), (Reason::RulesVersion, "rules_version"));
+    new.after([command])
+}
+
+/// Asserts that only `strict` of version 13 rejects a command. Returns that world.
+#[track_caller]
+fn assert_strict_since_13(
+    world: World,
+    actor: &str,
+    command: Command,
+    expected: (Reason, &str),
+) -> Checked {
+    let [mut old, basic, strict] = three_regimes(world);
+    assert_accepted(&mut old, actor, command.clone());
+    assert_newly_rejected([basic, strict], actor, command, expected)
+}
+
 /// Proposes a command, and returns its approval.
 fn proposed(it: &mut Checked, maker: &str, command: Command) -> Command {
     let outcome = it.outcome(maker, propose(&command));
@@ -105,6 +157,13 @@ fn next_event(world: &World) -> u64 {
 
 pub(crate) fn available(world: &World, account: AccountId) -> i64 {
     world.ledger.account(account).unwrap().cash.iter().map(|(_, cash)| cash.available.0).sum()
+}
+
+/// An account's available and pending fen at a bank.
+fn cash_at(it: &Checked, account: AccountId, bank: BankId) -> [i64; 2] {
+    let cash = it.world.ledger.account(account).unwrap().cash;
+    let balance = cash.iter().find(|(at, _)| *at == bank).map(|it| it.1).unwrap_or_default();
+    [balance.available.0, balance.pending_out.0]
 }
 
 pub(crate) fn document() -> String {
@@ -149,6 +208,11 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::NotReversible, "event", || (basic(market()), reverse_deposit(0, BUYER, 1))),
     (Reason::AlreadyReversed, "event", || {
         (basic(market()).after([reverse_deposit(1, BUYER, 1)]), reverse_deposit(1, BUYER, 1))
+    }),
+    (Reason::RecallPending, "account_id", || {
+        let world =
+            version_13(market()).after([issue(POOR, cea(), 1), set_pending_recall(POOR, 1)]);
+        (world, cancel(POOR, cea(), 1))
     }),
     (Reason::Implausible, "value", || {
         (basic(market()), set_for_year(Name::SurrenderDeadline, 2025, "2016-12-31"))

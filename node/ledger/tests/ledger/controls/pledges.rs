@@ -1,18 +1,20 @@
-//! A pledgee's claim is bounded, and margin calls rest on delivered volume.
+//! A pledgee's claim is bounded, margin calls rest on delivered volume, and collateral has a lowest
+//! price.
 
 use registry_ledger::{
-    Command, ControlsCommand, DayState, Fen, ParameterName as Name, PledgeCommand, PledgeId,
-    PledgeOffer, PledgeState, Price, Quantity, Reason, Trade,
+    AuctionNotice, AuctionSide, Command, ControlsCommand, DayState, Fen, ParameterName as Name,
+    PledgeCommand, PledgeId, PledgeOffer, PledgeState, Price, Quantity, Reason, Trade,
 };
 
 use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, basic, both_modes, both_versions,
-    document, strict,
+    assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, basic,
+    both_modes, both_versions, document, order_of_officers, strict, strict_13,
 };
+use crate::auctions::{announce, bid, notice};
 use crate::holder::{OFFICER, allowance, ok_as, set_limits};
 use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, active, after_maturity, offer, offered};
-use crate::real_market::{Checked, Plays, set};
-use crate::world::{POOR, SELLER, WINDOW_MS, World, date, trade};
+use crate::real_market::{Checked, Plays, set, traded_on};
+use crate::world::{BUYER, ICBC, POOR, SELLER, WINDOW_MS, World, date, open_day, trade};
 
 const PLEDGE: PledgeId = PledgeId(1);
 const PRINCIPAL: i64 = 2_000_000;
@@ -148,4 +150,66 @@ fn added_collateral_cures_a_margin_call_whatever_the_age_of_the_margin_price() {
         assert_accepted(&mut it, PLEDGOR, pledge::add(4, 26));
         assert!(!is_called(&it), "{day}");
     }
+}
+
+#[test]
+fn an_active_pledge_is_checked_against_a_margin_price_for_ten_days() {
+    // The margin price of 39.00 is set before the pledge is active, so no call has been made.
+    for (day, expected) in [("2021-12-27", true), ("2021-12-28", false)] {
+        let mut world = with_limits(pledge::settled());
+        let time_to_live_ms = 14 * DAY_MS;
+        ok_as(&mut world, PLEDGOR, offered(PledgeOffer { time_to_live_ms, ..offer() }));
+        ok_as(&mut world, PLEDGEE, pledge::accept(1));
+        let it =
+            Checked::new(strict_13(world)).day("2021-12-17", &[cheap(1, 1_000)], DayState::Final);
+        let it = it.on(day).after([pledge::activate(2, "filing 1")]);
+        assert_eq!(is_called(&it), expected, "{day}");
+    }
+}
+
+#[test]
+fn collateral_is_not_auctioned_below_the_block_band() {
+    let mut world = basic(active()).day("2021-12-17", &[], DayState::Final).on("2022-07-05");
+    ok_as(&mut world, PLEDGEE, pledge::default(3));
+    let (day, quantity) = (date("2022-07-05"), Quantity(500));
+    let (side, lowest) = (AuctionSide::Buy, Price(1));
+    let auction = AuctionNotice { date: day, side, applicant: BUYER, quantity, lowest, ..notice() };
+    let world = world.after([pledge::enforce(4), open_day(day), announce(auction)]);
+    let sell = |price| {
+        let trade =
+            traded_on(day, Trade { seller_bank: ICBC, quantity, price: Price(price), ..bid(1) });
+        Command::Pledge(PledgeCommand::Sell { pledge: PLEDGE, date: day, trade })
+    };
+    // The previous close is 43.06, so the band starts at 30.14.
+    for price in [1, 3_013] {
+        let expected = (Reason::PriceLimit, "trade.price_yuan");
+        let it = assert_strict_since_13(world.clone(), OFFICER, sell(price), expected);
+        assert_eq!(
+            it.after([sell(3_014)]).world.ledger.pledge(PLEDGE).unwrap().proceeds,
+            Fen(1_507_000)
+        );
+    }
+}
+
+fn decline(version: u32) -> Command {
+    Command::Pledge(PledgeCommand::Decline { pledge: PLEDGE, version })
+}
+
+#[test]
+fn declining_an_accepted_pledge_needs_two_officers() {
+    let expected = (Reason::SecondOfficerNeeded, "");
+    let it = assert_strict_since_13(pledge::accepted(), OFFICER, decline(2), expected);
+    let it = it.after([order_of_officers(decline(2))]);
+    assert_eq!(it.world.ledger.pledge(PLEDGE).unwrap().state, PledgeState::Declined);
+
+    let mut old = Checked::new(strict(pledge::accepted()));
+    assert_rejected(&mut old, OFFICER, order_of_officers(decline(2)), (Reason::Malformed, "order"));
+}
+
+#[test]
+fn the_bank_declines_its_accepted_pledge_alone_and_one_officer_declines_an_offer() {
+    assert_accepted(&mut Checked::new(strict_13(pledge::accepted())), PLEDGEE, decline(2));
+    let mut world = pledge::settled();
+    ok_as(&mut world, PLEDGOR, offered(offer()));
+    assert_accepted(&mut Checked::new(strict_13(world)), OFFICER, decline(1));
 }

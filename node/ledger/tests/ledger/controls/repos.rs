@@ -1,12 +1,15 @@
 //! Repo prices keep to the block band, and repo legs appear in the banks' payment instructions.
 
-use registry_ledger::{BankId, Command, DayState, Price, Reason, RepoTerms, Trade};
+use registry_ledger::{BankId, Command, DayState, Price, Quantity, Reason, RepoTerms, Trade};
 
-use super::{assert_accepted, assert_newly_rejected, both_modes, both_versions};
-use crate::holder::{OFFICER, order};
+use super::{
+    assert_accepted, assert_newly_rejected, both_modes, both_versions, versions_12_and_13,
+};
+use crate::compliance::issue;
+use crate::holder::{OFFICER, deposit, order};
 use crate::real_market::{Checked, Plays, market};
 use crate::repo;
-use crate::world::{ABC, BUYER, HOUR_MS, ICBC, SELLER, date, trade};
+use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, cea, date, to_trading, trade};
 
 fn offer(opening: i64, back: i64) -> Command {
     let (opening_price, return_price) = (Price(opening), Price(back));
@@ -38,7 +41,7 @@ fn the_band_is_checked_again_when_the_repo_opens() {
 }
 
 /// Each account's net payment, in fen.
-fn instructed(it: &Checked, day: &str, bank: BankId) -> Vec<(u32, i64)> {
+pub(super) fn instructed(it: &Checked, day: &str, bank: BankId) -> Vec<(u32, i64)> {
     let instructions = it.world.ledger.payment_instructions(date(day), bank).unwrap();
     instructions.lines.iter().map(|line| (line.account.0, line.net.0)).collect()
 }
@@ -65,4 +68,22 @@ fn a_leg_after_the_delivery_belongs_to_the_next_settlement_day() {
     let it = it.day("2021-12-20", &[], DayState::Final);
     let days = ["2021-12-16", "2021-12-17", "2021-12-20"].map(|day| instructed(&it, day, ICBC));
     assert_eq!(days, [vec![], vec![(2, -400_000)], vec![(2, 390_000)]]);
+}
+
+#[test]
+fn a_rejected_leg_does_not_reveal_the_other_partys_balance_from_version_13_on() {
+    let stock = [issue(POOR, cea(), 77), to_trading(POOR, Quantity(77)), deposit(POOR, 7_700)];
+    let cases = [
+        (RepoTerms { seller: POOR, ..repo::terms() }, Reason::GoodsShort),
+        (RepoTerms { buyer: POOR, ..repo::terms() }, Reason::CashShort),
+    ];
+    for (terms, reason) in cases {
+        let accept = repo::accept(1, terms.buyer);
+        let world = market().after(stock.clone()).after([repo::propose_for(terms, HOUR_MS)]);
+        let rejections = versions_12_and_13(world).map(|mut it| it.refused(accept.clone()));
+        assert_eq!(
+            rejections.map(|it| (it.reason, it.message.contains("77"))),
+            [(reason, true), (reason, false)]
+        );
+    }
 }

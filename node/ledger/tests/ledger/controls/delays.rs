@@ -1,0 +1,143 @@
+//! From version 13 on, a delay by officers or by a province does not make a firm late. The deadline
+//! for 2020 is 31 December 2021, and the grace is 30 days.
+
+use registry_ledger::ObligationStatus::{self, InArrears, Met, MetLate, Open};
+use registry_ledger::{AccountId, Command, ComplianceCommand, DayState, Quantity, Trade};
+
+use super::{document, version_13, versions_12_and_13};
+use crate::compliance::{apply, approve, decline, hubei, issue, record, year};
+use crate::holder::{ask_help, give_help};
+use crate::real_market::{Checked, Plays, market};
+use crate::world::{ABC, BUYER, HOUR_MS, ICBC, SELLER, World, cea, date, to_trading, trade};
+
+fn status(it: &Checked, account: AccountId, on: &str) -> ObligationStatus {
+    let line = it.world.ledger.obligation(account, year(2020), None).unwrap();
+    it.world.ledger.obligation_status(&line, date(on))
+}
+
+/// Firm 2 emitted `tonnes`, and bought 100 t on the deadline day. The day is not delivered yet.
+pub(super) fn undelivered(tonnes: i64) -> World {
+    market().after([record(BUYER, 2020, tonnes)]).day("2021-12-31", &[trade(1)], DayState::Closed)
+}
+
+fn delivered_on(day: &str, world: World) -> Checked {
+    Checked::new(version_13(world)).on(day).until(DayState::Final)
+}
+
+#[test]
+fn a_purchase_that_is_delivered_late_can_be_surrendered_until_the_end_of_its_grace() {
+    for (delay_ms, expected) in [(0, Met), (1, MetLate)] {
+        let statuses = versions_12_and_13(undelivered(100)).map(|it| {
+            let it = it.on("2022-01-04").until(DayState::Final);
+            let it = it.on("2022-02-03").later(8 * HOUR_MS - 1 + delay_ms);
+            status(
+                &it.after([apply(BUYER, 2020, cea(), 100), approve(hubei(), 1)]),
+                BUYER,
+                "2022-03-01",
+            )
+        });
+        assert_eq!(statuses, [MetLate, expected]);
+    }
+}
+
+#[test]
+fn nobody_is_late_while_the_deadline_day_awaits_its_delivery_within_the_grace() {
+    let statuses = versions_12_and_13(undelivered(100))
+        .map(|it| ["2022-01-30", "2022-01-31"].map(|on| status(&it, BUYER, on)));
+    assert_eq!(statuses, [[InArrears; 2], [Open, InArrears]]);
+}
+
+#[test]
+fn a_delivery_excuses_only_if_it_is_after_the_deadline_and_within_the_grace() {
+    for (day, expected) in
+        [("2021-12-31", InArrears), ("2022-01-30", Open), ("2022-01-31", InArrears)]
+    {
+        assert_eq!(
+            status(&delivered_on(day, undelivered(100)), BUYER, "2022-01-31"),
+            expected,
+            "{day}"
+        );
+    }
+}
+
+#[test]
+fn a_late_delivery_before_the_deadline_excuses_nothing() {
+    let world =
+        market().after([record(BUYER, 2020, 100)]).day("2021-12-30", &[trade(1)], DayState::Closed);
+    for (day, expected) in [("2021-12-31", InArrears), ("2022-01-01", Open)] {
+        assert_eq!(
+            status(&delivered_on(day, world.clone()), BUYER, "2022-01-02"),
+            expected,
+            "{day}"
+        );
+    }
+}
+
+#[test]
+fn a_late_delivery_excuses_only_the_net_purchase() {
+    let resale = Trade {
+        buyer: SELLER,
+        buyer_bank: ABC,
+        seller: BUYER,
+        seller_bank: ICBC,
+        quantity: Quantity(30),
+        ..trade(2)
+    };
+    for (emitted, expected) in [(70, Open), (71, InArrears)] {
+        let stock = [issue(BUYER, cea(), 30), to_trading(BUYER, Quantity(30))];
+        let world =
+            market().after(stock).after([record(BUYER, 2020, emitted), record(SELLER, 2020, 1)]);
+        let it = delivered_on(
+            "2022-01-04",
+            world.day("2021-12-31", &[trade(1), resale], DayState::Closed),
+        );
+        assert_eq!([BUYER, SELLER].map(|of| status(&it, of, "2022-01-04")), [expected, InArrears]);
+    }
+}
+
+/// Firm 1 emitted 100 t, and has asked firm 2 to surrender them.
+pub(super) fn asked_for_help() -> World {
+    market().after([record(SELLER, 2020, 100), issue(BUYER, cea(), 100), ask_help(SELLER, BUYER)])
+}
+
+#[test]
+fn help_that_the_province_declines_counts_until_the_firm_could_replace_it() {
+    let statuses = versions_12_and_13(asked_for_help().after([give_help(BUYER, 1)])).map(|it| {
+        let it = it.on("2022-01-10").after([decline(hubei(), 1)]);
+        ["2022-02-09", "2022-02-10"].map(|on| status(&it, SELLER, on))
+    });
+    assert_eq!(statuses, [[InArrears; 2], [Open, InArrears]]);
+}
+
+#[test]
+fn help_that_the_helper_declines_or_gives_after_the_deadline_excuses_nothing() {
+    let refusal = ComplianceCommand::DeclineHelp { party: BUYER, surrender: 1, reason: document() };
+    for commands in
+        [vec![Command::Compliance(refusal)], vec![give_help(BUYER, 1), decline(hubei(), 1)]]
+    {
+        let it = Checked::new(version_13(asked_for_help())).on("2022-01-10").after(commands);
+        assert_eq!(status(&it, SELLER, "2022-01-10"), InArrears);
+    }
+}
+
+fn entrust(tonnes: i64) -> Command {
+    Command::Compliance(ComplianceCommand::EntrustSurrender {
+        province: hubei(),
+        account: SELLER,
+        year: year(2020),
+        instrument: cea(),
+        quantity: Quantity(tonnes),
+        document: document(),
+    })
+}
+
+#[test]
+fn an_entrusted_surrender_after_the_deadline_is_punctual_but_the_firms_own_part_is_not() {
+    let world = market().after([record(SELLER, 2020, 100), issue(SELLER, cea(), 1)]);
+    let own = [entrust(99), apply(SELLER, 2020, cea(), 1), approve(hubei(), 2)];
+    for (commands, expected) in [(vec![entrust(100)], Met), (own.to_vec(), MetLate)] {
+        let statuses = versions_12_and_13(world.clone())
+            .map(|it| status(&it.on("2022-01-10").after(commands.clone()), SELLER, "2022-01-10"));
+        assert_eq!(statuses, [MetLate, expected]);
+    }
+}

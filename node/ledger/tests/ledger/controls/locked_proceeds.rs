@@ -1,0 +1,142 @@
+//! Under `strict`, the proceeds of allowances that the reserve lent secure the seller's debt.
+
+use registry_ledger::{
+    AuctionNotice, BankId, Command, ControlsCommand, DayState, Fen, FreezeTarget, Price, Quantity,
+    Reason, Trade, TradeKind, TradeNumber,
+};
+
+use super::cover::PRICE;
+use super::{assert_rejected, cash_at, document, strict, strict_13, three_regimes};
+use crate::auctions::{announce, bid, notice};
+use crate::cash::fund;
+use crate::compliance::issue;
+use crate::default::{give_back, overdue, sale, tonnes};
+use crate::freeze::impose;
+use crate::holder::OFFICER;
+use crate::real_market::{Checked, Plays, freeze};
+use crate::world::{ABC, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, trade};
+
+pub(super) fn take_proceeds(bank: BankId) -> Command {
+    let (account, instrument, document) = (POOR, cea(), document());
+    Command::Controls(ControlsCommand::TakeLockedProceeds { account, bank, instrument, document })
+}
+
+/// Firm 3 has sold 100 t at 43.06, and has only `own` registered tonnes.
+pub(super) fn short_seller(own: i64) -> World {
+    overdue(tonnes(own, 1_000), &[sale(1)])
+}
+
+fn debtor() -> Checked {
+    Checked::new(strict_13(short_seller(0))).after([fail(&[1])]).until(DayState::Final)
+}
+
+fn owed(it: &Checked) -> i64 {
+    it.world.ledger.tonnes_owed_by(POOR).map(|(_, tonnes)| tonnes.0).sum()
+}
+
+fn fail_first_trade(it: Checked, day: &str) -> Checked {
+    let fail = Command::FailHeld { date: date(day), numbers: vec![TradeNumber(1)] };
+    it.later(WINDOW_MS + 1).after([fail]).until(DayState::Final)
+}
+
+#[test]
+fn only_the_proceeds_of_the_lent_tonnes_are_locked() {
+    for (own, locked) in [(0, PRICE), (30, 301_420), (100, 0)] {
+        let cash =
+            three_regimes(short_seller(own)).map(|it| cash_at(&it.after([fail(&[1])]), POOR, ABC));
+        assert_eq!(cash, [[PRICE, 0], [PRICE, 0], [PRICE - locked, locked]], "{own} t");
+    }
+}
+
+#[test]
+fn the_proceeds_are_locked_when_the_reserve_also_pays_for_the_buyer() {
+    let before = tonnes(0, 1_000).into_iter().chain([fund(ICBC, Fen(PRICE))]);
+    let world = overdue(before, &[Trade { buyer: SELLER, ..sale(1) }]);
+    let it = Checked::new(strict_13(world)).after([fail(&[1])]);
+    assert_eq!(cash_at(&it, POOR, ABC), [0, PRICE]);
+    it.check_history();
+}
+
+#[test]
+fn a_seller_in_default_cannot_pass_the_proceeds_to_a_friend() {
+    let sale = Trade { kind: TradeKind::Block, quantity: Quantity(230_000), ..sale(1) };
+    let (quantity, price) = (Quantity(1), Price(990_380_000));
+    let gift = Trade { buyer: POOR, buyer_bank: ABC, quantity, price, ..bid(1) };
+    let auction = AuctionNotice { date: date("2021-12-17"), highest: None, ..notice() };
+    let received = three_regimes(overdue(tonnes(0, 230_000), &[sale])).map(|it| {
+        let it = it.after([fail(&[1])]).until(DayState::Final).after([announce(auction.clone())]);
+        cash_at(&it.day("2021-12-17", &[gift], DayState::Delivered), SELLER, ABC)[0]
+    });
+    assert_eq!(received, [990_380_000, 990_380_000, 0]);
+}
+
+#[test]
+fn the_proceeds_at_all_banks_are_unlocked_with_the_last_returned_tonne() {
+    let elsewhere = Trade { seller_bank: ICBC, ..sale(2) };
+    let world = strict_13(overdue(tonnes(0, 1_000), &[sale(1), elsewhere]));
+    let it =
+        Checked::new(world).after([fail(&[1, 2]), issue(POOR, cea(), 200), give_back(POOR, 199)]);
+    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[0, PRICE]; 2]);
+    let it = it.after([give_back(POOR, 1)]);
+    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[PRICE, 0]; 2]);
+    it.check_history();
+}
+
+#[test]
+fn a_further_loan_adds_to_the_lock_and_keeps_its_deadline() {
+    let it =
+        fail_first_trade(debtor().day("2021-12-17", &[sale(1)], DayState::Delivered), "2021-12-17");
+    let locks = it.world.ledger.locked_proceeds_of(POOR, cea());
+    let locks: Vec<_> = locks.map(|(bank, it)| (bank, it.repay_by, it.amount.0)).collect();
+    assert_eq!(locks, [(ABC, date("2021-12-21"), 2 * PRICE)]);
+}
+
+#[test]
+fn the_reserve_takes_whole_tonnes_at_the_last_close_after_the_last_day_to_repay() {
+    // At 47.00 the 4,306 yuan buy 91 t, and 29 yuan are left.
+    for (close, taken, still_owed) in [(4_306, PRICE, 0), (4_000, 400_000, 0), (4_700, 427_700, 9)]
+    {
+        let it = debtor().day(
+            "2021-12-17",
+            &[Trade { price: Price(close), ..trade(1) }],
+            DayState::Final,
+        );
+        let mut it = it.on("2021-12-21").later(8 * HOUR_MS - 1);
+        assert_rejected(
+            &mut it,
+            OFFICER,
+            take_proceeds(ABC),
+            (Reason::CurePeriodOpen, "account_id"),
+        );
+        let mut it = it.later(1).after([take_proceeds(ABC)]);
+        assert_eq!((cash_at(&it, POOR, ABC), owed(&it)), ([PRICE - taken, 0], still_owed));
+        assert_eq!(it.world.ledger.banks()[1].control_accounts.reserve, Fen(taken));
+        assert_rejected(&mut it, OFFICER, take_proceeds(ABC), (Reason::UnknownClaim, "account_id"));
+        it.check_history();
+    }
+}
+
+#[test]
+fn a_taking_that_ends_the_debt_unlocks_the_proceeds_at_other_banks() {
+    let elsewhere = Trade { seller_bank: ICBC, ..sale(2) };
+    let world = strict_13(overdue(tonnes(0, 1_000), &[sale(1), elsewhere]));
+    let it =
+        Checked::new(world).after([fail(&[1, 2]), issue(POOR, cea(), 150), give_back(POOR, 150)]);
+    let it = it.on("2021-12-22").after([take_proceeds(ABC)]);
+    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[PRICE, 0], [PRICE / 2, 0]]);
+}
+
+#[test]
+fn proceeds_are_not_taken_from_a_frozen_account_at_another_bank_or_under_version_12() {
+    let mut it = debtor().on("2021-12-22").after([freeze(POOR)]);
+    assert_rejected(&mut it, OFFICER, take_proceeds(ABC), (Reason::AccountFrozen, "account_id"));
+    assert_rejected(&mut it, OFFICER, take_proceeds(ICBC), (Reason::UnknownClaim, "account_id"));
+    let mut old = Checked::new(strict(short_seller(0))).after([fail(&[1])]).on("2021-12-22");
+    assert_rejected(&mut old, OFFICER, take_proceeds(ABC), (Reason::RulesVersion, "rules_version"));
+}
+
+#[test]
+fn a_courts_freeze_of_money_leaves_the_locked_proceeds_intact() {
+    let order = impose(FreezeTarget::Money { account: POOR, bank: ABC, amount: Fen(1) });
+    assert_rejected(&mut debtor(), OFFICER, order, (Reason::InsufficientCash, "amount_yuan"));
+}
