@@ -9,8 +9,8 @@ use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
 use super::cluster::{
-    ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, OUTFLOWS_GATED, PROOFS,
-    WHOLE_MARKET,
+    ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS,
+    FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS, WHOLE_MARKET,
 };
 use super::code::{Date, HolderKind, ParameterName, beijing_days};
 use super::compliance::{self, Compliance, in_force};
@@ -38,7 +38,7 @@ use super::postings;
 use super::proofs::{Cancellations, Policies, Signatures};
 use super::proposals::Proposals;
 use super::repos::Repos;
-use super::terms::PledgeParties;
+use super::terms::{FreezeTarget, PledgeParties};
 use super::trade::{TradeLine, TradeRange};
 use super::trade_limits;
 use super::tree::{Tree, leaf_hash};
@@ -289,6 +289,8 @@ impl Auditor {
         self.lists.note(event, &self.compliance);
         self.cancellations.note(event);
         self.note_for_controls(event);
+        self.note_delivery(event);
+        self.cut_offs.note_deliveries(&mut self.books);
         self.tree.push(leaf_hash(bytes));
         if self.checkpoint.is_some_and(|noted| noted.event_count == self.tree.leaves()) {
             self.root_then = Some(self.tree.root());
@@ -322,6 +324,10 @@ impl Auditor {
             true => self.check_procedure(event)?,
             false => Vec::new(),
         };
+        if rules_version >= FURTHER_CONTROLS {
+            follows.extend(self.check_offer_refusal(event, awaited.as_ref())?);
+        }
+        self.compliance.check_no_pending_recall(event)?;
         match &event.what {
             EventKind::Founded { cluster_id, .. } => self.cluster.found(cluster_id)?,
             EventKind::Restored {
@@ -393,6 +399,7 @@ impl Auditor {
                 if self.selling.is_none() {
                     self.check_sellers(*date, trades)?;
                 }
+                let is_enforced = self.selling.is_some();
                 if let Some((parties, tonnes)) = self.selling.take()
                     && let [trade] = trades
                 {
@@ -400,6 +407,7 @@ impl Auditor {
                 }
                 let (day, books) = self.day_and_books(*date)?;
                 day.settle(*first, trades_sha256, trades, books)?;
+                self.check_immediate_trades(event, trades, is_enforced)?;
                 self.check_limits(trades)?;
                 self.counts.delivered += trades.len() as u64;
             }
@@ -452,6 +460,7 @@ impl Auditor {
                 if let Some(day) = self.day.take() {
                     follows.extend(self.margin_prices_of(event, &day));
                     self.past_days.finish(&day);
+                    self.controls.trade_reversals.finish(&day);
                     self.fees.finish(&day, self.parameters.trading_fee_bp(*date));
                 }
                 self.counts.final_days += 1;
@@ -538,8 +547,22 @@ impl Auditor {
             }
             EventKind::Frozen { .. }
             | EventKind::FreezeLifted { .. }
-            | EventKind::FreezeExecuted { .. } => {
-                self.freezes.take(event, &mut self.books, &mut self.pledges)?;
+            | EventKind::FreezeExecuted { .. }
+            | EventKind::FreezeExpirySet { .. }
+            | EventKind::FreezeQueued { .. }
+            | EventKind::FreezeAdvanced { .. }
+            | EventKind::FreezeExpired { .. }
+            | EventKind::FrozenMoneyPaid { .. }
+            | EventKind::WithdrawalHeld { .. }
+            | EventKind::WithdrawalResumed { .. } => {
+                follows.extend(self.take_freeze(event, awaited.as_ref())?);
+            }
+            EventKind::PendingRecallSet { account, instrument, tonnes, .. } => {
+                self.compliance.set_pending_recall(
+                    (*account, *instrument),
+                    *tonnes,
+                    &self.books,
+                )?;
             }
             EventKind::PledgeProposed { .. }
             | EventKind::PledgeAccepted { .. }
@@ -583,7 +606,7 @@ impl Auditor {
                 follows.extend(self.top_up_reserve(event, just_held.as_ref())?)
             }
             EventKind::TonnesCovered { .. } => follows.extend(self.cover_tonnes(event)?),
-            EventKind::TonnesReturned { .. } => self.return_tonnes(event)?,
+            EventKind::TonnesReturned { .. } => follows.extend(self.return_tonnes(event)?),
             EventKind::TradingFeesCharged { account, through, .. } => {
                 by_role(event, "registry")?;
                 self.books.account(*account)?;
@@ -649,7 +672,11 @@ impl Auditor {
             | EventKind::PledgeCeilingSet { .. }
             | EventKind::MarginPricesSet { .. }
             | EventKind::SectorsSet { .. }
-            | EventKind::PersonRegistered { .. } => {
+            | EventKind::PersonRegistered { .. }
+            | EventKind::TradeReversed { .. }
+            | EventKind::ProceedsLocked { .. }
+            | EventKind::ProceedsUnlocked { .. }
+            | EventKind::LockedProceedsTaken { .. } => {
                 follows.extend(self.take_control(event, awaited.as_ref())?)
             }
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
@@ -702,6 +729,20 @@ impl Auditor {
     fn check_in_force(&self, what: &EventKind) -> Checked {
         let since = match what {
             EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
+            EventKind::Frozen { target: FreezeTarget::Money { .. }, .. }
+            | EventKind::FreezeExpirySet { .. }
+            | EventKind::FreezeQueued { .. }
+            | EventKind::FreezeAdvanced { .. }
+            | EventKind::FreezeExpired { .. }
+            | EventKind::FrozenMoneyPaid { .. }
+            | EventKind::WithdrawalHeld { .. }
+            | EventKind::WithdrawalResumed { .. } => FREEZES_HAVE_TERMS,
+            EventKind::TradeReversed { .. } | EventKind::PendingRecallSet { .. } => {
+                FURTHER_CORRECTIONS
+            }
+            EventKind::ProceedsLocked { .. }
+            | EventKind::ProceedsUnlocked { .. }
+            | EventKind::LockedProceedsTaken { .. } => FURTHER_CONTROLS,
             EventKind::ParameterSet { name, .. } if *name >= ParameterName::Controls => {
                 FINANCIAL_CONTROLS
             }

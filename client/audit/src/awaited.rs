@@ -60,14 +60,36 @@ pub(crate) enum Awaited {
     SecurityRelease { account: u64, bank: u64 },
     /// A final day's prices for margin calls.
     MarginPrices { date: Date, prices: Vec<(Instrument, i64)> },
+    /// An event whose whole content follows from an earlier one, with the tonnes or fen that it
+    /// must move.
+    Consequence { what: Box<EventKind>, amount: i64 },
+    /// The last day that the order of a freeze may state.
+    Expiry { freeze: u64 },
+    /// The approval of an officer's refusal of a pledge, or the freeze that ended the offer.
+    ApprovalOrFreeze,
+    /// The freeze that has ended offers. It may end further offers first.
+    Freeze,
+}
+
+/// The amount of an event that is valid only as the consequence of an earlier event.
+pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> Checked<i64> {
+    match awaited {
+        Some(Awaited::Consequence { amount, .. }) => Ok(*amount),
+        _ => Err(Wrong::new("cause of the event", "an earlier event of its log entry", "none")),
+    }
 }
 
 impl Awaited {
+    pub(crate) fn consequence(what: EventKind, amount: i64) -> Self {
+        Self::Consequence { what: Box::new(what), amount }
+    }
+
     fn is_optional(&self) -> bool {
         matches!(
             self,
             Self::MaybeOrder(_)
                 | Self::MaybeApproval
+                | Self::Expiry { .. }
                 | Self::Reference { is_required: false }
                 | Self::Ceiling { is_required: false, .. }
         )
@@ -132,6 +154,11 @@ impl Following {
                 Awaited::SecurityRelease { account: of, bank: at },
                 EventKind::SecurityReleased { account, bank },
             ) => (of, at) == (account, bank),
+            (Awaited::Consequence { what: expected, .. }, what) => **expected == *what,
+            (
+                Awaited::Expiry { freeze: of },
+                EventKind::FreezeExpirySet { freeze, document, .. },
+            ) => of == freeze && document.is_empty(),
             (Awaited::RestOfOrder { kind }, what) if what.name() == *kind => true,
             (
                 Awaited::Approval { .. }
@@ -140,8 +167,15 @@ impl Following {
                 | Awaited::ApprovalForProvince { .. }
                 | Awaited::SecondPerson(_)
                 | Awaited::MaybeOrder(_)
+                | Awaited::ApprovalOrFreeze
                 | Awaited::MaybeApproval,
                 EventKind::Approved { .. },
+            )
+            | (
+                Awaited::ApprovalOrFreeze | Awaited::Freeze,
+                EventKind::PledgeDeclined { .. }
+                | EventKind::SubstitutionEnded { .. }
+                | EventKind::Frozen { .. },
             )
             | (Awaited::Reference { .. }, EventKind::PaymentReferenced { .. })
             | (Awaited::MarginPrices { .. }, EventKind::MarginPricesSet { .. })
@@ -244,13 +278,25 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::TopupsShortened { .. }
         | EventKind::SectorsSet { .. }
         | EventKind::PersonRegistered { .. }
+        | EventKind::FrozenMoneyPaid { .. }
+        | EventKind::TradeReversed { .. }
+        | EventKind::LockedProceedsTaken { .. }
+        | EventKind::PendingRecallSet { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needed_for(*change),
         // A court orders it with a document; the pledgee alone needs none.
         EventKind::PledgeReleased { document, .. } => !document.is_empty(),
-        // A court's ruling has a document. An amount that the offer states has none.
-        EventKind::PledgeCeilingSet { document, .. } => !document.is_empty(),
+        // A court's ruling has a document. A term that the offer or the freeze states has none.
+        EventKind::PledgeCeilingSet { document, .. }
+        | EventKind::FreezeExpirySet { document, .. } => !document.is_empty(),
         EventKind::CoverSecured { .. }
+        | EventKind::FreezeQueued { .. }
+        | EventKind::FreezeAdvanced { .. }
+        | EventKind::FreezeExpired { .. }
+        | EventKind::WithdrawalHeld { .. }
+        | EventKind::WithdrawalResumed { .. }
+        | EventKind::ProceedsLocked { .. }
+        | EventKind::ProceedsUnlocked { .. }
         | EventKind::SecurityReleased { .. }
         | EventKind::MarginPricesSet { .. } => false,
         // Who proposes depends on whose restriction it is: `holders` awaits these approvals,

@@ -32,12 +32,14 @@ pub(crate) struct Books {
     pub(crate) margin_prices: BTreeMap<Instrument, (Date, i64)>,
     /// The day of the event that is being checked, if `strict` is in force on it.
     pub(crate) strict_day: Option<i64>,
+    /// The trades that the event being checked has delivered.
+    pub(crate) just_delivered: Vec<TradeLine>,
 }
 
 kept!(
     Books: accounts, instruments, banks, pending_in, frozen, interbank_fen, trading_day, loaded_as;
     added margin_prices;
-    without strict_day
+    without strict_day, just_delivered
 );
 
 /// One account.
@@ -436,6 +438,7 @@ impl Books {
             interbank(receiving, -fen),
         ];
         self.post_all(if paying == receiving { &legs[..4] } else { &legs })?;
+        self.just_delivered.push(*trade);
         self.note_sale(trade.seller, instrument, trade.tonnes)?;
         self.note_sale(trade.buyer, instrument, -trade.tonnes)
     }
@@ -449,6 +452,21 @@ impl Books {
             Some((.., sum)) => *sum = sum.saturating_add(tonnes),
             None => sold.push((day, instrument, tonnes)),
         }
+        Ok(())
+    }
+
+    /// Removes a reversed sale from the sums of its day. A purchase has negative tonnes.
+    pub(crate) fn forget_sale(
+        &mut self,
+        account: u64,
+        (date, instrument): (Date, Instrument),
+        tonnes: i64,
+    ) -> Checked {
+        let mut sold = self.account_mut(account)?.sold.iter_mut().rev();
+        let none = || Wrong::new(format!("trades of account {account} on {date}"), "some", "none");
+        let (.., sum) =
+            sold.find(|(on, of, _)| (*on, *of) == (date, instrument)).ok_or_else(none)?;
+        *sum = sum.saturating_sub(tonnes);
         Ok(())
     }
 

@@ -25,7 +25,7 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
 }
 
 /// Newest version of the ledger's rules that this audit knows.
-pub(crate) const RULES_KNOWN: u32 = 12;
+pub(crate) const RULES_KNOWN: u32 = 13;
 
 /// Since this version parameters are dated rows, a year takes the vintages that they name,
 /// a pre-allocation has a limit, and others surrender for a firm.
@@ -48,6 +48,18 @@ pub(crate) const OUTFLOWS_GATED: u32 = 12;
 /// Since this version, the parameter `controls` exists, mistakes can be corrected, a bank's report
 /// has a date, and a firm has periods of grace.
 pub(crate) const FINANCIAL_CONTROLS: u32 = 12;
+
+/// Since this version, a freeze can hold money, queue and expire, and banks learn that a freeze
+/// holds an open withdrawal.
+pub(crate) const FREEZES_HAVE_TERMS: u32 = 13;
+/// Since this version, trades can be reversed, recalls can be pending, and every issuance that is
+/// not reversed keeps its document in use.
+pub(crate) const FURTHER_CORRECTIONS: u32 = 13;
+/// Since this version, delays that officers or provinces cause do not count against a firm.
+pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
+/// Since this version, `strict` secures debts of allowances, and restricts immediate trades,
+/// enforced sales, imports and an officer's refusal of a pledge.
+pub(crate) const FURTHER_CONTROLS: u32 = 13;
 
 /// Since this version of the rules a city that is on its way back can leave again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;

@@ -147,7 +147,7 @@ codes! {
     CashPart {
         /// Free to pay with.
         Available = 1 "available";
-        /// A withdrawal that waits for the bank.
+        /// A withdrawal that waits for the bank, frozen money, or locked proceeds.
         PendingOut = 2 "pending out";
     }
     /// A control account at a bank: where money is, comes from and goes to.

@@ -7,7 +7,9 @@ mod entrusted;
 mod excess;
 mod help;
 mod in_force;
+mod late_delivery;
 mod offsets;
+mod pending_recall;
 mod punctuality;
 mod reorganisation;
 mod sectors;
@@ -65,13 +67,20 @@ pub(crate) struct Compliance {
     entrusted_from: BTreeMap<u64, u64>,
     /// The first surrender that was audited with `entrusted_from`.
     givers_known_from: Option<u64>,
+    /// The tonnes that are still to be recalled, by account and instrument.
+    pending_recalls: BTreeMap<(u64, Instrument), i64>,
+    /// The day of the delivery, by the date of each settlement day that was delivered late.
+    late_deliveries: BTreeMap<Date, i64>,
+    /// Helpers' surrenders that a province declined since version 13 of the rules.
+    refused_help: BTreeSet<u64>,
 }
 
 kept!(
     Compliance: provinces, allocators, allocations, emissions, surrenders, cancellations,
     carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help;
     added applied_on, declined, offsets, to_carry;
-    then sectors, entrusted_from, givers_known_from
+    then sectors, entrusted_from, givers_known_from;
+    lastly pending_recalls, late_deliveries, refused_help
 );
 
 /// Allowances first, then reductions.

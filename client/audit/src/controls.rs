@@ -1,24 +1,31 @@
-//! The financial controls of version 12 of the rules: what `strict` demands, and corrections.
+//! The financial controls since version 12 of the rules: the demands of `strict`, and corrections.
 
 mod balances;
 mod ceilings;
 mod documents;
 mod identities;
+mod immediate_trades;
+mod locked_proceeds;
 mod margins;
 mod procedure;
 mod reversals;
 mod security;
+mod trade_reversals;
 
 use std::collections::BTreeMap;
 
 use self::balances::DatedBalances;
 use self::documents::Documents;
 use self::identities::Identities;
+use self::locked_proceeds::LockedProceeds;
 use self::reversals::Reversals;
 pub(crate) use self::security::{CreditTerms, Security};
+pub(crate) use self::trade_reversals::ReversedTrade;
+use self::trade_reversals::TradeReversals;
 use crate::auditor::Auditor;
 use crate::awaited::Awaited;
-use crate::code::{HolderKind, beijing_days};
+use crate::cluster::FURTHER_CONTROLS;
+use crate::code::{HolderKind, Instrument, beijing_days};
 use crate::event::{Event, EventKind};
 use crate::finding::Checked;
 use crate::kept::kept;
@@ -34,16 +41,27 @@ pub(crate) struct Controls {
     /// The maximum secured amount in fen, by pledge.
     pub(crate) ceilings: BTreeMap<u64, i64>,
     pub(crate) balances: DatedBalances,
+    pub(crate) trade_reversals: TradeReversals,
+    /// By account, instrument and bank.
+    locked_proceeds: BTreeMap<(u64, Instrument, u64), LockedProceeds>,
 }
 
-kept!(Controls: reversals, documents, identities, securities, ceilings, balances);
+kept!(
+    Controls: reversals, documents, identities, securities, ceilings, balances;
+    added trade_reversals, locked_proceeds
+);
 
 impl Auditor {
     pub(crate) fn is_strict(&self, event: &Event) -> bool {
         self.parameters.is_strict(beijing_days(event.ledger_time_ms))
     }
 
-    /// Checks one of the events 170 to 179, and returns the events that must follow it.
+    /// Whether `strict` is in force with the rules that version 13 added to it.
+    fn has_further_controls(&self, event: &Event) -> bool {
+        self.cluster.rules_version() >= FURTHER_CONTROLS && self.is_strict(event)
+    }
+
+    /// Checks one of the events 170 to 179 or 187 to 190, and returns the events that must follow it.
     pub(crate) fn take_control(
         &mut self,
         event: &Event,
@@ -75,6 +93,14 @@ impl Auditor {
             EventKind::PersonRegistered { person, identities, .. } => {
                 self.controls.identities.announce(person, identities)?;
             }
+            EventKind::TradeReversed { date, trade, .. } => {
+                self.reverse_trade(event, *date, *trade)?;
+            }
+            EventKind::ProceedsLocked { .. }
+            | EventKind::ProceedsUnlocked { .. }
+            | EventKind::LockedProceedsTaken { .. } => {
+                return self.take_proceeds_event(event, awaited);
+            }
             _ => {}
         }
         Ok(Vec::new())
@@ -83,6 +109,7 @@ impl Auditor {
     /// Remembers a sound event that a later one may reverse, repeat or be compared with.
     pub(crate) fn note_for_controls(&mut self, event: &Event) {
         self.controls.reversals.note(event);
+        self.controls.trade_reversals.note(event);
         self.controls.documents.note(event, self.cluster.rules_version());
         self.controls.balances.note_reporter(event, self.cluster.rules_version());
     }

@@ -159,15 +159,16 @@ impl Auditor {
                 && !self.holders.is_closed(*keeper)
                 && (is_free || !restrictions_bind)
         };
+        let mut restricted_sellers: BTreeSet<_> = self.compliance.recall_debtors().collect();
+        if restrictions_bind {
+            restricted_sellers.extend(self.holders.restricted_sellers());
+        }
         Some(DefaultTerms {
             seller_has_time: waited_ms <= parameters.deadline_ms(Name::SellerDeadline, day.date),
             buyer_has_time: waited_ms <= parameters.deadline_ms(Name::BuyerDeadline, day.date),
             seller_cover: parameters.cover(Name::SellerCover, today),
             buyer_cover: parameters.cover(Name::BuyerCover, today),
-            restricted_sellers: match restrictions_bind {
-                true => self.holders.restricted_sellers(),
-                false => BTreeSet::new(),
-            },
+            restricted_sellers,
             reserve_account: parameters.reserve_account(today).filter(gives),
             must_cover: parameters.must_cover(today),
             credit: self.credit_terms(today),
@@ -225,10 +226,10 @@ impl Auditor {
         }
     }
 
-    pub(crate) fn cover_tonnes(&mut self, event: &Event) -> Checked<Option<Awaited>> {
+    pub(crate) fn cover_tonnes(&mut self, event: &Event) -> Checked<Vec<Awaited>> {
         let EventKind::TonnesCovered { date, trade: number, seller, instrument, owed } = event.what
         else {
-            return Ok(None);
+            return Ok(Vec::new());
         };
         let (trade, tonnes, _) = self.coverable(event, date, number)?;
         same(format!("seller of trade {number}"), trade.seller, seller)?;
@@ -248,7 +249,9 @@ impl Auditor {
         let expected = self.dues.tonnes_owed(seller, instrument).saturating_add(tonnes.reserve);
         same(format!("{instrument} that account {seller} owes the reserve"), expected, owed)?;
         self.dues.owe_tonnes(seller, instrument, owed);
-        Ok(Some(Awaited::Covered { trade: number }))
+        let mut follows = vec![Awaited::Covered { trade: number }];
+        follows.extend(self.lock_after_cover(event, date, &trade, tonnes.reserve)?);
+        Ok(follows)
     }
 
     pub(crate) fn top_up_reserve(
@@ -306,9 +309,9 @@ impl Auditor {
         Ok(security.into_iter().chain(approval).collect())
     }
 
-    pub(crate) fn return_tonnes(&mut self, event: &Event) -> Checked {
+    pub(crate) fn return_tonnes(&mut self, event: &Event) -> Checked<Vec<Awaited>> {
         let EventKind::TonnesReturned { account, instrument, owed } = event.what else {
-            return Ok(());
+            return Ok(Vec::new());
         };
         by_officer_or(principal(event, WHOLE_MARKET), &[account])?;
         self.books.must_not_be_frozen(account)?;
@@ -319,6 +322,6 @@ impl Auditor {
         let part = PositionPart::Registered;
         must_come_to(event, &passed(instrument, (account, part), (keeper, part), before - owed))?;
         self.dues.owe_tonnes(account, instrument, owed);
-        Ok(())
+        Ok(self.unlocks_if_repaid(account, instrument))
     }
 }

@@ -78,6 +78,12 @@ impl Dues {
         self.owe((account, bank), fen, *claim_fen)
     }
 
+    /// The number and the bank of each open withdrawal of an account, in order.
+    pub(crate) fn withdrawals_of(&self, account: u64) -> impl Iterator<Item = (u64, u64)> {
+        let own = self.withdrawals.iter().filter(move |(_, open)| open.money.0 == account);
+        own.map(|(number, open)| (*number, open.money.1))
+    }
+
     pub(crate) fn owes_reserve(&self, account: u64) -> bool {
         self.claims.range((account, 0)..=(account, u64::MAX)).next().is_some()
             || self.tonnes.keys().any(|(of, _)| *of == account)

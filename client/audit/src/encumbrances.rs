@@ -75,7 +75,8 @@ impl Auditor {
             let (what, expected) = (format!("freeze {id}"), listed_freeze(*id, freeze));
             same_fields!(what, expected, found;
                 account_id target court document imposed_at_ms from_registered_tco2e
-                from_trading_tco2e stayed_pledge_ids);
+                from_trading_tco2e stayed_pledge_ids frozen_yuan queued_yuan queued_tco2e
+                expires_on_date);
         }
         match standing.next().filter(|_| is_last) {
             None => Ok(()),
@@ -190,7 +191,14 @@ fn listed_freeze(freeze_id: u64, freeze: &Freeze) -> wire::Freeze {
             })
         }
         FreezeTarget::Pledge { pledge } => Target::PledgeId(pledge),
+        FreezeTarget::Money { account, bank, fen } => Target::Money(wire::FrozenMoney {
+            account_id: account,
+            bank_id: u32::try_from(bank).unwrap_or(u32::MAX),
+            amount_yuan: format_fen(fen),
+        }),
     };
+    let is_of_money = matches!(freeze.target, FreezeTarget::Money { .. });
+    let yuan = |fen| if is_of_money { format_fen(fen) } else { String::new() };
     wire::Freeze {
         freeze_id,
         account_id: freeze.account,
@@ -201,6 +209,9 @@ fn listed_freeze(freeze_id: u64, freeze: &Freeze) -> wire::Freeze {
         from_registered_tco2e: freeze.registered,
         from_trading_tco2e: freeze.trading,
         stayed_pledge_ids: freeze.stayed.iter().map(|parties| parties.pledge).collect(),
-        ..Default::default()
+        frozen_yuan: yuan(freeze.fen),
+        queued_yuan: yuan(freeze.queued),
+        queued_tco2e: if is_of_money { 0 } else { freeze.queued },
+        expires_on_date: freeze.expires_on.map(|date| date.to_string()).unwrap_or_default(),
     }
 }

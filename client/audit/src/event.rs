@@ -469,4 +469,34 @@ kinds! {
     178 SectorsSet { account: u64, sectors: Vec<Sector>, document: String, }
     /// These identities, and no others, belong to one person.
     179 PersonRegistered { person: String, identities: Vec<String>, document: String, }
+    /// A freeze has a last day. The document is empty if the freeze's own order states the day.
+    180 FreezeExpirySet { freeze: u64, account: u64, expires_on: Date, document: String, }
+    /// A freeze queues for allowances or money that other freezes hold.
+    181 FreezeQueued { freeze: u64, account: u64, tonnes: i64, fen: i64, }
+    /// A queued freeze took allowances or money that another freeze released.
+    182 FreezeAdvanced { freeze: u64, account: u64, }
+    /// A freeze ended because its last day is over.
+    183 FreezeExpired { freeze: u64, account: u64, stayed: Vec<PledgeParties>, }
+    /// Frozen money left the market on a court's order.
+    184 FrozenMoneyPaid {
+        freeze: u64, account: u64, payee: String, document: String, document_sha256: [u8; 32],
+    }
+    /// The bank must not pay an open withdrawal, because the account is frozen.
+    185 WithdrawalHeld { withdrawal: u64, account: u64, bank: u64, }
+    /// The bank can pay a withdrawal again, because the account is no longer frozen.
+    186 WithdrawalResumed { withdrawal: u64, account: u64, bank: u64, }
+    /// The allowances and the money of a settled trade went back.
+    187 TradeReversed { date: Date, trade: u64, document: String, }
+    /// The proceeds of allowances that the reserve lent are locked as security.
+    188 ProceedsLocked {
+        date: Date, trade: u64, account: u64, bank: u64, instrument: Instrument, repay_by: Date,
+    }
+    /// A debt of allowances has ended, and its security is unlocked.
+    189 ProceedsUnlocked { account: u64, bank: u64, instrument: Instrument, }
+    /// The reserve took locked proceeds for an overdue debt of allowances.
+    190 LockedProceedsTaken {
+        account: u64, bank: u64, instrument: Instrument, owed: i64, document: String,
+    }
+    /// These allowances are still to be recalled from an account. Zero ends the claim.
+    191 PendingRecallSet { account: u64, instrument: Instrument, tonnes: i64, document: String, }
 }

@@ -16,9 +16,20 @@ pub(crate) struct Fees {
     due_fen: BTreeMap<(u64, Date), i128>,
     /// The last day that each account has paid for.
     charged: BTreeMap<u64, Date>,
+    /// The turnover behind each entry of `due_fen`, without reversed trades. For the day that is
+    /// not final, this is only the negative sum of its reversed trades.
+    turnover_fen: BTreeMap<(u64, Date), i128>,
+    /// Books of an older release lack the turnover, so each reversal can leave the fee of its day
+    /// one fen off by rounding.
+    tolerance_fen: BTreeMap<(u64, Date), i128>,
 }
 
-kept!(Fees: due_fen, charged);
+kept!(Fees: due_fen, charged; added turnover_fen, tolerance_fen);
+
+fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
+    let whole = i128::from(WHOLE_BP);
+    (turnover_fen * i128::from(fee_bp) + whole / 2) / whole
+}
 
 impl Fees {
     /// A day is final. Its rate stands, for no row begins on a day that was opened.
@@ -35,19 +46,35 @@ impl Fees {
                     i128::from(trade.price_fen) * i128::from(trade.tonnes);
             }
         }
-        let whole = i128::from(WHOLE_BP);
         for (account, fen) in turnover_fen {
-            let rounded_half_up = (fen * i128::from(fee_bp) + whole / 2) / whole;
-            self.due_fen.insert((account, day.date), rounded_half_up);
+            let net_fen = self.turnover_fen.entry((account, day.date)).or_default();
+            *net_fen += fen;
+            self.due_fen.insert((account, day.date), fee_rounded_half_up(*net_fen, fee_bp));
+        }
+    }
+
+    /// Removes a reversed trade from an account's fee for a day, unless that fee was charged.
+    pub(crate) fn reverse(&mut self, key: (u64, Date), fen: i128, fee_bp: i64, is_final: bool) {
+        if !is_final && fee_bp > 0 {
+            *self.turnover_fen.entry(key).or_default() -= fen;
+        }
+        let Some(due_fen) = self.due_fen.get_mut(&key) else { return };
+        if let Some(turnover_fen) = self.turnover_fen.get_mut(&key) {
+            *turnover_fen -= fen;
+            *due_fen = fee_rounded_half_up(*turnover_fen, fee_bp);
+        } else {
+            *due_fen = (*due_fen - fee_rounded_half_up(fen, fee_bp)).max(0);
+            *self.tolerance_fen.entry(key).or_default() += 1;
         }
     }
 
     /// What an account has not paid yet, with its fee for a day that is not final.
     pub(crate) fn unpaid_fen(&self, account: u64, open: Option<&Day>, fee_bp: i64) -> i128 {
-        let mut of_open_day = Self::default();
+        let mut of_open_day = Self { turnover_fen: self.turnover_fen.clone(), ..Self::default() };
         open.into_iter().for_each(|day| of_open_day.finish(day, fee_bp));
         let all = self.due_fen.iter().chain(&of_open_day.due_fen);
-        all.filter(|((of, _), _)| *of == account).map(|(_, fen)| fen).sum()
+        let own = all.filter(|((of, _), _)| *of == account);
+        own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0)).sum()
     }
 
     /// The event's day is final, and its postings have the right places already.
@@ -62,7 +89,13 @@ impl Fees {
         let days = self.due_fen.range(..=(account, through)).rev();
         let days: Vec<_> = days.map(|(key, _)| *key).take_while(|(of, _)| *of == account).collect();
         let due: i128 = days.iter().filter_map(|key| self.due_fen.remove(key)).sum();
-        same(format!("{what}, fen"), due, fen.into())?;
+        let tolerance: i128 = days.iter().filter_map(|key| self.tolerance_fen.remove(key)).sum();
+        for key in &days {
+            self.turnover_fen.remove(key);
+        }
+        if (due - i128::from(fen)).abs() > tolerance {
+            return Err(Wrong::new(format!("{what}, fen"), due, fen));
+        }
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Cash { account: payer, .. } => same("who pays trading fees", account, payer),
             Posting::CashPot { pot: CashPot::Fees, fen: posted, .. } => {

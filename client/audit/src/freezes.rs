@@ -1,15 +1,22 @@
 //! Freezes by courts: what they take, whom they stay, and that all of it comes
 //! back but what the court gives to another.
 
+mod expiry;
+mod money;
+mod queue;
+
 use std::collections::BTreeMap;
 
+use super::auditor::Auditor;
+use super::awaited::{Awaited, amount_of_consequence};
 use super::books::Books;
-use super::code::{Instrument, PositionPart};
+use super::cluster::FREEZES_HAVE_TERMS;
+use super::code::{CashPart, Date, Instrument, PositionPart};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{Checked, Wrong, between, same};
 use super::kept::kept;
 use super::pledges::{Pledges, must_post};
-use super::posting::Posting;
+use super::posting::{Posting, money_set_aside};
 use super::terms::{FreezeTarget, PledgeParties};
 
 /// A freeze that stands.
@@ -23,9 +30,17 @@ pub(crate) struct Freeze {
     pub(crate) registered: i64,
     pub(crate) trading: i64,
     pub(crate) stayed: Vec<PledgeParties>,
+    /// The money that a freeze of money holds.
+    pub(crate) fen: i64,
+    /// The tonnes or fen for which the freeze queues behind other freezes.
+    pub(crate) queued: i64,
+    pub(crate) expires_on: Option<Date>,
 }
 
-kept!(Freeze: account, target, court, document, imposed_at_ms, registered, trading, stayed);
+kept!(
+    Freeze: account, target, court, document, imposed_at_ms, registered, trading, stayed;
+    added fen, queued, expires_on
+);
 
 /// All freezes that stand.
 #[derive(Clone, Debug, Default)]
@@ -38,47 +53,141 @@ pub(crate) struct Freezes {
 
 kept!(Freezes: standing, imposed, held);
 
-impl Freezes {
-    /// Checks a freeze or its end.
-    pub(crate) fn take(
+impl Auditor {
+    /// Checks an event about a freeze, and returns the events that must follow it.
+    pub(crate) fn take_freeze(
         &mut self,
         event: &Event,
-        books: &mut Books,
-        pledges: &mut Pledges,
-    ) -> Checked {
+        awaited: Option<&Awaited>,
+    ) -> Checked<Vec<Awaited>> {
         match &event.what {
-            EventKind::Frozen { freeze, target, account, court, document, stayed } => {
-                same("number of a new freeze", self.imposed + 1, *freeze)?;
-                self.imposed = *freeze;
-                let mut new = imposed(event, *account, *target, books, pledges)?;
-                (new.court, new.document) = (court.clone(), document.clone());
-                let (ours, said) = (format!("{:?}", new.stayed), format!("{stayed:?}"));
-                same("pledges under the stay", ours, said)?;
-                self.apply(&new, 1, books, pledges)?;
-                self.standing.insert(*freeze, new);
-            }
+            EventKind::Frozen { .. } => return self.impose_freeze(event),
             EventKind::FreezeLifted { freeze, account, stayed, .. } => {
-                let none = || Wrong::new("freeze", "one that stands", freeze);
-                let lifted = self.standing.remove(freeze).ok_or_else(none)?;
-                same("whose freeze is lifted", lifted.account, *account)?;
-                let (ours, said) = (format!("{:?}", lifted.stayed), format!("{stayed:?}"));
-                same("pledges that were under the stay", ours, said)?;
-                let frozen = lifted.registered + lifted.trading;
-                let back = [
-                    (PositionPart::Frozen, -frozen),
-                    (PositionPart::Registered, lifted.registered),
-                    (PositionPart::Trading, lifted.trading),
-                ];
-                must_post(event, &lines(lifted.account, lifted.target, back))?;
-                self.apply(&lifted, -1, books, pledges)?;
+                return self.end_freeze(event, (*freeze, *account), stayed);
+            }
+            EventKind::FreezeExpired { freeze, account, stayed } => {
+                self.freezes.check_expired(event, *freeze)?;
+                return self.end_freeze(event, (*freeze, *account), stayed);
             }
             EventKind::FreezeExecuted { freeze, account, document, .. } => {
                 same("a document", false, document.trim().is_empty())?;
-                self.execute(event, *freeze, *account, books)?;
+                self.freezes.execute(event, *freeze, *account, &self.books)?;
+            }
+            EventKind::FrozenMoneyPaid { freeze, account, document, .. } => {
+                same("a document", false, document.trim().is_empty())?;
+                self.freezes.get_mut((*freeze, *account))?.pay_out(event)?;
+            }
+            EventKind::FreezeExpirySet { .. } => self.freezes.set_expiry(event, awaited)?,
+            EventKind::FreezeAdvanced { freeze, account } => {
+                let amount = amount_of_consequence(awaited)?;
+                self.freezes.advance(event, (*freeze, *account), amount, &self.books)?;
+            }
+            EventKind::FreezeQueued { .. }
+            | EventKind::WithdrawalHeld { .. }
+            | EventKind::WithdrawalResumed { .. } => {
+                amount_of_consequence(awaited)?;
             }
             _ => {}
         }
-        Ok(())
+        Ok(Vec::new())
+    }
+
+    fn impose_freeze(&mut self, event: &Event) -> Checked<Vec<Awaited>> {
+        let EventKind::Frozen { freeze, target, account, court, document, stayed } = &event.what
+        else {
+            return Ok(Vec::new());
+        };
+        same("number of a new freeze", self.freezes.imposed + 1, *freeze)?;
+        self.freezes.imposed = *freeze;
+        let has_terms = self.cluster.rules_version() >= FREEZES_HAVE_TERMS;
+        let queueable = if has_terms { self.freezes.amount_held(*target) } else { 0 };
+        let mut new = imposed(event, (*account, *target), queueable, &self.books, &self.pledges)?;
+        (new.court, new.document) = (court.clone(), document.clone());
+        let (ours, said) = (format!("{:?}", new.stayed), format!("{stayed:?}"));
+        same("pledges under the stay", ours, said)?;
+
+        let was_frozen = self.books.is_frozen(*account);
+        self.freezes.apply(&new, 1, &mut self.books, &mut self.pledges)?;
+        let mut follows = Vec::from_iter(new.queue_entry(*freeze));
+        follows.extend(has_terms.then_some(Awaited::Expiry { freeze: *freeze }));
+        follows.extend(self.notices_to_banks(*account, was_frozen));
+        self.freezes.standing.insert(*freeze, new);
+        Ok(follows)
+    }
+
+    fn end_freeze(
+        &mut self,
+        event: &Event,
+        (freeze, account): (u64, u64),
+        stayed: &[PledgeParties],
+    ) -> Checked<Vec<Awaited>> {
+        let none = || Wrong::new("freeze", "one that stands", freeze);
+        let ended = self.freezes.standing.remove(&freeze).ok_or_else(none)?;
+        same("whose freeze is lifted", ended.account, account)?;
+        let (ours, said) = (format!("{:?}", ended.stayed), format!("{stayed:?}"));
+        same("pledges that were under the stay", ours, said)?;
+        must_post(event, &ended.release_postings())?;
+
+        let was_frozen = self.books.is_frozen(account);
+        self.freezes.apply(&ended, -1, &mut self.books, &mut self.pledges)?;
+        let mut follows = self.freezes.advances_after(&ended);
+        follows.extend(self.notices_to_banks(account, was_frozen));
+        Ok(follows)
+    }
+}
+
+impl Freeze {
+    /// The tonnes or fen that the freeze holds.
+    fn amount(&self) -> i64 {
+        self.registered + self.trading + self.fen
+    }
+
+    /// Takes at most `wanted` free tonnes or fen of the target, and returns the postings.
+    /// Allowances come from `registered` first, and then from `trading`.
+    fn take_free(&mut self, wanted: i64, books: &Books) -> Vec<Posting> {
+        match self.target {
+            FreezeTarget::Tonnes { account, instrument, .. } => {
+                let free = |part| books.tonnes(account, instrument, part);
+                let registered = free(PositionPart::Registered).min(wanted);
+                let trading = free(PositionPart::Trading).min(wanted - registered);
+                self.registered += registered;
+                self.trading += trading;
+                let taken = [
+                    (PositionPart::Registered, -registered),
+                    (PositionPart::Trading, -trading),
+                    (PositionPart::Frozen, registered + trading),
+                ];
+                lines(account, self.target, taken)
+            }
+            FreezeTarget::Money { account, bank, .. } => {
+                let fen = books.fen(account, bank, CashPart::Available).min(wanted);
+                self.fen += fen;
+                money_set_aside(account, bank, fen)
+            }
+            FreezeTarget::Account { .. } | FreezeTarget::Pledge { .. } => Vec::new(),
+        }
+    }
+
+    /// The postings that return everything to where it came from.
+    fn release_postings(&self) -> Vec<Posting> {
+        if let FreezeTarget::Money { account, bank, .. } = self.target {
+            return money_set_aside(account, bank, -self.fen);
+        }
+        let back = [
+            (PositionPart::Frozen, -self.amount()),
+            (PositionPart::Registered, self.registered),
+            (PositionPart::Trading, self.trading),
+        ];
+        lines(self.account, self.target, back)
+    }
+}
+
+impl Freezes {
+    fn get_mut(&mut self, (freeze, account): (u64, u64)) -> Checked<&mut Freeze> {
+        let none = || Wrong::new("freeze", "one that stands", freeze);
+        let found = self.standing.get_mut(&freeze).ok_or_else(none)?;
+        same("account of the freeze", found.account, account)?;
+        Ok(found)
     }
 
     /// Those that stand, from the one after a number.
@@ -140,7 +249,7 @@ impl Freezes {
                 let held = self.held.entry((account, instrument)).or_default();
                 *held += sign * (freeze.registered + freeze.trading);
             }
-            FreezeTarget::Pledge { .. } => {}
+            FreezeTarget::Pledge { .. } | FreezeTarget::Money { .. } => {}
         }
         Ok(())
     }
@@ -158,11 +267,12 @@ impl Freezes {
     }
 }
 
-/// What an order must have taken: registered, trading, then stays over pledges.
+/// The freeze that an order must have created. It takes free assets first, then stays pledges, and
+/// queues for the rest, which is at most `queueable`.
 fn imposed(
     event: &Event,
-    account: u64,
-    target: FreezeTarget,
+    (account, target): (u64, FreezeTarget),
+    queueable: i64,
     books: &Books,
     pledges: &Pledges,
 ) -> Checked<Freeze> {
@@ -176,7 +286,11 @@ fn imposed(
         registered: 0,
         trading: 0,
         stayed: Vec::new(),
+        fen: 0,
+        queued: 0,
+        expires_on: None,
     };
+    let mut postings = Vec::new();
     match target {
         FreezeTarget::Account { account: of } => same("account of the freeze", of, account)?,
         FreezeTarget::Pledge { pledge } => {
@@ -188,10 +302,8 @@ fn imposed(
         FreezeTarget::Tonnes { account: of, instrument, tonnes } => {
             same("account of the freeze", of, account)?;
             same("tonnes to freeze", true, tonnes > 0)?;
-            let free = |part| books.tonnes(account, instrument, part);
-            freeze.registered = free(PositionPart::Registered).min(tonnes);
-            freeze.trading = free(PositionPart::Trading).min(tonnes - freeze.registered);
-            let mut reached = freeze.registered + freeze.trading;
+            postings = freeze.take_free(tonnes, books);
+            let mut reached = freeze.amount();
             for id in pledges.by_pledgor.get(&account).into_iter().flatten() {
                 let pledge = pledges.get(*id)?;
                 let offered = pledge.is_offer() && pledge.instrument == instrument
@@ -208,15 +320,18 @@ fn imposed(
                     freeze.stayed.push(pledge.parties);
                 }
             }
-            same("tonnes within reach of the freeze", true, reached >= tonnes)?;
+            freeze.queued = (tonnes - reached).max(0);
+            same("tonnes within reach of the freeze", true, freeze.queued <= queueable)?;
+        }
+        FreezeTarget::Money { account: of, fen, .. } => {
+            same("account of the freeze", of, account)?;
+            between("money to freeze, fen", (1, i64::MAX), fen)?;
+            postings = freeze.take_free(fen, books);
+            freeze.queued = fen - freeze.fen;
+            between("money that the freeze queues for, fen", (0, queueable), freeze.queued)?;
         }
     }
-    let taken = [
-        (PositionPart::Registered, -freeze.registered),
-        (PositionPart::Trading, -freeze.trading),
-        (PositionPart::Frozen, freeze.registered + freeze.trading),
-    ];
-    must_post(event, &lines(account, target, taken))?;
+    must_post(event, &postings)?;
     Ok(freeze)
 }
 

@@ -11,7 +11,7 @@ use super::bytes::{DecodeError, Reader, Wire};
 /// `without` are at their defaults between two log entries. Those behind `added` are at their
 /// defaults in books from before version 9 of the rules, so a default must accuse nobody. Those
 /// behind `then` came later still, and those behind `lastly` with version 11, and those behind
-/// `newest` with version 12.
+/// `newest` with version 12. A struct that gains its first fields later starts with `added`, too.
 macro_rules! kept {
     ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
         impl $crate::bytes::Wire for $name {

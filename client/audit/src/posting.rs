@@ -67,3 +67,26 @@ impl Posting {
         self.account().filter(|_| takes)
     }
 }
+
+/// Moves money from `available` into `pending_out`, or back if `fen` is negative. The giving side
+/// comes first, and an amount of zero has no postings.
+pub(crate) fn money_set_aside(account: u64, bank: u64, fen: i64) -> Vec<Posting> {
+    let line = |part, fen| Posting::Cash { account, bank, part, fen };
+    let available = line(CashPart::Available, fen.saturating_neg());
+    match fen {
+        0 => Vec::new(),
+        1.. => vec![available, line(CashPart::PendingOut, fen)],
+        _ => vec![line(CashPart::PendingOut, fen), available],
+    }
+}
+
+/// Moves money from `pending_out` into a control account. An amount of zero has no postings.
+pub(crate) fn money_paid_into(pot: CashPot, account: u64, bank: u64, fen: i64) -> Vec<Posting> {
+    if fen == 0 {
+        return Vec::new();
+    }
+    vec![
+        Posting::Cash { account, bank, part: CashPart::PendingOut, fen: fen.saturating_neg() },
+        Posting::CashPot { bank, pot, fen },
+    ]
+}

@@ -164,6 +164,11 @@ fn fits(event: &Event) -> bool {
         | EventKind::MarginPricesSet { .. }
         | EventKind::SectorsSet { .. }
         | EventKind::PersonRegistered { .. }
+        | EventKind::FreezeExpirySet { .. }
+        | EventKind::FreezeQueued { .. }
+        | EventKind::WithdrawalHeld { .. }
+        | EventKind::WithdrawalResumed { .. }
+        | EventKind::PendingRecallSet { .. }
         | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
         // Which exactly follows from the books that judge them.
         EventKind::TonnesCovered { .. }
@@ -179,6 +184,10 @@ fn fits(event: &Event) -> bool {
         | EventKind::CoverSecured { .. }
         | EventKind::SecurityReleased { .. }
         | EventKind::SecurityTaken { .. }
+        | EventKind::TradeReversed { .. }
+        | EventKind::ProceedsLocked { .. }
+        | EventKind::ProceedsUnlocked { .. }
+        | EventKind::LockedProceedsTaken { .. }
         | EventKind::CarryOverDeclined { .. } => true,
         // Which exactly, `pledges.rs` and `freezes.rs` say.
         EventKind::PledgeProposed { .. }
@@ -201,6 +210,9 @@ fn fits(event: &Event) -> bool {
         | EventKind::Frozen { .. }
         | EventKind::FreezeLifted { .. }
         | EventKind::FreezeExecuted { .. }
+        | EventKind::FreezeAdvanced { .. }
+        | EventKind::FreezeExpired { .. }
+        | EventKind::FrozenMoneyPaid { .. }
         | EventKind::UsableUntilSet { .. } => true,
         EventKind::ProceedsTaken {} => {
             moves(postings, Place::Pot(CashPot::Proceeds), Place::Pot(CashPot::Withdrawn))

@@ -36,7 +36,7 @@ impl Proposals {
                     decides("first person", maker)
                 }
             }
-            Awaited::RestOfOrder { .. } | Awaited::MaybeApproval => {
+            Awaited::RestOfOrder { .. } | Awaited::MaybeApproval | Awaited::ApprovalOrFreeze => {
                 an_officer("second person", checker)?;
                 an_officer("first person", maker)
             }
@@ -70,6 +70,9 @@ impl Proposals {
             | Awaited::Security { .. }
             | Awaited::SecurityRelease { .. }
             | Awaited::MarginPrices { .. }
+            | Awaited::Consequence { .. }
+            | Awaited::Expiry { .. }
+            | Awaited::Freeze
             | Awaited::Publication { .. } => Ok(()),
         }
     }

@@ -81,6 +81,7 @@ impl Auditor {
                 | EventKind::ClaimPaid { .. }
                 | EventKind::WithdrawalRequested { .. }
                 | EventKind::RepoOpened { .. }
+                | EventKind::TradeReversed { .. }
         );
         let is_bound_since_12 = matches!(
             event.what,

@@ -80,6 +80,8 @@ pub enum FreezeTarget {
     Tonnes { account: u64, instrument: Instrument, tonnes: i64 },
     /// A recognised pledge.
     Pledge { pledge: u64 },
+    /// An amount of an account's money at one bank.
+    Money { account: u64, bank: u64, fen: i64 },
 }
 
 impl Wire for FreezeTarget {
@@ -92,6 +94,7 @@ impl Wire for FreezeTarget {
                 tonnes: from.read()?,
             }),
             3 => Ok(Self::Pledge { pledge: from.read()? }),
+            4 => Ok(Self::Money { account: from.read()?, bank: from.read()?, fen: from.read()? }),
             other => from.bad(format!("{other} is nothing that a court freezes")),
         }
     }
@@ -110,6 +113,10 @@ impl Wire for FreezeTarget {
             Self::Pledge { pledge } => {
                 to.push(3);
                 pledge.put(to);
+            }
+            Self::Money { account, bank, fen } => {
+                to.push(4);
+                (account, bank, fen).put(to);
             }
         }
     }

@@ -28,6 +28,7 @@ impl Compliance {
                     // What is recalled beyond them makes no room for later pre-allocations.
                     let pre_allocated = self.pre_allocated.entry((account, instrument));
                     pre_allocated.and_modify(|sum| *sum = (*sum + i128::from(tonnes)).max(0));
+                    self.collect_pending_recall((account, instrument), tonnes.saturating_neg());
                 }
                 _ if tonnes < 0 => self.allocates(account, books)?,
                 AllocationKind::PreAllocation => {

@@ -7,7 +7,7 @@ use crate::actors::{by_officer_or, principal};
 use crate::auditor::Auditor;
 use crate::awaited::Awaited;
 use crate::books::Books;
-use crate::cluster::FINANCIAL_CONTROLS;
+use crate::cluster::{DELAYS_ARE_EXCUSED, FINANCIAL_CONTROLS};
 use crate::code::{Date, GoodsPot, HolderKind, Instrument, PositionPart, beijing_days};
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, between, same};
@@ -101,8 +101,13 @@ impl Auditor {
         } else {
             let own = self.books.net_sold(account, vintage, sold_from, cut_off);
             same(format!("tonnes that account {account} sold net"), own, sold)?;
-            let own = self.cut_offs.held(account, vintage, cut_off.days());
-            same(what, own.unwrap_or(held), held)?;
+            // Nodes of releases before version 13 of the rules ignored the late trades.
+            let may_ignore_them = in_force.rules_version < DELAYS_ARE_EXCUSED;
+            if let Some(own) = self.cut_offs.held(account, vintage, cut_off.days())
+                && !(may_ignore_them && own.booked == held)
+            {
+                same(what, own.with_late_trades, held)?;
+            }
         }
         let sales = (sold, (sold_from, cut_off));
         let most =

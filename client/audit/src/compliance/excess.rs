@@ -51,7 +51,7 @@ impl Compliance {
         Ok(())
     }
 
-    fn may_be_entrusted(&self, number: u64) -> bool {
+    pub(super) fn may_be_entrusted(&self, number: u64) -> bool {
         self.givers_known_from.is_none_or(|first| number < first)
     }
 

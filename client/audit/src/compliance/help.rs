@@ -4,6 +4,7 @@ use super::surrender::{Application, Stage};
 use super::{Compliance, InForce};
 use crate::actors::{by_officer_or, principal};
 use crate::books::Books;
+use crate::cluster::DELAYS_ARE_EXCUSED;
 use crate::code::HolderKind;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
@@ -63,6 +64,9 @@ impl Compliance {
                 }
                 by_its_province(event, &asked)?;
                 asked.check_set_aside(event, surrender, -1)?;
+                if in_force.rules_version >= DELAYS_ARE_EXCUSED {
+                    self.refused_help.insert(surrender);
+                }
                 self.count_decided(&asked, false, in_force)
             }
             _ => Ok(()),

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
 use crate::code::{Date, Instrument};
+use crate::day::Day;
 use crate::finding::{Checked, Wrong, same};
 use crate::lists::Lists;
 use crate::parameters::Parameters;
@@ -20,6 +22,9 @@ pub(crate) struct InForce<'a> {
     pub(crate) usable_until: &'a BTreeMap<Instrument, Date>,
     pub(crate) lists: &'a Lists,
     pub(crate) repos: &'a Repos,
+    pub(crate) books: &'a Books,
+    /// The settlement day that is not final.
+    pub(crate) day: Option<&'a Day>,
     /// In Beijing, since 1970-01-01.
     pub(crate) today: i64,
 }
@@ -34,6 +39,8 @@ macro_rules! in_force {
             usable_until: &$auditor.pledges.usable_until,
             lists: &$auditor.lists,
             repos: &$auditor.repos,
+            books: &$auditor.books,
+            day: $auditor.day.as_ref(),
             today: $crate::code::beijing_days($event.ledger_time_ms),
         }
     };

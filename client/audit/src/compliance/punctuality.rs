@@ -1,9 +1,11 @@
 //! Since version 12 of the rules, a firm is judged by what it could do in time. An increase of its
-//! emissions and a declined application each give it a period of grace.
+//! emissions and a declined application each give it a period of grace. Since version 13, so does
+//! a late delivery.
 
 use registry_proto::registry::{Surrender, SurrenderState};
 
 use super::{Compliance, InForce};
+use crate::cluster::DELAYS_ARE_EXCUSED;
 use crate::code::{BEIJING_MS, DAY_MS, beijing_days};
 
 /// An application, with the time from which and before which it counts.
@@ -35,13 +37,30 @@ impl Compliance {
         }
         let own =
             (1..).zip(&self.surrenders).filter(|(_, it)| (it.account, it.year) == (account, year));
-        let rows: Vec<_> = own.map(|(number, _)| lists.surrender(number)).collect::<Option<_>>()?;
-        let spans: Vec<_> = rows.into_iter().filter_map(Span::of).collect();
+        let mut spans = Vec::new();
+        for (number, _) in own {
+            let row = lists.surrender(number)?;
+            let Some(mut span) = Span::of(row, self.refused_help.contains(&number)) else {
+                continue;
+            };
+            if in_force.rules_version >= DELAYS_ARE_EXCUSED {
+                if self.entrusted_from.contains_key(&number) {
+                    span.applied_ms = i64::MIN;
+                } else if self.may_be_entrusted(number) && row.decided_at_ms == row.applied_at_ms {
+                    return None;
+                }
+            }
+            spans.push(span);
+        }
         let declines = || spans.iter().filter_map(|span| span.declined_ms);
         let grace_ends = |declined_ms| parameters.end_of_grace(beijing_days(declined_ms));
 
         let days = demands.iter().map(|(due, _)| *due).chain(declines().map(grace_ends));
-        Some(days.filter(|day| *day < today).any(|day| {
+        let mut days: Vec<_> = days.collect();
+        let purchases = self.late_purchases(account, &days, in_force);
+        days.extend(purchases.iter().map(|purchase| purchase.excused_days.end));
+        days.retain(|day| *day < today && !in_force.awaits_delivery(*day));
+        Some(days.into_iter().any(|day| {
             let last_ms = end_of_day_ms(day);
             let counts = |span: &&Span| {
                 span.applied_ms <= last_ms && span.declined_ms.is_none_or(|at| day < grace_ends(at))
@@ -54,17 +73,20 @@ impl Compliance {
                 let at_end = tonnes_applied(&spans, last_ms, last_ms + 1);
                 applied = applied.min(before_declines.fold(at_end, i128::max));
             }
+            let excused = purchases.iter().filter(|it| it.excused_days.contains(&day));
+            applied += excused.map(|purchase| purchase.tonnes).sum::<i128>();
             demands.iter().any(|(due, tonnes)| *due <= day && *tonnes > applied)
         }))
     }
 }
 
 impl Span {
-    /// Help counts only while the helper's allowances are set aside or surrendered.
-    fn of(row: &Surrender) -> Option<Self> {
+    /// Help counts only while the helper's allowances are set aside or surrendered, unless
+    /// the province's refusal of the help `is_excused`.
+    fn of(row: &Surrender, is_excused: bool) -> Option<Self> {
         let is_declined = row.state() == SurrenderState::Declined;
-        let is_void =
-            row.state() == SurrenderState::Asked || (is_declined && row.helper_account_id > 0);
+        let is_void = row.state() == SurrenderState::Asked
+            || (is_declined && row.helper_account_id > 0 && !is_excused);
         (!is_void).then_some(Self {
             tonnes: row.quantity_tco2e.into(),
             applied_ms: row.applied_at_ms,

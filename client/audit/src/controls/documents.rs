@@ -1,11 +1,11 @@
 //! Under `strict`, a document issues or allocates an instrument to an account only once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest as _, Sha256};
 
 use crate::bytes::Wire as _;
-use crate::cluster::FINANCIAL_CONTROLS;
+use crate::cluster::{FINANCIAL_CONTROLS, FURTHER_CORRECTIONS};
 use crate::code::AllocationKind;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong};
@@ -19,9 +19,11 @@ type Key = [u8; 16];
 pub(super) struct Documents {
     /// The latest event that used each document.
     used_by: BTreeMap<Key, u64>,
+    /// For each event that repeated a document since version 13 of the rules, its previous user.
+    previous_user: BTreeMap<u64, u64>,
 }
 
-kept!(Documents: used_by);
+kept!(Documents: used_by; added previous_user);
 
 impl Documents {
     pub(super) fn check_unused(&self, event: &Event) -> Checked {
@@ -34,13 +36,24 @@ impl Documents {
 
     /// The ledger does not know the documents of issuances before version 12 of the rules.
     pub(super) fn note(&mut self, event: &Event, rules_version: u32) {
-        if rules_version >= FINANCIAL_CONTROLS || !matches!(event.what, EventKind::Issued { .. }) {
-            self.used_by.extend(key_of(event).map(|key| (key, event.number)));
+        if (rules_version >= FINANCIAL_CONTROLS || !matches!(event.what, EventKind::Issued { .. }))
+            && let Some(key) = key_of(event)
+            && let Some(previous) = self.used_by.insert(key, event.number)
+            && rules_version >= FURTHER_CORRECTIONS
+        {
+            self.previous_user.insert(event.number, previous);
         }
     }
 
-    pub(super) fn free(&mut self, reversed: u64) {
-        self.used_by.retain(|_, event| *event != reversed);
+    /// Frees each document whose known users are all reversed.
+    pub(super) fn free(&mut self, reversed: &BTreeSet<u64>) {
+        self.used_by.retain(|_, user| {
+            while reversed.contains(user) {
+                let Some(previous) = self.previous_user.get(user) else { return false };
+                *user = *previous;
+            }
+            true
+        });
     }
 }
 

@@ -1,4 +1,4 @@
-//! What version 12 of the rules demands of events that existed before it.
+//! Checks the requirements that versions 12 and 13 of the rules added to older kinds of event.
 
 use crate::actors::is_officer;
 use crate::auditor::Auditor;
@@ -6,6 +6,7 @@ use crate::awaited::Awaited;
 use crate::code::{DAY_MS, Date, TransferCause, beijing_days};
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, between, same};
+use crate::pledges::Stage;
 use crate::posting::Posting;
 use crate::repos::RepoTerms;
 
@@ -60,6 +61,31 @@ impl Auditor {
         })
     }
 
+    /// Two officers can order the refusal of a pledge. Under `strict`, an officer needs that order
+    /// for an accepted pledge, unless a freeze ends the offer. Returns the event that follows.
+    pub(crate) fn check_offer_refusal(
+        &self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+    ) -> Checked<Option<Awaited>> {
+        let is_for_freeze = matches!(awaited, Some(Awaited::ApprovalOrFreeze | Awaited::Freeze));
+        Ok(match &event.what {
+            EventKind::PledgeDeclined { .. } | EventKind::SubstitutionEnded { .. }
+                if is_for_freeze =>
+            {
+                Some(Awaited::Freeze)
+            }
+            EventKind::PledgeDeclined { parties } if is_officer(&event.actor) => {
+                let is_accepted = self.pledges.get(parties.pledge)?.stage == Stage::Accepted;
+                Some(match is_accepted && self.is_strict(event) {
+                    true => Awaited::ApprovalOrFreeze,
+                    false => Awaited::MaybeApproval,
+                })
+            }
+            _ => None,
+        })
+    }
+
     fn skips_a_trading_day(&self, date: Date) -> bool {
         self.last_date.is_some_and(|last| self.has_trading_day(last.days() + 1, date.days() - 1))
     }
@@ -75,6 +101,10 @@ impl Auditor {
                 event.postings.iter().filter_map(Posting::bank).try_for_each(by_bank)
             }
             EventKind::BalanceReported { bank, .. } => by_bank(*bank),
+            EventKind::AccountsLoaded { .. } if self.has_further_controls(event) => {
+                let has_money = event.postings.iter().any(|posting| posting.bank().is_some());
+                same("whether the import brings money", false, has_money)
+            }
             EventKind::Issued { .. } | EventKind::Allocated { .. } => {
                 self.controls.documents.check_unused(event)
             }

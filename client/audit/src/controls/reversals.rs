@@ -142,7 +142,7 @@ impl Auditor {
             return Ok(());
         }
         match line.instrument() {
-            Some(_) => self.controls.documents.free(reversed),
+            Some(_) => self.controls.documents.free(&self.controls.reversals.reversed),
             None => self.payments.free(line.bank(), original.map(|original| original.reference)),
         }
         self.books.must_not_be_frozen(line.account)

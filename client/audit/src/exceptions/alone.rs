@@ -49,6 +49,13 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::SecurityReleased { .. }
             | E::PledgeCeilingSet { .. }
             | E::MarginPricesSet { .. }
+            | E::FreezeExpirySet { .. }
+            | E::FreezeQueued { .. }
+            | E::FreezeAdvanced { .. }
+            | E::WithdrawalHeld { .. }
+            | E::WithdrawalResumed { .. }
+            | E::ProceedsLocked { .. }
+            | E::ProceedsUnlocked { .. }
             | E::RequestSigned { .. }
             | E::PledgeCertified { .. }
             | E::ComplianceCertified { .. }

@@ -135,6 +135,9 @@ fn named_account(what: &EventKind) -> Option<u64> {
         | E::LimitsSet { account, .. }
         | E::RestrictionLifted { account, .. }
         | E::FreezeLifted { account, .. }
+        | E::FreezeExpirySet { account, .. }
+        | E::FreezeExpired { account, .. }
+        | E::PendingRecallSet { account, .. }
         | E::ObjectionRaised { account, .. }
         | E::ObjectionResolved { account, .. }
         | E::TradingFeesCharged { account, .. }
@@ -189,6 +192,11 @@ fn document(what: &EventKind) -> &str {
         | E::PledgeCeilingSet { document, .. }
         | E::SectorsSet { document, .. }
         | E::PersonRegistered { document, .. }
+        | E::FreezeExpirySet { document, .. }
+        | E::FrozenMoneyPaid { document, .. }
+        | E::TradeReversed { document, .. }
+        | E::LockedProceedsTaken { document, .. }
+        | E::PendingRecallSet { document, .. }
         | E::SignaturesDemanded { document, .. } => document,
         E::TradeAmended { reason, .. }
         | E::Declined { reason, .. }

@@ -48,12 +48,19 @@ impl Command {
     /// approval would also cover an unrelated operation that the checker performed alone.
     fn is_continued_by(&self, event: &Event) -> bool {
         let previous = self.last_event_name;
-        let continues = match event.what {
+        let continues = match &event.what {
             E::Approved { .. }
             | E::PaymentReferenced { .. }
             | E::Reorganised { .. }
             | E::CoverSecured { .. }
-            | E::SecurityReleased { .. } => true,
+            | E::SecurityReleased { .. }
+            | E::FreezeQueued { .. }
+            | E::FreezeAdvanced { .. }
+            | E::WithdrawalHeld { .. }
+            | E::WithdrawalResumed { .. }
+            | E::ProceedsLocked { .. }
+            | E::ProceedsUnlocked { .. } => true,
+            E::FreezeExpirySet { document, .. } => document.is_empty(),
             E::CarryOverLimitFixed { .. } | E::CarryOverProcessed { .. } => {
                 previous == event.what.name()
             }

@@ -45,6 +45,7 @@ impl Auditor {
             ("tonnes", books.holdings.values().flatten().any(|tonnes| *tonnes != 0)),
             ("money", books.cash.values().flatten().any(|fen| *fen != 0)),
             ("a debt to the reserve", self.dues.owes_reserve(account)),
+            ("a pending recall", self.compliance.has_pending_recall(account)),
             ("offsets", self.compliance.has_offsets_left(account)),
             ("tonnes locked for it", self.locks.has_for(account)),
             ("a freeze", self.freezes.standing_after(0).any(|(_, one)| one.account == account)),
@@ -72,6 +73,7 @@ impl Holders {
             | EventKind::AccountRestricted { account, .. }
             | EventKind::LimitsSet { account, .. }
             | EventKind::SectorsSet { account, .. }
+            | EventKind::PendingRecallSet { account, .. }
             | EventKind::AccountClosed { account, .. }
             | EventKind::Frozen { account, .. }
             | EventKind::ProvinceAssigned { account, .. }

@@ -42,7 +42,7 @@ pub(super) fn refused(surrender: u64) -> Deed {
     ("firm/4", (EventKind::HelpDeclined { surrender, account, helper, reason }, vec![]), 0)
 }
 
-fn given_back(surrender: u64) -> Deed {
+pub(super) fn given_back(surrender: u64) -> Deed {
     by(PROVINCE, posting(refused(surrender), moved(HELPER, PendingOut, Registered, 200)))
 }
 

@@ -28,6 +28,7 @@ mod seventh;
 mod state;
 mod states;
 mod story;
+mod thirteenth;
 mod trade_limits;
 mod trades;
 mod tree;

@@ -7,7 +7,7 @@ mod days;
 pub(super) mod defaults;
 mod earlier_state;
 mod lists;
-mod locks;
+pub(super) mod locks;
 mod offsets;
 mod outflows;
 mod refusals;

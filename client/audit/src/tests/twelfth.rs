@@ -26,7 +26,7 @@ fn forged(entries: &[Entry], what: &str) {
 }
 
 /// The first row of a story.
-fn strict() -> Entry {
+pub(super) fn strict() -> Entry {
     row(1, ParameterName::Controls, "", "strict")
 }
 
@@ -46,7 +46,7 @@ fn received(account: u64, fen: i64, reference: &str) -> Entry {
     alone(BANK, super::story::deposit(account, fen)).and(referenced(reference))
 }
 
-fn issuance(tonnes: i64, document: &str) -> Entry {
+pub(super) fn issuance(tonnes: i64, document: &str) -> Entry {
     let lines =
         vec![goods(SELLER, PositionPart::Registered, tonnes), super::story::issued(-tonnes)];
     officers((EventKind::Issued { document: document.to_owned() }, lines))

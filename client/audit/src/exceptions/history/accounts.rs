@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::code::{HolderKind, Instrument, RestrictionScope};
+use super::settlement::fee_fen;
+use crate::code::{Date, HolderKind, Instrument, RestrictionScope};
 use crate::event::{Event, EventKind as E};
 use crate::kept::kept;
 use crate::posting::Posting;
@@ -20,13 +21,18 @@ pub(crate) struct Accounts {
     freezes: BTreeSet<(u64, u64)>,
     /// By account and number of the restriction.
     restrictions: BTreeMap<(u64, u64), RestrictionScope>,
-    /// The first event of each issuance.
-    issuances: BTreeMap<IssuanceKey, u64>,
+    /// The events of each issuance that are not reversed.
+    issuances: BTreeMap<IssuanceKey, BTreeSet<u64>>,
     /// The trading fees of final days, less the trading fees that were charged.
     uncharged_fen: BTreeMap<u64, i64>,
+    /// The turnover of each final day whose fee is not charged, by account and day.
+    uncharged_turnover_fen: BTreeMap<u64, BTreeMap<Date, i128>>,
 }
 
-kept!(Accounts: provinces, kinds, freezes, restrictions, issuances, uncharged_fen);
+kept!(
+    Accounts: provinces, kinds, freezes, restrictions, issuances, uncharged_fen,
+    uncharged_turnover_fen
+);
 
 impl Accounts {
     pub(super) fn record(&mut self, event: &Event) {
@@ -40,7 +46,7 @@ impl Accounts {
             E::Frozen { freeze, target: FreezeTarget::Account { account }, .. } => {
                 self.freezes.insert((account, freeze));
             }
-            E::FreezeLifted { freeze, account, .. } => {
+            E::FreezeLifted { freeze, account, .. } | E::FreezeExpired { freeze, account, .. } => {
                 self.freezes.remove(&(account, freeze));
             }
             E::AccountRestricted { account, scope, .. } => {
@@ -51,18 +57,42 @@ impl Accounts {
             }
             E::Issued { .. } => {
                 if let Some(key) = issuance_key(event) {
-                    self.issuances.entry(key).or_insert(event.number);
+                    self.issuances.entry(key).or_default().insert(event.number);
                 }
             }
-            E::Reversed { reversed, .. } => self.issuances.retain(|_, first| *first != reversed),
-            E::TradingFeesCharged { account, fen, .. } => {
+            E::Reversed { reversed, .. } => self.issuances.retain(|_, events| {
+                events.remove(&reversed);
+                !events.is_empty()
+            }),
+            E::TradingFeesCharged { account, fen, through } => {
                 self.add_fee(account, fen.saturating_neg());
+                if let Some(days) = self.uncharged_turnover_fen.get_mut(&account) {
+                    days.retain(|date, _| *date > through);
+                }
             }
             _ => {}
         }
     }
 
-    pub(super) fn add_fee(&mut self, account: u64, fen: i64) {
+    /// Records an account's turnover on a day that has become final.
+    pub(super) fn add_turnover(&mut self, account: u64, date: Date, fen: i128, fee_bp: i64) {
+        if fee_bp > 0 {
+            self.uncharged_turnover_fen.entry(account).or_default().insert(date, fen);
+            self.add_fee(account, fee_fen(fen, fee_bp));
+        }
+    }
+
+    /// Removes a reversed trade from the fee of a final day, unless that fee was charged.
+    pub(super) fn reverse_turnover(&mut self, account: u64, date: Date, fen: i64, fee_bp: i64) {
+        let days = self.uncharged_turnover_fen.get_mut(&account);
+        let Some(turnover_fen) = days.and_then(|days| days.get_mut(&date)) else { return };
+        let before = fee_fen(*turnover_fen, fee_bp);
+        *turnover_fen -= i128::from(fen);
+        let change = fee_fen(*turnover_fen, fee_bp).saturating_sub(before);
+        self.add_fee(account, change);
+    }
+
+    fn add_fee(&mut self, account: u64, fen: i64) {
         match self.uncharged_fen(account).saturating_add(fen) {
             0 => self.uncharged_fen.remove(&account),
             fen => self.uncharged_fen.insert(account, fen),
@@ -96,7 +126,7 @@ impl Accounts {
 
     /// The earlier event that issued the same instrument to the same account under this document.
     pub(crate) fn earlier_issuance(&self, event: &Event) -> Option<u64> {
-        self.issuances.get(&issuance_key(event)?).copied()
+        self.issuances.get(&issuance_key(event)?)?.first().copied()
     }
 }
 

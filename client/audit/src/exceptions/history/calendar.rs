@@ -1,15 +1,13 @@
 //! Trading days, dated parameters and the controls in force.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::code::Date;
+use crate::code::{Date, ParameterName};
 use crate::event::{Event, EventKind as E};
 use crate::finding::Checked;
 use crate::kept::kept;
 use crate::parameters::Parameters;
-
-const CONTROLS_PARAMETER: &str = "controls";
 
 /// The value of the dated parameter `controls`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,43 +35,28 @@ pub(crate) struct Calendar {
     pub(crate) parameters: Parameters,
     pub(crate) last_opened: Option<Date>,
     holidays: BTreeSet<Date>,
-    /// Whether the controls are strict, by the first day of each row.
-    is_strict_from: BTreeMap<i64, bool>,
 }
 
-kept!(Calendar: parameters, last_opened, holidays, is_strict_from);
+kept!(Calendar: parameters, last_opened, holidays);
 
 impl Calendar {
     pub(super) fn record(&mut self, event: &Event) -> Checked {
         match &event.what {
             E::DayOpened { date, .. } => self.last_opened = Some(*date),
             E::HolidaysSet { dates } => self.holidays = dates.iter().copied().collect(),
-            E::ParameterSet { name, value, valid_from, .. } => {
-                self.parameters.take(event, self.last_opened)?;
-                self.record_controls(&name.to_string(), value, *valid_from);
-            }
+            E::ParameterSet { .. } => self.parameters.take(event, self.last_opened)?,
             _ => {}
         }
         Ok(())
     }
 
-    /// Records a row of a parameter, if the parameter is `controls`.
-    pub(crate) fn record_controls(&mut self, name: &str, value: &str, from: Date) {
-        if name == CONTROLS_PARAMETER {
-            self.is_strict_from.insert(from.days(), value == Controls::Strict.code());
-        }
-    }
-
     pub(crate) fn controls(&self, day: i64) -> Controls {
-        match self.is_strict_from.range(..=day).next_back() {
-            Some((_, true)) => Controls::Strict,
-            _ => Controls::Basic,
-        }
+        if self.parameters.is_strict(day) { Controls::Strict } else { Controls::Basic }
     }
 
     /// Whether a new row of a parameter replaces strict controls with basic controls.
-    pub(crate) fn relaxes_controls(&self, name: &str, value: &str, from: Date) -> bool {
-        name == CONTROLS_PARAMETER
+    pub(crate) fn relaxes_controls(&self, name: ParameterName, value: &str, from: Date) -> bool {
+        name == ParameterName::Controls
             && value != Controls::Strict.code()
             && self.controls(from.days()) == Controls::Strict
     }

@@ -9,12 +9,11 @@ mod reserve;
 mod settlement;
 
 pub(super) use banks::{Banks, Confirmation, deposits};
-#[cfg(test)]
-pub(super) use calendar::Calendar;
 pub use calendar::Controls;
 pub(super) use reserve::lent_tonnes;
 
 use crate::code::{TradeStatus, beijing_days};
+use crate::controls::ReversedTrade;
 use crate::event::{Event, EventKind as E};
 use crate::finding::Checked;
 use crate::kept::kept;
@@ -54,8 +53,18 @@ impl History {
             }
             E::DayFinal { date } => {
                 let fee_bp = self.calendar.parameters.trading_fee_bp(*date);
-                for (account, fen) in self.settlement.take_fees(fee_bp) {
-                    self.accounts.add_fee(account, fen);
+                for (account, fen) in self.settlement.take_turnover() {
+                    self.accounts.add_turnover(account, *date, fen, fee_bp);
+                }
+            }
+            E::TradeReversed { date, .. } => {
+                let trade = ReversedTrade::stated_by(event)?;
+                if self.calendar.last_opened == Some(*date) {
+                    self.settlement.reverse_turnover(&trade);
+                }
+                let fee_bp = self.calendar.parameters.trading_fee_bp(*date);
+                for account in [trade.buyer, trade.seller] {
+                    self.accounts.reverse_turnover(account, *date, trade.fen, fee_bp);
                 }
             }
             _ => {}

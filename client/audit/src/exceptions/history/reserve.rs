@@ -16,11 +16,19 @@ pub(crate) struct Reserve {
     pub(crate) debts_tonnes: BTreeMap<(u64, Instrument), (Origin, i64)>,
     /// The date of repayment of each secured debt, by account and bank.
     pub(crate) secured_until: BTreeMap<(u64, u64), Date>,
+    /// The date of repayment for locked proceeds, by account, instrument and bank.
+    locked_until: BTreeMap<(u64, Instrument, u64), Date>,
 }
 
-kept!(Reserve: debts_fen, debts_tonnes, secured_until);
+kept!(Reserve: debts_fen, debts_tonnes, secured_until, locked_until);
 
 impl Reserve {
+    /// The earliest date of repayment, if proceeds at any bank secure a debt of allowances.
+    pub(crate) fn proceeds_locked_until(&self, account: u64, of: Instrument) -> Option<&Date> {
+        let locks = self.locked_until.range((account, of, 0)..=(account, of, u64::MAX));
+        locks.map(|(_, date)| date).min()
+    }
+
     pub(super) fn record(&mut self, event: &Event) {
         match event.what {
             E::ReserveUsed { claim_fen, .. } | E::ReserveRepaid { claim_fen } => {
@@ -43,6 +51,16 @@ impl Reserve {
             E::SecurityTaken { account, bank, claim_fen, .. } => {
                 self.secured_until.remove(&(account, bank));
                 set_debt(&mut self.debts_fen, (account, bank), event, claim_fen);
+            }
+            E::ProceedsLocked { account, bank, instrument, repay_by, .. } => {
+                self.locked_until.insert((account, instrument, bank), repay_by);
+            }
+            E::ProceedsUnlocked { account, bank, instrument } => {
+                self.locked_until.remove(&(account, instrument, bank));
+            }
+            E::LockedProceedsTaken { account, bank, instrument, owed, .. } => {
+                self.locked_until.remove(&(account, instrument, bank));
+                set_debt(&mut self.debts_tonnes, (account, instrument), event, owed);
             }
             _ => {}
         }

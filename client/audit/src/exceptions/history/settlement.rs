@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::code::{Instrument, TradeWay};
+use crate::controls::ReversedTrade;
 use crate::event::{Event, EventKind as E};
 use crate::finding::{Checked, Wrong};
 use crate::kept::kept;
@@ -133,10 +134,18 @@ impl Settlement {
         self.turnover.get(&account).map_or(0, |(fen, _)| fee_fen(*fen, fee_bp))
     }
 
-    /// Ends the day, and returns each account's trading fee.
-    pub(super) fn take_fees(&mut self, fee_bp: i64) -> impl Iterator<Item = (u64, i64)> + use<> {
-        let turnover = std::mem::take(&mut self.turnover).into_iter();
-        turnover.map(move |(account, (fen, _))| (account, fee_fen(fen, fee_bp)))
+    /// Removes a reversed trade from the sums of the last day, if that day is not final.
+    pub(super) fn reverse_turnover(&mut self, trade: &ReversedTrade) {
+        for (account, bought) in [(trade.buyer, trade.tonnes), (trade.seller, 0)] {
+            if let Some((fen, tonnes)) = self.turnover.get_mut(&account) {
+                (*fen, *tonnes) = (*fen - i128::from(trade.fen), tonnes.saturating_sub(bought));
+            }
+        }
+    }
+
+    /// Ends the day, and returns each account's turnover in fen.
+    pub(super) fn take_turnover(&mut self) -> impl Iterator<Item = (u64, i128)> + use<> {
+        std::mem::take(&mut self.turnover).into_iter().map(|(account, (fen, _))| (account, fen))
     }
 }
 
@@ -146,7 +155,7 @@ fn amount_fen(trade: &TradeLine) -> i128 {
 }
 
 /// The fee is rounded half up to the fen.
-fn fee_fen(turnover_fen: i128, fee_bp: i64) -> i64 {
+pub(super) fn fee_fen(turnover_fen: i128, fee_bp: i64) -> i64 {
     let whole = i128::from(WHOLE_BP);
     i64::try_from((turnover_fen * i128::from(fee_bp) + whole / 2) / whole).unwrap_or(i64::MAX)
 }

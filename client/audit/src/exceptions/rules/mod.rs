@@ -56,8 +56,30 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
                 "the reserve took the security for an overdue debt, and this amount is still owed";
             vec![line(Kind::SecurityTaken, text).account(*account).bank(*bank).fen(*claim_fen)]
         }
+        E::LockedProceedsTaken { instrument, owed, .. } => {
+            vec![money::proceeds_taken(event).goods(*instrument, *owed)]
+        }
+
+        // Freezes.
+        E::FreezeExpirySet { freeze, expires_on, document, .. } if !document.is_empty() => {
+            one(Kind::Override, &format!("the last day of freeze {freeze} is now {expires_on}"))
+        }
+        E::FreezeExpired { freeze, .. } => {
+            one(Kind::Override, &format!("freeze {freeze} expired after its last day"))
+        }
+        E::FrozenMoneyPaid { freeze, .. } => {
+            one(Kind::Override, &format!("money under freeze {freeze} was paid out of the market"))
+        }
 
         // Reversals.
+        E::TradeReversed { date, trade, .. } => vec![trading::reversal(event, *date, *trade)],
+        E::PendingRecallSet { instrument, tonnes, .. } => {
+            let (kind, text) = match tonnes {
+                0 => (Kind::Override, "a pending recall was ended by order"),
+                _ => (Kind::Reversal, "these allowances are still to be recalled"),
+            };
+            vec![line(kind, text).goods(*instrument, *tonnes)]
+        }
         E::Reversed { reversed, .. } => {
             one(Kind::Reversal, &format!("event {reversed} was reversed"))
         }
@@ -123,7 +145,6 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         // Parameters.
         E::ParameterSet { name, instrument, year, value, valid_from, .. } => {
             let scope = instrument.map(|code| code.to_string()).or(year.map(|y| y.to_string()));
-            let name = name.to_string();
             let text = match scope {
                 Some(scope) => format!(
                     "the parameter {name} for {scope} was set to {value}, with effect from {valid_from}"
@@ -134,7 +155,7 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
                     )
                 }
             };
-            match history.calendar.relaxes_controls(&name, value, *valid_from) {
+            match history.calendar.relaxes_controls(*name, value, *valid_from) {
                 true => one(Kind::ControlsRelaxed, &text),
                 false => one(Kind::ParameterChange, &text),
             }

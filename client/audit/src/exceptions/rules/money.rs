@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use registry_core::amount::format_fen;
 
-use crate::code::{Date, beijing_days};
+use crate::code::{CashPot, Date, beijing_days};
 use crate::event::{Event, EventKind as E};
 use crate::exceptions::history::{Banks, Controls, History, deposits, lent_tonnes};
 use crate::exceptions::{Exception, Kind};
+use crate::posting::Posting;
 
 /// Lists every deposit as unconfirmed. The reporter changes the kind when a bank confirms it.
 pub(super) fn unconfirmed_deposits(event: &Event) -> impl Iterator<Item = Exception> {
@@ -88,7 +89,7 @@ pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> 
 pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Exception> {
     let text = format!("the seller's registered allowances were taken to deliver trade {trade}");
     let own = Exception::new(Kind::DefaultCover, event, text).account(seller);
-    let text = format!("the reserve delivered allowances for trade {trade} without security");
+    let text = format!("the reserve delivered allowances for trade {trade}");
     let lent = Exception::new(Kind::ReserveDraw, event, text).account(seller);
     let lent_tonnes = lent_tonnes(event, seller);
     let own_tonnes = own.tonnes.unwrap_or(0).saturating_sub(lent_tonnes);
@@ -97,6 +98,17 @@ pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Except
         .filter(|(_, tonnes)| *tonnes > 0)
         .map(|(line, tonnes)| Exception { tonnes: Some(tonnes), ..line })
         .collect()
+}
+
+/// The amount of the line is the money that went into the reserve.
+pub(super) fn proceeds_taken(event: &Event) -> Exception {
+    let taken_fen = event.postings.iter().find_map(|posting| match *posting {
+        Posting::CashPot { pot: CashPot::Reserve, fen, .. } => Some(fen),
+        _ => None,
+    });
+    let text = "the reserve took these locked proceeds for an overdue debt, and these allowances \
+                are still owed";
+    Exception::new(Kind::SecurityTaken, event, text).fen(taken_fen.unwrap_or(0))
 }
 
 /// The debts to the reserve that are open now.
@@ -117,9 +129,7 @@ pub(crate) fn reserve_debts(history: &History) -> impl Iterator<Item = Exception
         line(at, account, reserve.secured_until.get(key)).bank(bank).fen(fen)
     });
     let goods = reserve.debts_tonnes.iter();
-    money.chain(
-        goods.map(move |(&(account, code), &(at, tonnes))| {
-            line(at, account, None).goods(code, tonnes)
-        }),
-    )
+    money.chain(goods.map(move |(&(account, code), &(at, tonnes))| {
+        line(at, account, reserve.proceeds_locked_until(account, code)).goods(code, tonnes)
+    }))
 }

@@ -6,6 +6,7 @@ use registry_core::amount::format_fen;
 
 use super::{FAR_FROM_CLOSE_BP, differs};
 use crate::code::{Date, Instrument, TradeStatus, TradeWay};
+use crate::controls::ReversedTrade;
 use crate::event::Event;
 use crate::exceptions::history::History;
 use crate::exceptions::{Exception, Kind};
@@ -78,6 +79,18 @@ pub(super) fn amendment(
         }
     };
     Exception::new(Kind::Reversal, event, text).trade(before)
+}
+
+pub(super) fn reversal(event: &Event, date: Date, number: u64) -> Exception {
+    let trade = ReversedTrade::of(&event.postings);
+    let text = match trade.filter(|trade| trade.buyer_bank != trade.seller_bank) {
+        Some(ReversedTrade { seller_bank, buyer_bank, .. }) => format!(
+            "trade {number} of {date} was reversed, and bank {seller_bank} must pay the refund to \
+             bank {buyer_bank}"
+        ),
+        None => format!("trade {number} of {date} was reversed"),
+    };
+    Exception { bank: trade.map(|it| it.buyer_bank), ..Exception::new(Kind::Reversal, event, text) }
 }
 
 /// Lists the trades that an event fails, and each close that they distorted.

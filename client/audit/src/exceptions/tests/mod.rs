@@ -2,6 +2,8 @@
 
 mod compliance;
 mod contracts;
+mod corrections;
+mod courts;
 mod journal;
 mod money;
 mod people;

@@ -148,3 +148,22 @@ fn a_reversal_is_listed_with_its_document_and_frees_the_document_of_an_issuance(
     assert_eq!(journal.only(Kind::Reversal).document, "ruling 9");
     assert_eq!(journal.listed().len(), 1);
 }
+
+#[test]
+fn locked_proceeds_secure_a_debt_of_allowances_until_they_are_taken() {
+    let (account, bank, instrument, repay_by) = (1, 102, cea(), date(WEDNESDAY + 5));
+    let (date, trade) = (date(WEDNESDAY), 1);
+    let mut journal = Journal::new();
+    let covered = E::TonnesCovered { date, trade, seller: account, instrument, owed: 30 };
+    journal.post(OFFICER, covered, vec![goods(9, -30), goods(account, 30)]);
+    assert!(journal.only(Kind::ReserveDebt).description.ends_with("no security"));
+    journal.add(OFFICER, E::ProceedsLocked { date, trade, account, bank, instrument, repay_by });
+    assert_eq!(journal.listed(), ["reserve_draw 30 t", "reserve_debt 30 t"]);
+    assert!(journal.only(Kind::ReserveDebt).description.ends_with("by 2026-10-19"));
+
+    let document = "decision".to_owned();
+    let taken = E::LockedProceedsTaken { account, bank, instrument, owed: 2, document };
+    journal.on(WEDNESDAY + 6).by_two(taken, paid(CashPot::Reserve, account, -224_000));
+    assert_eq!(journal.listed(), ["security_taken 224000 fen 2 t", "reserve_debt 2 t"]);
+    assert!(journal.only(Kind::ReserveDebt).description.ends_with("no security"));
+}

@@ -1,7 +1,6 @@
 //! Who acted: makers, checkers, single persons, and the controls in force.
 
 use super::journal::*;
-use crate::exceptions::history::Calendar;
 use crate::exceptions::{Controls, Kind, ReportState};
 use crate::{CashPot, ClusterChange, EventKind as E, ParameterName};
 
@@ -72,21 +71,22 @@ fn parameter_changes_and_overrides_are_listed_although_two_persons_agreed() {
 
 #[test]
 fn only_a_row_that_ends_strict_controls_relaxes_them() {
-    let (mut calendar, day) = (Calendar::default(), date(WEDNESDAY));
-    calendar.record_controls("repos", "strict", day);
-    assert!(!calendar.relaxes_controls("controls", "basic", day));
-    calendar.record_controls("controls", "strict", day);
-    assert!(calendar.relaxes_controls("controls", "basic", date(WEDNESDAY + 1)));
-    assert!(!calendar.relaxes_controls("controls", "strict", date(WEDNESDAY + 1)));
-    assert!(!calendar.relaxes_controls("repos", "off", day));
+    use crate::ParameterName::{Controls, Repos};
+    let mut journal = Journal::new();
+    journal.set(Controls, None, "basic").set(Controls, None, "strict");
+    journal.set(Controls, None, "strict").set(Repos, None, "off");
+    assert_eq!(journal.listed(), ["parameter_change"; 4]);
+    assert_eq!(
+        journal.on(WEDNESDAY + 1).set(Controls, None, "basic").listed(),
+        ["controls_relaxed"]
+    );
 }
 
 #[test]
 fn the_report_names_the_controls_of_its_own_day() {
-    let mut state = ReportState::default();
-    state.history.calendar.record_controls("controls", "strict", date(WEDNESDAY));
-    state.history.calendar.record_controls("controls", "basic", date(WEDNESDAY + 2));
+    let (mut journal, name) = (Journal::new(), crate::ParameterName::Controls);
+    journal.set(name, None, "strict").on(WEDNESDAY + 2).set(name, None, "basic");
     let controls = [WEDNESDAY - 1, WEDNESDAY, WEDNESDAY + 1, WEDNESDAY + 2]
-        .map(|day| Journal::new().run(day, state.clone()).0.controls);
+        .map(|day| journal.run(day, ReportState::default()).0.controls);
     assert_eq!(controls, [Controls::Basic, Controls::Strict, Controls::Strict, Controls::Basic]);
 }

@@ -58,7 +58,7 @@ pub(in crate::tests) fn surrendered(number: u64, tonnes: i64) -> Entry {
     alone(A, compliance::applied(number, 2020, cea(), tonnes))
 }
 
-pub(super) fn cancelled(number: u64, tonnes: i64) -> Entry {
+pub(in crate::tests) fn cancelled(number: u64, tonnes: i64) -> Entry {
     alone(A, compliance::cancelled(number, tonnes))
 }
 
@@ -67,7 +67,7 @@ pub(in crate::tests) fn withdrawn(withdrawal: u64, fen: i64) -> Entry {
     alone(A, (EventKind::WithdrawalRequested { withdrawal }, vec![cash(SELLER, 103, -fen), waits]))
 }
 
-pub(super) fn help_asked(helper: u64) -> Entry {
+pub(in crate::tests) fn help_asked(helper: u64) -> Entry {
     let (account, province, instrument) = (SELLER, HUBEI, cea());
     let what = EventKind::HelpAsked {
         surrender: 1,
@@ -91,7 +91,7 @@ pub(in crate::tests) fn repo_opened() -> Entry {
     alone("firm/2-a", (what, repos::opening()))
 }
 
-pub(super) fn transfer(cause: TransferCause, giver: u64, receiver: u64) -> Change {
+pub(in crate::tests) fn transfer(cause: TransferCause, giver: u64, receiver: u64) -> Change {
     let what = EventKind::Transferred { cause, document: document(), document_sha256: [8; 32] };
     let part = PositionPart::Registered;
     (what, vec![goods(giver, part, -10), goods(receiver, part, 10)])

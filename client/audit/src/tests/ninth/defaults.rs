@@ -54,7 +54,7 @@ pub(in crate::tests) fn lent(fen: i64) -> Change {
 
 /// `LOADED` sells so much, and has 700 t for trading and 300 registered. `BUYER` keeps 50 t
 /// for the reserve.
-fn undelivered(tonnes: i64, buyer: u64) -> Vec<Entry> {
+pub(in crate::tests) fn undelivered(tonnes: i64, buyer: u64) -> Vec<Entry> {
     let kept = vec![goods(BUYER, Registered, 50), issued(-50)];
     all![
         row(1, ReserveAccount, "", "2"),
@@ -64,7 +64,7 @@ fn undelivered(tonnes: i64, buyer: u64) -> Vec<Entry> {
     ]
 }
 
-fn covered(own: i64, reserve: i64, owed: i64) -> Entry {
+pub(in crate::tests) fn covered(own: i64, reserve: i64, owed: i64) -> Entry {
     let what = EventKind::TonnesCovered {
         date: date(OPEN_DAY),
         trade: 21,

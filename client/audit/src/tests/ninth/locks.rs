@@ -15,11 +15,11 @@ pub(super) fn offered_to(house: u64) -> Entry {
     alone(A, (what, vec![goods(SELLER, Registered, -100), goods(SELLER, PendingOut, 100)]))
 }
 
-fn offered() -> Entry {
+pub(in crate::tests) fn offered() -> Entry {
     offered_to(BUYER)
 }
 
-pub(super) fn accepted() -> Entry {
+pub(in crate::tests) fn accepted() -> Entry {
     alone(HOUSE, (EventKind::LockAccepted { parties: PARTIES }, vec![]))
 }
 

@@ -1,0 +1,68 @@
+//! A firm cannot surrender a purchase before it is delivered, so a late delivery gives it time.
+//!
+//! For example, a purchase of 100 t on 31 December is delivered on 4 January. With 30 days of
+//! grace, these 100 t count as applied for until they are due on 3 February.
+
+use std::ops::Range;
+
+use super::{Compliance, InForce};
+use crate::auditor::Auditor;
+use crate::cluster::DELAYS_ARE_EXCUSED;
+use crate::code::beijing_days;
+use crate::day::State;
+use crate::event::{Event, EventKind};
+
+/// A firm's net purchase on a day that was delivered after one of the firm's due days.
+pub(super) struct LatePurchase {
+    pub(super) tonnes: i128,
+    /// The days on which the purchase counts as applied for. The range ends at its own due day.
+    pub(super) excused_days: Range<i64>,
+}
+
+impl Auditor {
+    /// Records a day whose last trades were tried after its date, but within `grace-days`.
+    pub(crate) fn note_delivery(&mut self, event: &Event) {
+        let EventKind::TradesDelivered { date, .. } = event.what else { return };
+        let today = beijing_days(event.ledger_time_ms);
+        if self.cluster.rules_version() >= DELAYS_ARE_EXCUSED
+            && self.day.as_ref().is_some_and(|day| day.state == State::Delivered)
+            && (date.days() + 1..=self.parameters.end_of_grace(date.days())).contains(&today)
+        {
+            self.compliance.late_deliveries.insert(date, today);
+        }
+    }
+}
+
+impl Compliance {
+    pub(super) fn late_purchases(
+        &self,
+        account: u64,
+        due_days: &[i64],
+        in_force: InForce<'_>,
+    ) -> Vec<LatePurchase> {
+        let mut purchases = Vec::new();
+        for (&date, &delivered_on) in &self.late_deliveries {
+            if !due_days.iter().any(|due| (date.days()..delivered_on).contains(due)) {
+                continue;
+            }
+            let tonnes = -in_force.books.net_sold(account, u64::MAX, date, date);
+            if tonnes > 0 {
+                let excused_days = date.days()..in_force.parameters.end_of_grace(delivered_on);
+                purchases.push(LatePurchase { tonnes, excused_days });
+            }
+        }
+        purchases
+    }
+}
+
+impl InForce<'_> {
+    /// Whether trades that were made by a due day can still be delivered within `grace-days`.
+    pub(super) fn awaits_delivery(&self, due_day: i64) -> bool {
+        self.rules_version >= DELAYS_ARE_EXCUSED
+            && self.day.is_some_and(|day| {
+                day.state != State::Delivered
+                    && day.date.days() <= due_day
+                    && self.today <= self.parameters.end_of_grace(day.date.days())
+            })
+    }
+}

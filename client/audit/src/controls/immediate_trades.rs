@@ -1,0 +1,51 @@
+//! Under `strict`, an immediate trade spares the assets that undelivered trades need, and an
+//! enforced sale has a lowest price.
+
+use std::collections::BTreeMap;
+
+use crate::auditor::Auditor;
+use crate::code::{CashPart, PositionPart};
+use crate::event::Event;
+use crate::finding::{Checked, Wrong, between};
+use crate::trade::TradeLine;
+
+impl Auditor {
+    /// Checks trades that are already in the books. An enforced sale takes pledged allowances, so
+    /// it leaves the seller's `trading` unchanged.
+    pub(crate) fn check_immediate_trades(
+        &self,
+        event: &Event,
+        trades: &[TradeLine],
+        is_enforced: bool,
+    ) -> Checked {
+        let Some(day) = self.day.as_ref().filter(|_| self.has_further_controls(event)) else {
+            return Ok(());
+        };
+        let (mut needed_fen, mut needed_tonnes) = (BTreeMap::new(), BTreeMap::new());
+        for trade in day.waiting() {
+            let tonnes = i128::from(trade.tonnes);
+            *needed_fen.entry((trade.buyer, trade.buyer_bank)).or_default() +=
+                tonnes * i128::from(trade.price_fen);
+            *needed_tonnes.entry((trade.seller, trade.instrument)).or_default() += tonnes;
+        }
+        for &TradeLine { buyer, buyer_bank, seller, instrument, price_fen, .. } in trades {
+            let fen = self.books.fen(buyer, buyer_bank.into(), CashPart::Available);
+            check_spared(buyer, needed_fen.get(&(buyer, buyer_bank)), fen)?;
+            if is_enforced {
+                let close_fen = day.last_closes_fen.get(&instrument).copied().unwrap_or_default();
+                let band = self.parameters.block_band_fen(instrument, close_fen, day.date.days());
+                between("price of an enforced sale, fen", (band.0, i64::MAX), price_fen)?;
+            } else {
+                let tonnes = self.books.tonnes(seller, instrument, PositionPart::Trading);
+                check_spared(seller, needed_tonnes.get(&(seller, instrument)), tonnes)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn check_spared(account: u64, needed: Option<&i128>, left: i64) -> Checked {
+    let Some(needed) = needed.filter(|needed| **needed > left.into()) else { return Ok(()) };
+    let what = format!("what account {account} keeps for trades that wait");
+    Err(Wrong::new(what, format!("{needed} or more"), left))
+}

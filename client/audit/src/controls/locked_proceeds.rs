@@ -1,0 +1,117 @@
+//! Under `strict`, the proceeds of allowances that the reserve lent secure the seller's debt.
+
+use crate::auditor::Auditor;
+use crate::awaited::{Awaited, amount_of_consequence};
+use crate::code::{CashPot, Date, Instrument, beijing_days};
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, same};
+use crate::kept::kept;
+use crate::pledges::must_post;
+use crate::posting::{money_paid_into, money_set_aside};
+use crate::trade::TradeLine;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LockedProceeds {
+    repay_by: Date,
+    fen: i64,
+}
+
+kept!(LockedProceeds: repay_by, fen);
+
+impl Auditor {
+    /// The lock that must follow the delivery of a trade for which the reserve lent allowances.
+    pub(crate) fn lock_after_cover(
+        &self,
+        cover: &Event,
+        date: Date,
+        trade: &TradeLine,
+        lent_tonnes: i64,
+    ) -> Checked<Option<Awaited>> {
+        if lent_tonnes == 0 || !self.has_further_controls(cover) {
+            return Ok(None);
+        }
+        let (account, instrument, bank) =
+            (trade.seller, trade.instrument, trade.seller_bank.into());
+        // A further lock does not extend the time to repay.
+        let earlier = self.controls.locked_proceeds.get(&(account, instrument, bank));
+        let today = beijing_days(cover.ledger_time_ms);
+        let last_day = today + self.parameters.repayment_days(today);
+        let repay_by = earlier.map(|it| it.repay_by).or(Date::from_days(last_day));
+        let repay_by =
+            repay_by.ok_or_else(|| Wrong::new("last day to repay the reserve", "one", "none"))?;
+        let fen = lent_tonnes.saturating_mul(trade.price_fen);
+        let trade = trade.number;
+        let what = EventKind::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
+        Ok(Some(Awaited::consequence(what, fen)))
+    }
+
+    /// The events that must unlock the proceeds at each bank, if the debt has ended.
+    pub(crate) fn unlocks_if_repaid(&self, account: u64, instrument: Instrument) -> Vec<Awaited> {
+        if self.dues.tonnes_owed(account, instrument) > 0 {
+            return Vec::new();
+        }
+        let all_banks = (account, instrument, 0)..=(account, instrument, u64::MAX);
+        let mut unlocks = Vec::new();
+        for (&(.., bank), locked) in self.controls.locked_proceeds.range(all_banks) {
+            let what = EventKind::ProceedsUnlocked { account, bank, instrument };
+            unlocks.push(Awaited::consequence(what, locked.fen));
+        }
+        unlocks
+    }
+
+    /// Checks one of the events 188 to 190, and returns the events that must follow it.
+    pub(super) fn take_proceeds_event(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+    ) -> Checked<Vec<Awaited>> {
+        let all = &mut self.controls.locked_proceeds;
+        match event.what {
+            EventKind::ProceedsLocked { account, bank, instrument, repay_by, .. } => {
+                let fen = amount_of_consequence(awaited)?;
+                must_post(event, &money_set_aside(account, bank, fen))?;
+                let new = LockedProceeds { repay_by, fen: 0 };
+                let locked = all.entry((account, instrument, bank)).or_insert(new);
+                locked.fen = locked.fen.saturating_add(fen);
+            }
+            EventKind::ProceedsUnlocked { account, bank, instrument } => {
+                let fen = amount_of_consequence(awaited)?;
+                must_post(event, &money_set_aside(account, bank, -fen))?;
+                all.remove(&(account, instrument, bank));
+            }
+            EventKind::LockedProceedsTaken { account, bank, instrument, owed, .. } => {
+                self.pay_debt_from_proceeds(event, (account, instrument, bank), owed)?;
+                return Ok(self.unlocks_if_repaid(account, instrument));
+            }
+            _ => {}
+        }
+        Ok(Vec::new())
+    }
+
+    /// The money pays as many whole owed tonnes as it buys at the last close. The rest is unlocked.
+    fn pay_debt_from_proceeds(
+        &mut self,
+        event: &Event,
+        key @ (account, instrument, bank): (u64, Instrument, u64),
+        owed: i64,
+    ) -> Checked {
+        let what = format!("locked proceeds of account {account} at bank {bank}");
+        let locked = self.controls.locked_proceeds.remove(&key);
+        let locked = locked.ok_or_else(|| Wrong::new(what, "some", "none"))?;
+        let is_overdue = beijing_days(event.ledger_time_ms) > locked.repay_by.days();
+        same("whether the time to repay the reserve is over", true, is_overdue)?;
+        self.books.must_not_be_frozen(account)?;
+
+        let close_fen = self.books.last_close_fen(instrument);
+        let debt = self.dues.tonnes_owed(account, instrument);
+        let paid_tonnes = locked.fen.checked_div(close_fen).unwrap_or(0).min(debt);
+        let what = format!("{instrument} that account {account} still owes");
+        same(what, debt - paid_tonnes, owed)?;
+        let taken_fen = paid_tonnes * close_fen;
+        let mut postings = money_paid_into(CashPot::Reserve, account, bank, taken_fen);
+        postings.extend(money_set_aside(account, bank, taken_fen - locked.fen));
+        must_post(event, &postings)?;
+        self.dues.owe_tonnes(account, instrument, owed);
+        Ok(())
+    }
+}

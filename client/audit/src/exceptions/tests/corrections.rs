@@ -1,0 +1,73 @@
+//! Reversed trades, pending recalls and repeated issuances.
+
+use super::journal::*;
+use crate::exceptions::Kind;
+use crate::{CashPart, CashPot, EventKind as E, ParameterName, Posting, TradeWay};
+
+/// Reverses trade 1 of Wednesday, which was for 100 t at the close.
+fn reverse(journal: &mut Journal) -> &mut Journal {
+    let fen = 100 * CLOSE_FEN;
+    let cash = |account, bank, fen| Posting::Cash { account, bank, part: CashPart::Available, fen };
+    let interbank = |bank, fen| Posting::CashPot { bank, pot: CashPot::Interbank, fen };
+    let postings = vec![
+        goods(2, -100),
+        goods(1, 100),
+        cash(1, 103, -fen),
+        cash(2, 102, fen),
+        interbank(103, fen),
+        interbank(102, -fen),
+    ];
+    let document = "ruling".to_owned();
+    journal.by_two(E::TradeReversed { date: date(WEDNESDAY), trade: 1, document }, postings)
+}
+
+fn traded() -> Journal {
+    let mut journal = Journal::new();
+    journal.set(ParameterName::TradingFee, None, "0.6").open_day();
+    let listed = |number, tonnes| trade(number, TradeWay::Listed, tonnes, CLOSE_FEN);
+    journal.settle(&[listed(1, 100), listed(2, 10)]);
+    journal
+}
+
+#[test]
+fn a_reversed_trade_is_listed_and_its_money_returns_to_the_buyers_bank() {
+    let mut journal = traded();
+    reverse(journal.on(WEDNESDAY + 1)).balance(BANK, WEDNESDAY + 1, -10 * CLOSE_FEN);
+    assert_eq!(journal.listed(), ["reversal 800000 fen 100 t"]);
+    let line = journal.only(Kind::Reversal);
+    assert_eq!((line.account, line.bank), (Some(2), Some(102)));
+    assert!(line.description.ends_with("bank 103 must pay the refund to bank 102"));
+}
+
+#[test]
+fn a_reversed_trade_leaves_no_uncharged_fee() {
+    let (mut before_final, mut after_final) = (traded(), traded());
+    reverse(&mut before_final).finalize();
+    reverse(after_final.finalize());
+    for mut journal in [before_final, after_final] {
+        let closed = E::AccountClosed { account: 2, successor: None, document: "request".into() };
+        journal.on(WEDNESDAY + 1).by_two(closed, vec![]);
+        assert_eq!(journal.listed(), ["closed_with_fees 480 fen"]);
+    }
+}
+
+#[test]
+fn a_pending_recall_and_its_end_are_listed() {
+    let mut journal = Journal::new();
+    for tonnes in [70, 0] {
+        let (instrument, document) = (cea(), "decision".to_owned());
+        journal.by_two(E::PendingRecallSet { account: 1, instrument, tonnes, document }, vec![]);
+    }
+    assert_eq!(journal.listed(), ["reversal 70 t", "override 0 t"]);
+}
+
+#[test]
+fn a_document_stays_in_use_until_all_its_issuances_are_reversed() {
+    let mut journal = Journal::new();
+    let issued = || E::Issued { document: "plan 7".to_owned() };
+    let reversed = journal.by_two(issued(), vec![goods(1, 5)]).event_count() - 1;
+    journal.by_two(issued(), vec![goods(1, 6)]);
+    journal.by_two(E::Reversed { reversed, document: "ruling".to_owned() }, vec![goods(1, -5)]);
+    journal.on(WEDNESDAY + 1).by_two(issued(), vec![goods(1, 7)]);
+    assert_eq!(journal.listed(), ["duplicate_issuance 7 t"]);
+}

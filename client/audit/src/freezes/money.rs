@@ -1,0 +1,45 @@
+//! Payments of frozen money, and the notices that a freeze of an account sends to its banks.
+
+use super::Freeze;
+use crate::auditor::Auditor;
+use crate::awaited::Awaited;
+use crate::cluster::FREEZES_HAVE_TERMS;
+use crate::code::CashPot;
+use crate::event::{Event, EventKind};
+use crate::finding::{Checked, Wrong, between};
+use crate::pledges::must_post;
+use crate::posting::{Posting, money_paid_into};
+use crate::terms::FreezeTarget;
+
+impl Freeze {
+    /// A court has some of the frozen money paid out of the market.
+    pub(super) fn pay_out(&mut self, event: &Event) -> Checked {
+        let FreezeTarget::Money { account, bank, .. } = self.target else {
+            return Err(Wrong::new("target of the freeze", "money", format!("{:?}", self.target)));
+        };
+        let fen = match event.postings.last() {
+            Some(Posting::CashPot { fen, .. }) => *fen,
+            _ => 0,
+        };
+        between("frozen money that is paid, fen", (1, self.fen), fen)?;
+        must_post(event, &money_paid_into(CashPot::Withdrawn, account, bank, fen))?;
+        self.fen -= fen;
+        Ok(())
+    }
+}
+
+impl Auditor {
+    /// One event for each open withdrawal, if the account has just become frozen or unfrozen.
+    pub(super) fn notices_to_banks(&self, account: u64, was_frozen: bool) -> Vec<Awaited> {
+        let has_changed = self.books.is_frozen(account) != was_frozen;
+        if !has_changed || self.cluster.rules_version() < FREEZES_HAVE_TERMS {
+            return Vec::new();
+        }
+        let notice = |(withdrawal, bank)| match was_frozen {
+            true => EventKind::WithdrawalResumed { withdrawal, account, bank },
+            false => EventKind::WithdrawalHeld { withdrawal, account, bank },
+        };
+        let open = self.dues.withdrawals_of(account);
+        open.map(|withdrawal| Awaited::consequence(notice(withdrawal), 0)).collect()
+    }
+}
