@@ -2,17 +2,43 @@
 //! see that each occurred.
 
 use registry_ledger::{
-    AccountKind, Command, ComplianceCommand, DayState, HolderCommand, PledgeCommand, PledgeState,
-    TradeKind,
+    AccountKind, Command, ComplianceCommand, ControlsCommand, DayState, HolderCommand,
+    PledgeCommand, PledgeState, TradeKind,
 };
 
-use super::Model;
+use super::{Model, Planted};
 
 fn variant(command: &impl std::fmt::Debug) -> String {
     format!("{command:?}").split([' ', '(']).next().unwrap_or_default().to_owned()
 }
 
+/// The excuses for a delay, each with the wrong rule that ignores it.
+const EXCUSES: [(&str, Planted); 3] = [
+    ("excused: late delivery", Planted::LateDeliveryMakesLate),
+    ("excused: refused help", Planted::RefusedHelpMakesLate),
+    ("excused: entrusted surrender", Planted::EntrustedSurrenderIsLate),
+];
+
 impl Model {
+    pub(super) fn note(&mut self, situation: &'static str) {
+        self.situations.insert(situation);
+    }
+
+    /// The noted situations, and the excuses without which a punctual firm would be late.
+    pub(super) fn situations(&self) -> Vec<String> {
+        let mut names = self.situations.clone();
+        for (name, planted) in EXCUSES.into_iter().filter(|_| self.has_thirteenth_rules()) {
+            let without = Self { planted: Some(planted), ..self.clone() };
+            if self.obligations().iter().any(|it| {
+                without.was_ever_behind(it.account, it.year)
+                    && !self.was_ever_behind(it.account, it.year)
+            }) {
+                names.insert(name);
+            }
+        }
+        names.into_iter().map(str::to_owned).collect()
+    }
+
     /// The case that a command is, as things stand before it.
     pub(super) fn case(&self, command: &Command) -> Option<String> {
         let name = match command {
@@ -20,6 +46,31 @@ impl Model {
             Command::Holder(command) => return self.holder_case(command),
             Command::Offset(command) => return Some(format!("offset {}", variant(command))),
             Command::CarryOver(command) => return Some(format!("carry-over {}", variant(command))),
+            Command::Controls(ControlsCommand::Order(order)) if self.declines_accepted(order) => {
+                "ordered decline of an accepted pledge"
+            }
+            _ if self.declines_accepted(command) => "decline of an accepted pledge",
+            Command::Freeze(command) => return Some(format!("freeze {}", variant(command))),
+            Command::SettleTrade { .. } => "immediate trade",
+            Command::MoveHolding { .. } => "move",
+            Command::LoadAccounts { books, .. } if books.iter().any(|it| !it.cash.is_empty()) => {
+                "import with money"
+            }
+            Command::Issue { account, instrument, document, .. }
+                if self.reversals_under(*account, *instrument, document).first() == Some(&true) =>
+            {
+                "issuance after a reversal"
+            }
+            Command::Pledge(PledgeCommand::Accept { .. } | PledgeCommand::Activate { .. }) => {
+                "binding step of a pledge"
+            }
+            Command::Pledge(PledgeCommand::Sell { date, trade, .. })
+                if self.days.get(date)?.instruments.contains(&trade.instrument)
+                    && self.is_below_block_band(*date, trade)
+                    && trade.price.0 >= self.band(trade.kind, trade.instrument, *date).0 =>
+            {
+                "enforcement below the block band"
+            }
             Command::Controls(command) => return Some(format!("controls {}", variant(command))),
             Command::Lock(command) => return Some(format!("lock {}", variant(command))),
             Command::AnnounceAuction { province: Some(_), .. } => "auction of an authority",
@@ -61,6 +112,11 @@ impl Model {
             _ => self.own_limits(self.deed(command)?.account).map(|_| "deed under limits")?,
         };
         Some(name.to_owned())
+    }
+
+    fn declines_accepted(&self, command: &Command) -> bool {
+        matches!(command, Command::Pledge(PledgeCommand::Decline { pledge, .. })
+            if self.contract(*pledge).is_ok_and(|it| it.state == PledgeState::Accepted))
     }
 
     fn holder_case(&self, command: &HolderCommand) -> Option<String> {

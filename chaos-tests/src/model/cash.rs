@@ -63,14 +63,16 @@ impl Model {
         }
     }
 
-    /// What accounts wait for at a bank.
-    fn pending_out(&self, at: impl Fn(&OpenWithdrawal) -> bool) -> i128 {
-        let open = self.cash.withdrawals.iter().filter(|(_, fate)| *fate == Fate::Open);
-        open.filter(|(w, _)| at(w)).map(|(w, _)| i128::from(w.amount.0)).sum()
+    /// The open withdrawals, frozen money and locked proceeds of the selected accounts and banks.
+    fn pending_out(&self, is_wanted: impl Fn(AccountId, BankId) -> bool) -> i128 {
+        let open = self.open_withdrawals().into_iter().filter(|w| is_wanted(w.account, w.bank));
+        let locked = self.controls.proceeds.iter().filter(|it| is_wanted(it.account, it.bank));
+        open.map(|w| i128::from(w.amount.0)).chain(locked.map(|it| it.fen)).sum::<i128>()
+            + self.frozen_money(&is_wanted)
     }
 
     pub(super) fn cash_balance(&self, account: AccountId, bank: BankId) -> CashBalance {
-        let pending_out = self.pending_out(|w| (w.account, w.bank) == (account, bank));
+        let pending_out = self.pending_out(|of, at| (of, at) == (account, bank));
         CashBalance {
             available: Fen(fits(self.positions.cash(account, bank))),
             pending_out: Fen(fits(pending_out)),
@@ -83,7 +85,7 @@ impl Model {
             [ControlAccount::Fees, ControlAccount::Reserve, ControlAccount::Suspense]
                 .map(|which| self.control_account(bank, which));
         self.positions.at_bank(bank)
-            + self.pending_out(|w| w.bank == bank)
+            + self.pending_out(|_, at| at == bank)
             + control_accounts.iter().sum::<i128>()
             + self.proceeds(bank)
     }

@@ -13,10 +13,11 @@ use super::{Model, Outcome, Refused, check_text, refuse};
 type Has = fn(&Model, AccountId) -> bool;
 
 /// What keeps an account from being closed.
-const OBSTACLES: [(&str, Has); 15] = [
+const OBSTACLES: [(&str, Has); 16] = [
     ("tonnes", Model::has_tonnes),
     ("money", Model::has_money),
     ("a debt", Model::owes_reserve),
+    ("a pending recall", |model, id| !model.pending_recalls(id).is_empty()),
     ("an offset", |model, id| model.offsets_of(id).any(|offset| offset.left.0 > 0)),
     ("a lock", |model, id| model.locks.iter().any(|lock| lock.house == id && lock.quantity.0 > 0)),
     ("a freeze", |model, id| model.standing().iter().any(|order| order.account == id)),

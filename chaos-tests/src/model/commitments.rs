@@ -86,6 +86,7 @@ impl Model {
                 self.check_not_provincial(terms.seller, "repo_id")?;
                 self.check_may_pay_interest(&terms)?;
                 self.check_no_debt(terms.seller, "repo_id")?;
+                self.check_no_recall(terms.seller, "repo_id")?;
                 let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
                 self.check_money_stays(terms.buyer, terms.buyer_bank, fen)
             }
@@ -94,7 +95,7 @@ impl Model {
     }
 
     /// Who takes more than there is, or nothing, is told that by the command's own rule.
-    fn check_tonnes_stay(
+    pub(super) fn check_tonnes_stay(
         &self,
         seller: AccountId,
         of: InstrumentCode,

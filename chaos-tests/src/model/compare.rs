@@ -94,7 +94,7 @@ fn compare_proposals(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     let found: Vec<_> =
         open.map(|p| (p.id, p.maker.clone(), p.content.clone(), p.expires_at)).collect();
     let proposals = expected.iter().map(|(.., expires_at)| *expires_at);
-    let due = proposals.chain(model.next_offer_end());
+    let due = proposals.chain(model.next_offer_end()).chain(model.next_freeze_end());
     let due = due.chain(model.next_voucher_due()).chain(model.next_repo_due()).min();
     same(|| "next that is due".to_owned(), &due, &ledger.next_due())?;
     same(|| "open proposals".to_owned(), &expected, &found)
@@ -159,6 +159,12 @@ fn compare_trades_and_statements(
         let number = record.trade.number;
         let found = ledger.trade(date, number);
         same(|| format!("trade {} of {date}", number.0), &Some(*record), &found)?;
+        let found = ledger.trade_reversal(date, number).is_some();
+        same(
+            || format!("reversal of trade {} of {date}", number.0),
+            &model.is_reversed(date, number),
+            &found,
+        )?;
     }
     for id in (1..=model.last_account().0).map(registry_ledger::AccountId) {
         let expected = Model::statement_of(records, date, id);

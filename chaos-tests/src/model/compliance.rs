@@ -6,7 +6,6 @@ use registry_ledger::{
     ComplianceCommand as Asked, ComplianceReceipt, ComplianceYear, Date, DayState, Emissions,
     EntryFilter, InstrumentCode, Ledger, Obligation, ParameterName as Name, ProvinceCode,
     ProvinceView, Quantity, Reason, Receipt, Retired, Sector, Surrender, SurrenderState,
-    TradeStatus,
 };
 
 use super::calendar::{beijing_day, date_of, day_number};
@@ -247,6 +246,7 @@ impl Model {
         let kind = AllocationKind::Recall;
         self.check_allocation_is_new((account, instrument, kind), document)?;
         self.post(account, instrument, Position::Registered, -tonnes);
+        self.reduce_pending_recall(account, instrument, quantity);
         Ok(self.add_allocation(province, account, instrument, kind, quantity, document))
     }
 
@@ -346,8 +346,7 @@ impl Model {
     /// Sold less bought over some days, of vintages before one.
     pub(super) fn net_sold(&self, account: AccountId, before: u32, from: Date, to: Date) -> i128 {
         let days = self.days.values().filter(|day| day.date >= from && day.date <= to);
-        let settled = [TradeStatus::Delivered, TradeStatus::Covered];
-        let deals = days.flat_map(|day| &day.deals).filter(|deal| settled.contains(&deal.status));
+        let deals = days.flat_map(|day| self.lasting_deals(day));
         let counts = |of: InstrumentCode| vintage(of).is_some_and(|year| year < before);
         deals
             .filter(|deal| counts(deal.trade.instrument))

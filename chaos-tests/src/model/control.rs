@@ -154,6 +154,7 @@ impl Model {
         self.waiting.retain(|waiting| waiting.expires_at > now);
         self.expire_offers();
         self.expire_vouchers();
+        self.expire_freezes();
         self.repos_due();
         Ok(Receipt::Done)
     }

@@ -68,6 +68,8 @@ pub(super) struct Day {
     pub(super) dispute_reason: String,
     /// The sides of the repo legs in the day's payment instructions. Payments are negative.
     pub(super) repo_sides: Vec<(AccountId, BankId, i128)>,
+    /// The number of the day of the delivery, if the delivery was late.
+    pub(super) delivered_late_on: Option<i64>,
 }
 
 /// Price times quantity; exact in fen.
@@ -275,6 +277,7 @@ impl Model {
             suspended_from: None,
             dispute_reason: String::new(),
             repo_sides: Vec::new(),
+            delivered_late_on: None,
         };
         self.days.insert(date, day);
         self.day_receipt(date)

@@ -66,6 +66,7 @@ impl Model {
             self.cash.claims.push((trade.buyer, trade.buyer_bank, fen));
         }
         self.deliver(trade).expect("a covered trade lacks nothing");
+        self.lock_proceeds(trade, lent);
         if fen == 0 {
             return TradeStatus::Delivered;
         }
@@ -145,6 +146,7 @@ impl Model {
         if !self.plants(Planted::ReturnedTonnesStillOwed) {
             self.lent_tonnes.push((account, instrument, -tonnes));
         }
+        self.unlock_repaid_proceeds(account, instrument);
         Ok(MarketReceipt::TonnesReturned { owed: Quantity(owed.0 - quantity.0) }.into())
     }
 }

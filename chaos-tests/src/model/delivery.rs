@@ -1,8 +1,8 @@
 //! Delivery versus payment: both legs of a trade or neither.
 
 use registry_ledger::{
-    Date, DayState, HeldReason, LedgerTime, Reason, Receipt, Trade, TradeNumber, TradeResult,
-    TradeStatus,
+    Date, DayState, FreePosition, HeldReason, LedgerTime, Reason, Receipt, Trade, TradeKind,
+    TradeNumber, TradeResult, TradeStatus,
 };
 
 use super::day::{Day, Deal, amount};
@@ -11,8 +11,7 @@ use super::restrictions::Sale;
 use super::{Model, Outcome, Planted, Refused, refuse};
 
 impl Model {
-    /// Moves goods and money of one trade, or says what is short.
-    pub(super) fn deliver(&mut self, trade: &Trade) -> Result<(), HeldReason> {
+    fn check_deliverable(&self, trade: &Trade) -> Result<(), HeldReason> {
         let (quantity, fen) = (i128::from(trade.quantity.0), amount(trade));
         let frozen = self.is_frozen(trade.seller) || self.is_frozen(trade.buyer);
         if frozen && !self.plants(Planted::FrozenAccountTrades) {
@@ -36,6 +35,13 @@ impl Model {
         if cash_short {
             return Err(HeldReason::CashShort);
         }
+        Ok(())
+    }
+
+    /// Moves goods and money of one trade, or says what is short.
+    pub(super) fn deliver(&mut self, trade: &Trade) -> Result<(), HeldReason> {
+        self.check_deliverable(trade)?;
+        let (quantity, fen) = (i128::from(trade.quantity.0), amount(trade));
         let arrives = if self.plants(Planted::SameDayResale) {
             Position::Trading
         } else {
@@ -87,11 +93,12 @@ impl Model {
                 self.try_deal(date, place);
             }
         }
-        let now = self.now;
+        let (now, late_on) = (self.now, self.day_of_late_delivery(date));
         let day = self.days.get_mut(&date).expect("the day was checked to exist");
         day.cursor = day.cursor.max(end);
         if day.cursor == all && day.state == DayState::Confirmed {
             day.state = DayState::Delivered;
+            day.delivered_late_on = late_on;
             day.repo_sides = std::mem::take(&mut self.repo_sides);
             day.topup_deadline = Some(LedgerTime(now.0 + day.topup_window_ms));
         }
@@ -170,7 +177,7 @@ impl Model {
             return refuse(Reason::DayClosed, "date");
         }
         self.check_trade(day, &day.before, trade, sale, "trade")?;
-        if let Err(short) = self.deliver(trade) {
+        if let Err(short) = self.check_deliverable(trade) {
             let buyers = match short {
                 HeldReason::CashShort => true,
                 HeldReason::AccountFrozen => self.is_frozen(trade.buyer),
@@ -179,10 +186,42 @@ impl Model {
             let side = if buyers { "trade.buyer_account" } else { "trade.seller_account" };
             return refuse(short_of(short), side);
         }
+        self.check_immediate_trade(date, trade, sale)?;
+        self.deliver(trade).expect("the trade was checked to be deliverable");
         let deal = Deal { trade: *trade, status: TradeStatus::Delivered, immediate: true };
         let receipt = Receipt::Trade(result(&deal));
         self.day_mut(date).take(deal);
         Ok(receipt)
+    }
+
+    /// Under `strict`, an immediate trade leaves what undelivered trades need, and collateral has a
+    /// lowest price. An enforced sale takes its allowances from the pledge, not from `trading`.
+    fn check_immediate_trade(&self, date: Date, trade: &Trade, sale: Sale) -> Result<(), Refused> {
+        if !self.has_strict_thirteenth_rules() {
+            return Ok(());
+        }
+        if !self.plants(Planted::ImmediateTradeTakesOwedAssets) {
+            if sale == Sale::Voluntary {
+                self.check_tonnes_stay(
+                    trade.seller,
+                    trade.instrument,
+                    FreePosition::Trading,
+                    trade.quantity,
+                )?;
+            }
+            self.check_money_stays(trade.buyer, trade.buyer_bank, amount(trade))?;
+        }
+        if sale == Sale::Enforced
+            && self.is_below_block_band(date, trade)
+            && !self.plants(Planted::CollateralSoldAtAnyPrice)
+        {
+            return refuse(Reason::PriceLimit, "trade.price_yuan");
+        }
+        Ok(())
+    }
+
+    pub(super) fn is_below_block_band(&self, date: Date, trade: &Trade) -> bool {
+        trade.price.0 < self.band(TradeKind::Block, trade.instrument, date).0
     }
 }
 

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use registry_ledger::{
     AccountId, Fen, Freeze, FreezeId, FreezeTarget, InstrumentCode, Ledger, LedgerTime, Pledge,
-    PledgeFilter, PledgeId, PledgeState, PledgeView,
+    PledgeFilter, PledgeId, PledgeState, PledgeView, Quantity,
 };
 
 use super::Model;
 use super::compare::{Difference, same};
 use super::freezes::Order;
 use super::pledges::Contract;
-use super::positions::Position;
+use super::positions::{Position, fits};
 
 impl Model {
     /// Where every pledge stands and what every order is of.
@@ -21,6 +21,7 @@ impl Model {
             FreezeTarget::Account { .. } => "freeze of an account",
             FreezeTarget::Tonnes { .. } => "freeze of tonnes",
             FreezeTarget::Pledge { .. } => "freeze of a pledge",
+            FreezeTarget::Money { .. } => "freeze of money",
         };
         let orders = self.orders.iter().map(|order| target(order).to_owned());
         self.pledges.contracts.iter().map(pledge).chain(orders).collect()
@@ -132,6 +133,20 @@ fn compare_freezes(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     for order in &model.orders {
         let expected = all.iter().find(|freeze| freeze.id == order.id);
         same(|| format!("freeze {}", order.id.0), &expected, &ledger.freeze(order.id))?;
+        let terms = expected.map_or((None, 0), |_| (order.last_day, fits(order.money)));
+        let found = (ledger.freeze_expiry(order.id), ledger.frozen_money(order.id).0);
+        same(|| format!("last day and money of freeze {}", order.id.0), &terms, &found)?;
+        if let Some(freeze) = expected {
+            let queued = match order.target {
+                FreezeTarget::Money { .. } => (Quantity(0), Fen(fits(order.missing))),
+                _ => (Quantity(fits(order.missing)), Fen(0)),
+            };
+            same(
+                || format!("queue of freeze {}", order.id.0),
+                &queued,
+                &ledger.queued_for(freeze),
+            )?;
+        }
     }
     let middle = all.get(all.len() / 2).map_or(FreezeId(0), |freeze| freeze.id);
     for account in [None, all.first().map(|freeze| freeze.account)] {

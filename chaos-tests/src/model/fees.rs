@@ -16,8 +16,7 @@ const THROUGH: &str = "through_date";
 
 impl Model {
     fn fee_of_day(&self, account: AccountId, day: &Day) -> i128 {
-        let delivered =
-            day.deals.iter().filter(|deal| deal.was_delivered()).map(|deal| &deal.trade);
+        let delivered = self.lasting_deals(day).map(|deal| &deal.trade);
         let own = delivered.filter(|trade| [trade.buyer, trade.seller].contains(&account));
         let rate = self.parameter(ParameterName::TradingFee, Scope::All, day_number(day.date));
         let half = if self.plants(Planted::FeeRoundedDown) { 0 } else { 5_000 };

@@ -1,8 +1,8 @@
 //! Courts' orders as a list; what is frozen and stayed is looked up in it.
 
 use registry_ledger::{
-    AccountId, Freeze, FreezeCommand, FreezeId, FreezeTarget, InstrumentCode, LedgerTime, PledgeId,
-    PledgeState, Quantity, Reason, Receipt,
+    AccountId, Date, Freeze, FreezeCommand, FreezeId, FreezeTarget, FreezeTerms, InstrumentCode,
+    LedgerTime, PledgeId, PledgeState, Quantity, Reason, Receipt,
 };
 
 use super::positions::{Position, fits};
@@ -18,8 +18,12 @@ pub(super) struct Order {
     court: String,
     document: String,
     imposed_at: LedgerTime,
-    registered: i128,
-    trading: i128,
+    pub(super) registered: i128,
+    pub(super) trading: i128,
+    pub(super) money: i128,
+    /// The tonnes or fen for which the order still queues.
+    pub(super) missing: i128,
+    pub(super) last_day: Option<Date>,
     stayed: Vec<PledgeId>,
     lifted: bool,
 }
@@ -27,8 +31,14 @@ pub(super) struct Order {
 impl Model {
     pub(super) fn decide_freeze(&mut self, command: &FreezeCommand) -> Outcome {
         match command {
-            FreezeCommand::Impose { target, court, document } => {
-                self.impose(*target, court, document)
+            FreezeCommand::Impose { target, court, document, terms } => {
+                self.impose(*target, *terms, court, document)
+            }
+            FreezeCommand::Renew { freeze, expires_on, document } => {
+                self.renew(*freeze, *expires_on, document)
+            }
+            FreezeCommand::Pay { freeze, amount, payee, document, .. } => {
+                self.pay_frozen_money(*freeze, *amount, payee, document)
             }
             FreezeCommand::Lift { freeze, document } => self.lift(*freeze, document),
             FreezeCommand::Execute { freeze, to, quantity, document, .. } => {
@@ -40,6 +50,13 @@ impl Model {
     /// Orders that stand.
     pub(super) fn standing(&self) -> Vec<&Order> {
         self.orders.iter().filter(|order| !order.lifted).collect()
+    }
+
+    pub(super) fn order_in_force(&self, id: FreezeId) -> Result<Order, Refused> {
+        match self.standing().into_iter().find(|order| order.id == id) {
+            Some(order) => Ok(order.clone()),
+            None => refuse(Reason::UnknownFreeze, "freeze_id"),
+        }
     }
 
     pub(super) fn is_frozen(&self, account: AccountId) -> bool {
@@ -57,9 +74,23 @@ impl Model {
         self.orders.iter().filter(stay).count() as u32
     }
 
-    fn impose(&mut self, target: FreezeTarget, court: &str, document: &str) -> Outcome {
+    fn impose(
+        &mut self,
+        target: FreezeTarget,
+        terms: FreezeTerms,
+        court: &str,
+        document: &str,
+    ) -> Outcome {
+        if terms.queues
+            || terms.expires_on.is_some()
+            || matches!(target, FreezeTarget::Money { .. })
+        {
+            self.check_thirteenth_rules()?;
+        }
         let account = match target {
-            FreezeTarget::Account { account } | FreezeTarget::Tonnes { account, .. } => account,
+            FreezeTarget::Account { account }
+            | FreezeTarget::Tonnes { account, .. }
+            | FreezeTarget::Money { account, .. } => account,
             FreezeTarget::Pledge { pledge } => {
                 let contract = self.contract(pledge)?;
                 if !contract.recognised() {
@@ -69,14 +100,9 @@ impl Model {
             }
         };
         self.check_open(account, "account_id")?;
-        if let FreezeTarget::Tonnes { instrument, quantity, .. } = target {
-            if !self.instruments.contains_key(&instrument) {
-                return refuse(Reason::WrongInstrument, "instrument");
-            }
-            check_positive(quantity.0, "quantity_tco2e")?;
-            if self.reach(account, instrument) < i128::from(quantity.0) {
-                return refuse(Reason::InsufficientHolding, "quantity_tco2e");
-            }
+        let missing = self.check_target(target, terms.queues)?;
+        if let Some(last_day) = terms.expires_on {
+            self.check_last_day(last_day)?;
         }
         check_text(court, 200, "court")?;
         check_text(document, 200, "document")?;
@@ -90,11 +116,17 @@ impl Model {
             imposed_at: self.now,
             registered: 0,
             trading: 0,
+            money: 0,
+            missing,
+            last_day: terms.expires_on,
             stayed: Vec::new(),
             lifted: false,
         };
         match target {
-            FreezeTarget::Account { .. } => {}
+            FreezeTarget::Account { .. } => self.note_withdrawals(account, "open withdrawal: held"),
+            FreezeTarget::Money { amount, .. } => {
+                self.take_free(&mut order, i128::from(amount.0) - missing);
+            }
             FreezeTarget::Tonnes { instrument, quantity, .. } => {
                 self.seize(&mut order, instrument, quantity.0.into());
             }
@@ -103,10 +135,48 @@ impl Model {
         for pledge in &order.stayed {
             self.change(*pledge);
         }
-        let frozen = Quantity(fits(order.registered + order.trading));
-        let stayed = order.stayed.clone();
+        let receipt = order.receipt();
         self.orders.push(order);
-        Ok(Receipt::Freeze { freeze: id, account, frozen, stayed })
+        Ok(receipt)
+    }
+
+    /// Returns the tonnes or fen of a target for which the freeze has to queue.
+    fn check_target(&self, target: FreezeTarget, queues: bool) -> Result<i128, Refused> {
+        let (wanted, shortage, field) = match target {
+            FreezeTarget::Account { .. } | FreezeTarget::Pledge { .. } => return Ok(0),
+            FreezeTarget::Tonnes { instrument, quantity, .. } => {
+                self.check_instrument(instrument, "instrument")?;
+                (quantity.0, Reason::InsufficientHolding, "quantity_tco2e")
+            }
+            FreezeTarget::Money { bank, amount, .. } => {
+                self.check_bank(bank)?;
+                (amount.0, Reason::InsufficientCash, "amount_yuan")
+            }
+        };
+        check_positive(wanted, field)?;
+        let missing = (i128::from(wanted) - self.within_reach(target)).max(0);
+        if missing > 0 && (!queues || missing > self.held_by_freezes(target)) {
+            return refuse(shortage, field);
+        }
+        Ok(missing)
+    }
+
+    /// The tonnes or fen of a target's asset that a freeze gets without queuing.
+    pub(super) fn within_reach(&self, target: FreezeTarget) -> i128 {
+        match target {
+            FreezeTarget::Tonnes { account, instrument, .. } => self.reach(account, instrument),
+            FreezeTarget::Money { account, bank, .. } => self.positions.cash(account, bank),
+            FreezeTarget::Account { .. } | FreezeTarget::Pledge { .. } => 0,
+        }
+    }
+
+    /// Notes that banks get events about an account's open withdrawals. The auditor checks the
+    /// events themselves.
+    fn note_withdrawals(&mut self, account: AccountId, situation: &'static str) {
+        let has_open = self.open_withdrawals().iter().any(|it| it.account == account);
+        if self.has_thirteenth_rules() && has_open && !self.is_frozen(account) {
+            self.note(situation);
+        }
     }
 
     fn free_tonnes(&self, account: AccountId, instrument: InstrumentCode) -> [i128; 2] {
@@ -141,17 +211,8 @@ impl Model {
                 self.give_up_other(contract.id);
             }
         }
-        let [registered, trading] = self.free_tonnes(account, instrument);
-        let frozen = wanted.min(registered + trading);
-        (order.registered, order.trading) = match self.plants(Planted::TradingFrozenFirst) {
-            true => (frozen - frozen.min(trading), frozen.min(trading)),
-            false => (frozen.min(registered), frozen - frozen.min(registered)),
-        };
-        for (from, tonnes) in
-            [(Position::Registered, order.registered), (Position::Trading, order.trading)]
-        {
-            self.shift(account, instrument, tonnes, (from, Position::Frozen));
-        }
+        let frozen = wanted.min(free(self));
+        self.take_free(order, frozen);
         let mut reached = frozen;
         for contract in own.iter().filter(|contract| contract.recognised()) {
             if reached < wanted && contract.instrument == instrument {
@@ -168,9 +229,7 @@ impl Model {
         quantity: Quantity,
         document: &str,
     ) -> Outcome {
-        let Some(order) = self.standing().into_iter().find(|order| order.id == id).cloned() else {
-            return refuse(Reason::UnknownFreeze, "freeze_id");
-        };
+        let order = self.order_in_force(id)?;
         self.check_open(to, "to_account_id")?;
         if order.account == to {
             return refuse(Reason::SelfTransfer, "to_account_id");
@@ -200,10 +259,18 @@ impl Model {
     }
 
     fn lift(&mut self, id: FreezeId, document: &str) -> Outcome {
-        let Some(order) = self.standing().into_iter().find(|order| order.id == id).cloned() else {
-            return refuse(Reason::UnknownFreeze, "freeze_id");
-        };
+        let account = self.order_in_force(id)?.account;
         check_text(document, 200, "document")?;
+        self.end_order(id);
+        Ok(Receipt::Freeze { freeze: id, account, frozen: Quantity(0), stayed: Vec::new() })
+    }
+
+    /// Releases everything that a lifted or expired order holds.
+    pub(super) fn end_order(&mut self, id: FreezeId) {
+        let order = self.orders[id.0 as usize - 1].clone();
+        if let FreezeTarget::Money { bank, .. } = order.target {
+            self.positions.post_cash(order.account, bank, order.money);
+        }
         if let FreezeTarget::Tonnes { instrument, .. } = order.target {
             for (to, tonnes) in
                 [(Position::Registered, order.registered), (Position::Trading, order.trading)]
@@ -215,12 +282,25 @@ impl Model {
             self.change(*pledge);
         }
         self.orders.iter_mut().filter(|order| order.id == id).for_each(|order| order.lifted = true);
-        let (account, frozen) = (order.account, Quantity(0));
-        Ok(Receipt::Freeze { freeze: id, account, frozen, stayed: Vec::new() })
+        self.pass_to_queue(order.target, order.held());
+        if let FreezeTarget::Account { account } = order.target {
+            self.note_withdrawals(account, "open withdrawal: resumed");
+        }
     }
 }
 
 impl Order {
+    /// The tonnes or fen that the order holds.
+    pub(super) fn held(&self) -> i128 {
+        self.registered + self.trading + self.money
+    }
+
+    pub(super) fn receipt(&self) -> Receipt {
+        let (frozen, stayed) =
+            (Quantity(fits(self.registered + self.trading)), self.stayed.clone());
+        Receipt::Freeze { freeze: self.id, account: self.account, frozen, stayed }
+    }
+
     /// As the queries show it.
     pub(super) fn shown(&self) -> Freeze {
         Freeze {

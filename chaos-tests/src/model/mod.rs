@@ -32,6 +32,7 @@ mod disposal;
 mod encumbered;
 mod entrusted;
 mod fees;
+mod freeze_terms;
 mod freezes;
 mod gaps;
 mod help;
@@ -62,7 +63,7 @@ mod views;
 mod workload;
 mod written;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use registry_ledger::{
     AccountId, AccountKind, Answer, AuctionNotice, BankId, Closure, ClusterCommand, Command, Date,
@@ -158,8 +159,11 @@ pub struct Model {
     consents: BTreeMap<(AccountId, BankId), Date>,
     proofs: ProofBook,
     controls: ControlsBook,
-    /// The sides of repo legs that no delivered day has instructed yet. Payments are negative.
+    /// The sides of repo legs and of refunds that no delivered day has instructed yet. Payments
+    /// are negative.
     repo_sides: Vec<(AccountId, BankId, i128)>,
+    /// The situations that have occurred and that no response shows. No rule reads them.
+    situations: BTreeSet<&'static str>,
 }
 
 /// An account without its positions; its number is its place, from 1.
@@ -408,6 +412,22 @@ impl Model {
     /// For what earlier rules do not know.
     fn check_ninth_rules(&self) -> Result<(), Refused> {
         if self.has_ninth_rules() { Ok(()) } else { refuse(Reason::RulesVersion, "rules_version") }
+    }
+
+    fn has_thirteenth_rules(&self) -> bool {
+        self.later_rules >= 12
+    }
+
+    fn has_strict_thirteenth_rules(&self) -> bool {
+        self.has_thirteenth_rules() && self.is_strict()
+    }
+
+    fn check_thirteenth_rules(&self) -> Result<(), Refused> {
+        if self.has_thirteenth_rules() {
+            Ok(())
+        } else {
+            refuse(Reason::RulesVersion, "rules_version")
+        }
     }
 
     fn activate_rules(&mut self, version: u32, document: &str) -> Outcome {

@@ -213,6 +213,32 @@ pub enum Planted {
     PurchasesNotSurrendered,
     /// A parameter contradicts another parameter or the calendar.
     ImplausibleValueAccepted,
+    /// The newest queued freeze is the first to get what a freeze releases.
+    NewestFreezeServedFirst,
+    /// A freeze expires on its last day instead of after it.
+    FreezeExpiresEarly,
+    /// Payment instructions omit the refund of a reversed trade.
+    RefundNotInstructed,
+    /// A reversed trade still counts for fees and as a sale.
+    ReversedTradeStillCounts,
+    /// A pending recall blocks no outflow.
+    RecallBlocksNothing,
+    /// The reversal of a repeated issuance frees the document of the earlier issuance.
+    ReversalFreesSharedDocument,
+    /// A purchase that was delivered late does not count as applied for.
+    LateDeliveryMakesLate,
+    /// A helper's surrender that the province declines gives no days of grace.
+    RefusedHelpMakesLate,
+    /// An entrusted surrender counts only from the day on which it is made.
+    EntrustedSurrenderIsLate,
+    /// Under `strict`, the proceeds of lent allowances are not locked.
+    ProceedsStayFree,
+    /// Under `strict`, an immediate trade takes what undelivered trades need.
+    ImmediateTradeTakesOwedAssets,
+    /// Under `strict`, collateral is sold below the block band.
+    CollateralSoldAtAnyPrice,
+    /// Under `strict`, an imported account brings money.
+    ImportBringsMoney,
 }
 
 impl Planted {
@@ -323,5 +349,18 @@ impl Planted {
         Self::CorrectionWithoutGrace,
         Self::PurchasesNotSurrendered,
         Self::ImplausibleValueAccepted,
+        Self::NewestFreezeServedFirst,
+        Self::FreezeExpiresEarly,
+        Self::RefundNotInstructed,
+        Self::ReversedTradeStillCounts,
+        Self::RecallBlocksNothing,
+        Self::ReversalFreesSharedDocument,
+        Self::LateDeliveryMakesLate,
+        Self::RefusedHelpMakesLate,
+        Self::EntrustedSurrenderIsLate,
+        Self::ProceedsStayFree,
+        Self::ImmediateTradeTakesOwedAssets,
+        Self::CollateralSoldAtAnyPrice,
+        Self::ImportBringsMoney,
     ];
 }

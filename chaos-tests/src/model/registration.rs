@@ -116,6 +116,13 @@ impl Model {
             *self = before;
             return refuse(Reason::OutOfRange, "accounts");
         }
+        if let Some(index) = books.iter().position(|it| !it.cash.is_empty())
+            && self.has_strict_thirteenth_rules()
+            && !self.plants(Planted::ImportBringsMoney)
+        {
+            *self = before;
+            return refuse(Reason::BankMustConfirm, format!("accounts[{index}].cash"));
+        }
         let count = u32::try_from(books.len()).expect("few accounts");
         Ok(Receipt::AccountsOpened { first, count })
     }

@@ -69,7 +69,8 @@ impl Model {
             return Ok(());
         }
         self.check_allowed(account, Act::GiveUnits, field)?;
-        self.check_no_debt(account, field)
+        self.check_no_debt(account, field)?;
+        self.check_no_recall(account, field)
     }
 
     /// Rejects the opening of a repo whose seller may not promise the interest.
@@ -83,6 +84,9 @@ impl Model {
     /// Whether a default may take an account's registered allowances for a seller.
     pub(super) fn may_cover(&self, giver: AccountId, seller: AccountId) -> bool {
         let act = if giver == seller { Act::MoveToTrading } else { Act::GiveUnits };
+        if giver == seller && self.check_no_recall(seller, "").is_err() {
+            return false;
+        }
         !self.has_twelfth_rules() || self.check_allowed(giver, act, "").is_ok()
     }
 
@@ -115,7 +119,14 @@ impl Model {
         match deed.kind {
             // A debt blocks a withdrawal in both modes, which `check_commitments` has checked.
             DeedKind::Withdrawal => Ok(()),
-            _ => self.check_no_debt(deed.account, "account_id"),
+            // A pending recall blocks no payment.
+            DeedKind::ClaimPayment | DeedKind::RepoAcceptance => {
+                self.check_no_debt(deed.account, "account_id")
+            }
+            _ => {
+                self.check_no_debt(deed.account, "account_id")?;
+                self.check_no_recall(deed.account, "account_id")
+            }
         }
     }
 
@@ -131,13 +142,15 @@ impl Model {
     pub(super) fn check_move_allowed(&self, command: &Command) -> Result<(), Refused> {
         match *command {
             Command::MoveHolding { account, from: FreePosition::Registered, .. } => {
-                self.check_may_move_to_trading(account, "account_id")
+                self.check_may_move_to_trading(account, "account_id")?;
+                self.check_no_recall(account, "account_id")
             }
             Command::Compliance(ComplianceCommand::Transfer { cause, from, .. })
                 if cause != TransferCause::Court =>
             {
                 self.check_allowed(from, Act::GiveUnits, "from_account_id")?;
-                self.check_no_debt(from, "from_account_id")
+                self.check_no_debt(from, "from_account_id")?;
+                self.check_no_recall(from, "from_account_id")
             }
             _ => Ok(()),
         }

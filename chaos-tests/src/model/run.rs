@@ -92,7 +92,9 @@ impl Run {
             self.step()?;
         }
         self.check().map_err(|difference| self.failure(None, difference))?;
-        for name in self.model.encumbrances().into_iter().chain(self.model.surrenders_for_others())
+        let model = &self.model;
+        for name in
+            [model.encumbrances(), model.surrenders_for_others(), model.situations()].concat()
         {
             *self.seen.entry(name).or_default() += 1;
         }

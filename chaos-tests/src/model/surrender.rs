@@ -266,6 +266,9 @@ impl Model {
         };
         self.post(source(&entry), entry.instrument, Position::PendingOut, -tonnes);
         self.post(back_to, entry.instrument, Position::Registered, tonnes);
+        if self.has_thirteenth_rules() && helper_of(&entry).is_some() {
+            self.controls.refused_help.push(number);
+        }
         self.close_surrender(number, SurrenderState::Declined, reason);
         self.surrender_receipt(number, entry.account)
     }

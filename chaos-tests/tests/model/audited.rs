@@ -320,6 +320,18 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "MarginPricesSet",
         "SectorsSet",
         "PersonRegistered",
+        "FreezeExpirySet",
+        "FreezeQueued",
+        "FreezeAdvanced",
+        "FreezeExpired",
+        "FrozenMoneyPaid",
+        "WithdrawalHeld",
+        "WithdrawalResumed",
+        "TradeReversed",
+        "ProceedsLocked",
+        "ProceedsUnlocked",
+        "LockedProceedsTaken",
+        "PendingRecallSet",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

@@ -150,6 +150,44 @@ const CASES: &[&str] = &[
     "controls TakeSecurity: CURE_PERIOD_OPEN",
     "controls RegisterPerson: SELF_APPROVAL",
     "closure with unverified emissions: ACCOUNT_IN_USE",
+    "freeze Renew: done",
+    "freeze Renew: OUT_OF_RANGE",
+    "freeze Pay: done",
+    "freeze Pay: INSUFFICIENT_CASH",
+    "freeze Impose: RULES_VERSION",
+    "freeze Impose: INSUFFICIENT_CASH",
+    "freeze Impose: OUT_OF_RANGE",
+    "freeze: expired",
+    "queue: allowances advance",
+    "queue: money advances",
+    "open withdrawal: held",
+    "open withdrawal: resumed",
+    "reversed trade: within a bank",
+    "reversed trade: between banks",
+    "controls ReverseTrade: ALREADY_REVERSED",
+    "controls ReverseTrade: NOT_REVERSIBLE",
+    "controls ReverseTrade: UNKNOWN_OBJECTION",
+    "controls ReverseTrade: OWED_FOR_TRADES",
+    "controls ReverseTrade: ACCOUNT_FROZEN",
+    "controls SetPendingRecall: done",
+    "pending recall: reduced by a recall",
+    "move: RECALL_PENDING",
+    "binding step of a pledge: RECALL_PENDING",
+    "closure with a pending recall: ACCOUNT_IN_USE",
+    "proceeds: locked",
+    "proceeds: unlocked",
+    "controls TakeLockedProceeds: done",
+    "controls TakeLockedProceeds: CURE_PERIOD_OPEN",
+    "immediate trade: OWED_FOR_TRADES",
+    "enforcement below the block band: PRICE_LIMIT",
+    "decline of an accepted pledge: SECOND_OFFICER_NEEDED",
+    "ordered decline of an accepted pledge: done",
+    "import with money: done",
+    "import with money: BANK_MUST_CONFIRM",
+    "issuance after a reversal: DOCUMENT_USED",
+    "excused: late delivery",
+    "excused: refused help",
+    "excused: entrusted surrender",
 ];
 
 /// Comparing says something only about answers that were given.
@@ -225,6 +263,7 @@ fn assert_everything_was_seen(seen: &Seen) {
         "freeze of an account",
         "freeze of tonnes",
         "freeze of a pledge",
+        "freeze of money",
         "Inclusive",
         "Repo",
         "Parameter",
@@ -239,7 +278,12 @@ fn assert_everything_was_seen(seen: &Seen) {
         "day put away",
     ];
     let wanted = reasons.map(|reason| reason.code()).chain(receipts).chain(CASES.iter().copied());
-    let missing: Vec<_> = wanted.filter(|name| !seen.contains_key(*name)).collect();
+    let mut counts: Vec<_> =
+        wanted.map(|name| (seen.get(name).copied().unwrap_or(0), name)).collect();
+    counts.sort_unstable();
+    // A case with a low count can disappear with any change of the workload.
+    eprintln!("the rarest required cases: {:?}", &counts[..30]);
+    let missing: Vec<_> = counts.iter().filter(|it| it.0 == 0).map(|it| it.1).collect();
     assert!(missing.is_empty(), "never seen: {missing:?}; seen: {seen:#?}");
     let refused: u64 = Reason::ALL.iter().filter_map(|reason| seen.get(reason.code())).sum();
     let answers = seen.iter().filter(|(name, _)| !name.contains(':'));

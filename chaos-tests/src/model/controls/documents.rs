@@ -24,19 +24,36 @@ impl Model {
         Ok(())
     }
 
-    /// Only the latest issuance under the document counts, and only if it is not reversed.
+    /// Whether each issuance that decides about a document is reversed, the newest first. An
+    /// issuance before version 13 of the rules hides all earlier issuances.
+    pub(in crate::model) fn reversals_under(
+        &self,
+        to: AccountId,
+        of: InstrumentCode,
+        document: &str,
+    ) -> Vec<bool> {
+        let issuances = self.controls.bookings.iter().rev().filter(|it| {
+            matches!(it.figures, Reversible::Issuance { account, instrument, .. }
+                if (account, instrument) == (to, of))
+                && it.document.as_ref().is_some_and(|earlier| is_same_document(earlier, document))
+        });
+        let mut reversals = Vec::new();
+        for issuance in issuances {
+            reversals.push(issuance.is_reversed);
+            if !issuance.keeps_earlier_use || self.plants(Planted::ReversalFreesSharedDocument) {
+                break;
+            }
+        }
+        reversals
+    }
+
     pub(in crate::model) fn check_issuance_is_new(
         &self,
         to: AccountId,
         of: InstrumentCode,
         document: &str,
     ) -> Result<(), Refused> {
-        let latest = self.controls.bookings.iter().rfind(|it| {
-            matches!(it.figures, Reversible::Issuance { account, instrument, .. }
-                if (account, instrument) == (to, of))
-                && it.document.as_ref().is_some_and(|earlier| is_same_document(earlier, document))
-        });
-        self.refuse_used(latest.is_some_and(|it| !it.is_reversed))
+        self.refuse_used(self.reversals_under(to, of, document).contains(&false))
     }
 
     pub(in crate::model) fn check_allocation_is_new(

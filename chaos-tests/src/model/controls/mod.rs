@@ -1,11 +1,13 @@
-//! The financial controls of version 12 of the rules, one topic in each file.
+//! The financial controls of versions 12 and 13 of the rules, one topic in each file.
 
 mod balances;
 mod ceilings;
 mod documents;
 mod excess;
 mod identities;
+mod locked_proceeds;
 mod margin_prices;
+mod pending_recalls;
 mod plausibility;
 mod procedure;
 mod punctuality;
@@ -13,18 +15,20 @@ mod reversals;
 mod sectors;
 mod security;
 mod topups;
+mod trade_reversals;
 
 use std::collections::BTreeMap;
 
 use registry_ledger::{
     AccountId, BankId, ControlsCommand, Date, Fen, InstrumentCode, Ledger, MarketReceipt,
-    ParameterName, PledgeId, Price, Reason, Scope, Sector,
+    ParameterName, PledgeId, Price, Quantity, Reason, Scope, Sector, TradeNumber,
 };
 
 use super::calendar::beijing_day;
 use super::compare::{Difference, same};
 use super::{Model, Outcome, Refused, refuse};
 
+use locked_proceeds::ProceedsLock;
 pub(super) use procedure::{bank_of_receipt, needs_second_officer};
 use reversals::Booking;
 use security::Collateral;
@@ -45,6 +49,12 @@ pub(super) struct ControlsBook {
     /// What each bank had to hold at the end of a day, by the day's number.
     balances: Vec<(i64, BTreeMap<BankId, i128>)>,
     pub(super) reporters: BTreeMap<BankId, String>,
+    reversed_trades: Vec<(Date, TradeNumber)>,
+    /// The tonnes that are still to be recalled. A claim that has ended is zero.
+    pub(super) recalls: BTreeMap<(AccountId, InstrumentCode), Quantity>,
+    pub(super) proceeds: Vec<ProceedsLock>,
+    /// The helpers' surrenders that a province has declined since version 13 of the rules.
+    pub(super) refused_help: Vec<u64>,
 }
 
 /// The model writes no events, so the receipt's event number is not compared.
@@ -74,6 +84,15 @@ impl Model {
         match command {
             ControlsCommand::Order(command) => self.execute_officers_order(actor, command),
             ControlsCommand::Reverse { event, document, .. } => self.reverse(*event, document),
+            ControlsCommand::ReverseTrade { date, number, document } => {
+                self.reverse_trade(*date, *number, document)
+            }
+            ControlsCommand::SetPendingRecall { account, instrument, quantity, document } => {
+                self.set_pending_recall(*account, *instrument, *quantity, document)
+            }
+            ControlsCommand::TakeLockedProceeds { account, bank, instrument, document } => {
+                self.take_locked_proceeds(*account, *instrument, *bank, document)
+            }
             ControlsCommand::ReturnExcess { surrender, quantity, document } => {
                 self.return_excess(*surrender, *quantity, document)
             }
@@ -96,12 +115,24 @@ impl Model {
     }
 }
 
-/// Compares the mode, and each account's sectors and security.
+/// Compares the mode, and each account's sectors, security, pending recalls and locked proceeds.
 pub(super) fn compare_controls(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     same(|| "strict controls".to_owned(), &model.is_strict(), &ledger.is_strict())?;
     for account in (1..=model.last_account().0).map(AccountId) {
         let found = ledger.sectors_of(account).to_vec();
         same(|| format!("sectors of {}", account.0), &model.sectors_of(account), &found)?;
+        let found: Vec<_> = ledger.pending_recalls_of(account).collect();
+        same(
+            || format!("pending recalls of {}", account.0),
+            &model.pending_recalls(account),
+            &found,
+        )?;
+        for code in model.instruments.keys().copied() {
+            let at = |bank: &BankId| Some((*bank, model.locked_proceeds(account, code, *bank)?));
+            let expected: Vec<_> = model.banks.keys().filter_map(at).collect();
+            let found: Vec<_> = ledger.locked_proceeds_of(account, code).collect();
+            same(|| format!("locked proceeds of {} for {code}", account.0), &expected, &found)?;
+        }
         for bank in model.banks.keys().copied() {
             let (expected, found) = (model.security(account, bank), ledger.security(account, bank));
             same(

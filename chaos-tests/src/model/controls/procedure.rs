@@ -1,6 +1,8 @@
 //! Who may give a command under `strict`.
 
-use registry_ledger::{BankId, CarryOverCommand, Command, ComplianceCommand, Reason};
+use registry_ledger::{
+    BankId, CarryOverCommand, Command, ComplianceCommand, PledgeCommand, PledgeState, Reason,
+};
 
 use super::recorded;
 use crate::model::actors::is_officer;
@@ -33,6 +35,10 @@ pub(in crate::model) fn needs_second_officer(model: &Model, command: &Command) -
             let next = model.days.keys().next_back().map_or(i64::MAX, |last| day_number(*last) + 1);
             let mut skipped = (next..day_number(*date)).filter_map(date_of);
             *topup_window_ms > DAY_MS || skipped.any(|date| model.is_trading_day(date))
+        }
+        Command::Pledge(PledgeCommand::Decline { pledge, .. }) => {
+            model.has_thirteenth_rules()
+                && model.contract(*pledge).is_ok_and(|it| it.state == PledgeState::Accepted)
         }
         Command::OpenBank { .. }
         | Command::RegisterInstrument { .. }
@@ -87,7 +93,13 @@ impl Model {
     }
 
     pub(super) fn execute_officers_order(&mut self, checker: &str, command: &Command) -> Outcome {
-        if !matches!(command, Command::OpenDay { .. }) && !needs_second_officer(self, command) {
+        // Officers can order these commands even in a state in which one officer would be enough.
+        let can_always_be_ordered = match command {
+            Command::OpenDay { .. } => true,
+            Command::Pledge(PledgeCommand::Decline { .. }) => self.has_thirteenth_rules(),
+            _ => false,
+        };
+        if !can_always_be_ordered && !needs_second_officer(self, command) {
             return refuse(Reason::Malformed, "order");
         }
         self.decide(checker, command)?;

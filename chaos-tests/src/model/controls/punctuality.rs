@@ -1,7 +1,10 @@
 //! Whether a firm was late, decided by walking through the days after the deadline.
 
+use std::ops::Range;
+
 use registry_ledger::{
-    AccountId, ComplianceYear, LedgerTime, ParameterName, Scope, Surrender, SurrenderState,
+    AccountId, ComplianceYear, Date, DayState, Giver, LedgerTime, ParameterName, Scope, Surrender,
+    SurrenderState,
 };
 
 use crate::model::calendar::{BEIJING_MS, DAY_MS, beijing_day, day_number};
@@ -28,31 +31,86 @@ impl Model {
                 }
             })
             .collect();
-        let mut own: Vec<_> = self
-            .surrenders()
-            .iter()
-            .filter(|it| (it.account, it.year) == (account, year))
-            .collect();
-        own.retain(|it| {
-            let is_given = ![SurrenderState::Asked, SurrenderState::Declined].contains(&it.state);
-            is_given || helper_of(it).is_none()
-        });
+        let own = self.applications(account, year);
+        let own: Vec<_> = own.iter().collect();
         let ends_of_grace = own.iter().filter_map(|it| declined_at(it));
         let ends_of_grace = ends_of_grace.map(|at| self.last_day_of_grace(beijing_day(at)));
 
         // Nothing becomes due on any other day.
-        let days = due_days.iter().copied().chain(ends_of_grace);
-        days.filter(|day| *day < beijing_day(self.now)).any(|day| {
+        let mut days: Vec<_> = due_days.iter().copied().chain(ends_of_grace).collect();
+        let purchases = self.purchases_delivered_late(account, &days);
+        days.extend(purchases.iter().map(|(period, _)| period.end));
+        days.retain(|day| *day < beijing_day(self.now) && !self.is_delivery_awaited(*day));
+        days.into_iter().any(|day| {
             let mut applied = self.applied_through(&own, day);
             if due_days.iter().min() == Some(&day) {
                 applied = applied.min(most_at_once(&own, day));
             }
+            let excused = purchases.iter().filter(|(period, _)| period.contains(&day));
+            applied += excused.map(|(_, tonnes)| tonnes).sum::<i128>();
             // An entry binds only as far as every later entry confirms it.
             (0..emissions.len()).any(|i| {
                 due_days[i] <= day
                     && emissions[i..].iter().all(|it| i128::from(it.verified.0) > applied)
             })
         })
+    }
+
+    /// The surrenders that count for a firm's punctuality, each with the time from which it counts.
+    fn applications(&self, account: AccountId, year: ComplianceYear) -> Vec<Surrender> {
+        let own = self.surrenders().iter().filter(|it| (it.account, it.year) == (account, year));
+        let counts = |it: &&Surrender| {
+            let is_given = ![SurrenderState::Asked, SurrenderState::Declined].contains(&it.state);
+            let is_refused_help = self.controls.refused_help.contains(&it.number)
+                && !self.plants(Planted::RefusedHelpMakesLate);
+            is_given || is_refused_help || helper_of(it).is_none()
+        };
+        let mut own: Vec<_> = own.filter(counts).cloned().collect();
+        if self.has_thirteenth_rules() && !self.plants(Planted::EntrustedSurrenderIsLate) {
+            for entry in
+                own.iter_mut().filter(|it| matches!(it.giver, Some(Giver::Province { .. })))
+            {
+                entry.applied_at = LedgerTime(0);
+            }
+        }
+        own
+    }
+
+    /// Today's number, if a settlement day that is delivered today counts as delivered late.
+    pub(in crate::model) fn day_of_late_delivery(&self, date: Date) -> Option<i64> {
+        let (traded, today) = (day_number(date), beijing_day(self.now));
+        let is_late = traded < today && today <= self.last_day_of_grace(traded);
+        (self.has_thirteenth_rules() && is_late).then_some(today)
+    }
+
+    /// The firm's net purchases that were undelivered on a due day: the days on which each purchase
+    /// counts as applied for, and its tonnes.
+    fn purchases_delivered_late(
+        &self,
+        firm: AccountId,
+        due_days: &[i64],
+    ) -> Vec<(Range<i64>, i128)> {
+        let mut purchases = Vec::new();
+        for day in self.days.values().filter(|_| !self.plants(Planted::LateDeliveryMakesLate)) {
+            let Some(delivered) = day.delivered_late_on else { continue };
+            let traded = day_number(day.date);
+            if due_days.iter().any(|due| traded <= *due && *due < delivered) {
+                let bought = -self.net_sold(firm, u32::MAX, day.date, day.date);
+                purchases.push((traded..self.last_day_of_grace(delivered), bought));
+            }
+        }
+        purchases.retain(|(_, bought)| *bought > 0);
+        purchases
+    }
+
+    /// Whether a due day cannot be judged yet, because the last settlement day is undelivered.
+    fn is_delivery_awaited(&self, due_day: i64) -> bool {
+        let Some(last) = self.days.values().next_back() else { return false };
+        let (state, traded) = (last.suspended_from.unwrap_or(last.state), day_number(last.date));
+        self.has_thirteenth_rules()
+            && ![DayState::Delivered, DayState::Final].contains(&state)
+            && traded <= due_day
+            && beijing_day(self.now) <= self.last_day_of_grace(traded)
     }
 
     fn last_day_of_grace(&self, day: i64) -> i64 {

@@ -17,6 +17,8 @@ pub(in crate::model) struct Booking {
     pub(in crate::model) figures: Reversible,
     /// The document of an issuance since version 12 of the rules.
     pub(in crate::model) document: Option<String>,
+    /// Whether a reversal leaves the document to an earlier issuance, as it does since version 13.
+    pub(super) keeps_earlier_use: bool,
     pub(in crate::model) reference: Option<BankReference>,
     pub(in crate::model) is_reversed: bool,
 }
@@ -28,6 +30,7 @@ impl Model {
             events_after: 0,
             figures,
             document: document.filter(|_| self.has_twelfth_rules()).map(str::to_owned),
+            keeps_earlier_use: self.has_thirteenth_rules(),
             reference: None,
             is_reversed: false,
         });

@@ -1,8 +1,8 @@
 //! Closures of accounts with nothing or one thing in the way, and calls about closed ones.
 
 use registry_ledger::{
-    AccountId, AccountKind, Command, ComplianceCommand, FreezeCommand, FreezeTarget, HolderCommand,
-    ProvinceCode, Quantity, Restricted,
+    AccountId, AccountKind, Command, ComplianceCommand, FreezeCommand, FreezeTarget, FreezeTerms,
+    HolderCommand, ProvinceCode, Quantity, Restricted,
 };
 
 use super::restrictions::trade_in;
@@ -53,6 +53,13 @@ impl Workload {
 
     /// Something other than tonnes, which most accounts have.
     fn hinder(&mut self, model: &Model, account: AccountId) -> Option<Asked> {
+        if model.has_thirteenth_rules() && self.rng.chance(20) {
+            let (province, document) = (self.some_province()?, self.document());
+            let assignment = ComplianceCommand::AssignProvince { account, province, document };
+            let claim = self.pending_recall(model, account)?;
+            let calls = vec![(self.officer(), Command::Compliance(assignment)), claim];
+            return self.in_a_row(calls);
+        }
         match self.rng.below(if model.has_ninth_rules() { 12 } else { 9 }) {
             9.. if model.kind_of(account) == Some(AccountKind::Emitter) => {
                 self.new_item(model, account)
@@ -81,7 +88,8 @@ impl Workload {
     fn freeze(&mut self, account: AccountId) -> Asked {
         let (court, document) = (self.document(), self.document());
         let target = FreezeTarget::Account { account };
-        (self.officer(), Command::Freeze(FreezeCommand::Impose { target, court, document }))
+        let terms = FreezeTerms::default();
+        (self.officer(), Command::Freeze(FreezeCommand::Impose { target, court, document, terms }))
     }
 
     /// An emitter gets an obligation too, of one tonne or none.

@@ -15,6 +15,7 @@ impl Workload {
         let proposal_due = model.waiting.iter().any(|waiting| waiting.expires_at <= model.now);
         let due = proposal_due
             || model.next_offer_end().is_some_and(|ends| ends <= model.now)
+            || model.next_freeze_end().is_some_and(|ends| ends <= model.now)
             || model.next_voucher_due().is_some_and(|due| due <= model.now)
             || model.next_repo_due().is_some_and(|due| due <= model.now);
         if due && self.rng.chance(20) {

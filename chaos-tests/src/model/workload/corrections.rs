@@ -54,7 +54,7 @@ impl Workload {
         }
     }
 
-    fn decided(&mut self, command: Asking) -> Asked {
+    pub(super) fn decided(&mut self, command: Asking) -> Asked {
         (self.officer(), Command::Controls(command))
     }
 

@@ -26,7 +26,8 @@ impl Workload {
         }
         let target = self.target(model)?;
         let (court, document) = (self.text(200), self.text(200));
-        Some((officer, Command::Freeze(FreezeCommand::Impose { target, court, document })))
+        let terms = self.freeze_terms(model);
+        Some((officer, Command::Freeze(FreezeCommand::Impose { target, court, document, terms })))
     }
 
     /// Some of what a freeze holds, or all of it.
@@ -112,12 +113,16 @@ impl Workload {
                     _ => quantity.0 = order.shown().frozen().0 + 1,
                 }
             }
-            FreezeCommand::Impose { target, court, document } => {
+            FreezeCommand::Renew { .. } | FreezeCommand::Pay { .. } => return None,
+            FreezeCommand::Impose { target, court, document, .. } => {
                 let roll = self.rng.below(4);
                 match (target, roll) {
                     (_, 0) => *court = bad,
                     (_, 1) => *document = bad,
-                    (FreezeTarget::Account { account }, _) => account.0 = nobody,
+                    (
+                        FreezeTarget::Account { account } | FreezeTarget::Money { account, .. },
+                        _,
+                    ) => account.0 = nobody,
                     (FreezeTarget::Pledge { pledge }, 2) => *pledge = offered?.id,
                     (FreezeTarget::Pledge { pledge }, _) => {
                         pledge.0 = model.pledges.contracts.len() as u64 + 1;

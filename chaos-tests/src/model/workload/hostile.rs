@@ -259,6 +259,7 @@ fn hostile_encumbrance(rng: &mut Rng, model: &Model, date: Date) -> Command {
                 document_sha256,
             })
         }
+        _ if rng.chance(40) => Command::Freeze(super::hostile_controls::court_order(rng, model)),
         roll => {
             let target = match (roll, rng.below(3)) {
                 (7, 0) => FreezeTarget::Account { account },
@@ -266,7 +267,8 @@ fn hostile_encumbrance(rng: &mut Rng, model: &Model, date: Date) -> Command {
                 _ => FreezeTarget::Tonnes { account, instrument, quantity },
             };
             let court = "x".to_owned();
-            Command::Freeze(FreezeCommand::Impose { target, court, document })
+            let terms = super::hostile_controls::freeze_terms(rng, model);
+            Command::Freeze(FreezeCommand::Impose { target, court, document, terms })
         }
     }
 }

@@ -12,10 +12,12 @@ mod compliance;
 mod compliance_faults;
 mod control;
 mod corrections;
+mod court_terms;
 mod day_faults;
 mod day_steps;
 mod deciders;
 mod defaults;
+mod delays;
 mod entrusted;
 mod faults;
 mod freezes;
@@ -36,6 +38,7 @@ mod pledges;
 mod proofs;
 mod publication;
 mod real_market;
+mod remedies;
 mod repo;
 mod restrictions;
 mod strict;
@@ -84,6 +87,8 @@ pub struct Workload {
     favourite: Option<AccountId>,
     /// Set when an account was opened in order to be closed next.
     closing: bool,
+    /// The obligation to settle once the queued commands have been sent.
+    delayed: Option<delays::DelayedSurrender>,
 }
 
 impl Workload {
@@ -92,11 +97,12 @@ impl Workload {
     pub fn new(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let clock_ms = 1_626_397_200_000 + DAY_MS * rng.between(0, 1_000);
-        let first_rules = match rng.below(10) {
+        let first_rules = match rng.below(12) {
             0..3 => 1,
             3 => 7,
             4 | 5 => 8,
             6 => 9,
+            7 => 12,
             _ => RULES_KNOWN,
         };
         Self {
@@ -116,6 +122,7 @@ impl Workload {
             queued: Vec::new(),
             favourite: None,
             closing: false,
+            delayed: None,
         }
     }
 
@@ -165,6 +172,9 @@ impl Workload {
         if let Some(asked) = self.queued.pop() {
             return asked;
         }
+        if let Some(asked) = self.end_delay(model) {
+            return asked;
+        }
         if let Some(asked) = self.eighth_rules_call(model) {
             return asked;
         }
@@ -172,6 +182,9 @@ impl Workload {
             return asked;
         }
         if let Some(asked) = self.twelfth_rules_call(model) {
+            return asked;
+        }
+        if let Some(asked) = self.thirteenth_rules_call(model) {
             return asked;
         }
         if self.rng.below(1_000) < if model.has_eleventh_rules() { 30 } else { 1 }

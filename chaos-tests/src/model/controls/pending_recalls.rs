@@ -1,0 +1,67 @@
+//! Allowances that are still to be recalled from an account.
+
+use registry_ledger::{AccountId, InstrumentCode, Quantity, Reason};
+
+use super::recorded;
+use crate::model::compliance::QUANTITY;
+use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse};
+
+impl Model {
+    /// The claims on an account, in order of instrument.
+    pub(in crate::model) fn pending_recalls(
+        &self,
+        account: AccountId,
+    ) -> Vec<(InstrumentCode, Quantity)> {
+        let all = self.controls.recalls.iter();
+        let own = all.filter(|((of, _), tonnes)| *of == account && tonnes.0 > 0);
+        own.map(|((_, instrument), tonnes)| (*instrument, *tonnes)).collect()
+    }
+
+    pub(in crate::model) fn check_no_recall(
+        &self,
+        account: AccountId,
+        field: &str,
+    ) -> Result<(), Refused> {
+        if self.pending_recalls(account).is_empty() || self.plants(Planted::RecallBlocksNothing) {
+            return Ok(());
+        }
+        refuse(Reason::RecallPending, field)
+    }
+
+    pub(super) fn set_pending_recall(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        document: &str,
+    ) -> Outcome {
+        self.check_thirteenth_rules()?;
+        self.check_open(account, "account_id")?;
+        if self.province_of(account).is_none() {
+            return refuse(Reason::ProvinceMissing, "account_id");
+        }
+        self.check_instrument(instrument, "instrument")?;
+        if quantity.0 < 0 {
+            return refuse(Reason::OutOfRange, QUANTITY);
+        }
+        if quantity.0 == 0 && self.pending_recalls(account).iter().all(|it| it.0 != instrument) {
+            return refuse(Reason::UnknownClaim, "account_id");
+        }
+        check_text(document, 200, "document")?;
+        self.controls.recalls.insert((account, instrument), quantity);
+        recorded()
+    }
+
+    pub(in crate::model) fn reduce_pending_recall(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        recalled: Quantity,
+    ) {
+        let claim = self.controls.recalls.get_mut(&(account, instrument));
+        if let Some(claim) = claim.filter(|claim| claim.0 > 0) {
+            claim.0 = (claim.0 - recalled.0).max(0);
+            self.note("pending recall: reduced by a recall");
+        }
+    }
+}

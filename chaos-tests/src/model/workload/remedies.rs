@@ -1,0 +1,217 @@
+//! Reversed trades, pending recalls, locked proceeds, and the other controls of version 13 of the
+//! rules, together with the situations that they need.
+
+use registry_ledger::{
+    AccountId, Command, ComplianceCommand, ControlsCommand, DayState, Fen, FreePosition,
+    HeldReason, InstrumentCode, ParameterName as Name, PledgeCommand, PledgeState, Price, Quantity,
+    Reversible, TradeKind, TradeNumber, TradeStatus,
+};
+
+use super::calls::last_day_in;
+use super::compliance::registered;
+use super::parameters::switch;
+use super::pledges::trade_of;
+use super::real_market::by_firm;
+use super::{Asked, Workload};
+use crate::model::Model;
+use crate::model::calendar::{DAY_MS, beijing_midnight_ms};
+use crate::model::day::amount;
+use crate::model::positions::fits;
+
+impl Workload {
+    /// These commands are rare before version 13, which rejects or ignores them.
+    pub(super) fn thirteenth_rules_call(&mut self, model: &Model) -> Option<Asked> {
+        let bound = match (model.has_thirteenth_rules(), model.has_twelfth_rules()) {
+            (true, _) => 500,
+            (false, true) => 4_000,
+            (false, false) => 40_000,
+        };
+        match self.rng.below(bound) {
+            0..14 => self.court_terms_call(model),
+            14..19 => self.trade_reversal(model),
+            19..21 => self.new_pending_recall(model),
+            21..29 => self.during_pending_recall(model),
+            29..39 if model.is_strict() => self.lend_to_seller(model),
+            39..45 => self.during_locked_proceeds(model),
+            45..53 if model.is_strict() => self.cheap_enforcement(model),
+            53..55 => self.decline_accepted_pledge(model),
+            55..57 => self.repeated_issuance(model),
+            // Under `strict`, new emissions have days of grace of their own.
+            57..62 if model.has_twelfth_rules() && !model.is_strict() => self.begin_delay(model),
+            62 => Some((self.officer(), self.load_accounts(model))),
+            _ => None,
+        }
+    }
+
+    pub(super) fn issuance(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Asked {
+        let document = self.document();
+        (self.officer(), Command::Issue { account, instrument, quantity, document })
+    }
+
+    /// Mostly a trade of a party that has objected, and sometimes the same trade twice.
+    fn trade_reversal(&mut self, model: &Model) -> Option<Asked> {
+        let day = match self.rng.chance(75) {
+            true => model.days.values().rfind(|day| !day.objected.is_empty())?,
+            false => &model.days[&self.some_date(model)?],
+        };
+        let mut trades: Vec<_> = day.deals.iter().map(|deal| deal.trade).collect();
+        if self.rng.chance(90) {
+            trades.retain(|it| day.objected.iter().any(|by| [it.buyer, it.seller].contains(by)));
+        }
+        let trade = *self.rng.pick(&trades)?;
+        let (date, number) = (day.date, TradeNumber(self.or_unknown(trade.number.0)));
+        let reversal = ControlsCommand::ReverseTrade { date, number, document: self.document() };
+        let mut calls = vec![self.decided(reversal.clone())];
+        match self.rng.below(10) {
+            0 => calls.push(self.decided(reversal)),
+            1..4 => {
+                let (account, bank) = (trade.buyer, trade.buyer_bank);
+                let fees = Command::ChargeTradingFees { account, bank, through: date };
+                calls.push((self.officer(), fees));
+            }
+            _ => {}
+        }
+        self.in_a_row(calls)
+    }
+
+    pub(super) fn pending_recall(&mut self, model: &Model, account: AccountId) -> Option<Asked> {
+        let (instrument, quantity) = (self.some_instrument(model)?, self.up_to(1_000));
+        let document = self.document();
+        let claim = ControlsCommand::SetPendingRecall { account, instrument, quantity, document };
+        Some(self.decided(claim))
+    }
+
+    /// Often for a firm whose offer of a pledge is open, so that the claim blocks its acceptance.
+    fn new_pending_recall(&mut self, model: &Model) -> Option<Asked> {
+        let offer = self.some_of_kind(model, |contract| contract.offered());
+        let pledgor = offer.map(|it| it.pledgor).filter(|_| self.rng.chance(40));
+        let firm = pledgor.or_else(|| self.some_emitter(model))?;
+        let account = self.or_stranger(model, firm);
+        self.pending_recall(model, account)
+    }
+
+    /// The firm tries to give allowances away, or the claim is collected or ended.
+    fn during_pending_recall(&mut self, model: &Model) -> Option<Asked> {
+        let claims: Vec<_> = model.controls.recalls.iter().filter(|(_, it)| it.0 > 0).collect();
+        let (&(account, instrument), claim) = *self.rng.pick(&claims)?;
+        let document = self.document();
+        match self.rng.below(10) {
+            0..4 => self.about(account, |this| this.some_deed(model)),
+            4 => {
+                let (from, quantity) = (FreePosition::Registered, Quantity(1));
+                Some(by_firm(account, Command::MoveHolding { account, instrument, from, quantity }))
+            }
+            5 | 6 => Some(self.decided(ControlsCommand::SetPendingRecall {
+                account,
+                instrument,
+                quantity: Quantity(0),
+                document,
+            })),
+            _ => {
+                let quantity = self.up_to(claim.0);
+                let recall = ComplianceCommand::Recall { account, instrument, quantity, document };
+                let issuance = self.issuance(account, instrument, quantity);
+                let calls = vec![issuance, (self.officer(), Command::Compliance(recall))];
+                self.in_a_row(calls)
+            }
+        }
+    }
+
+    /// Ends the default of a seller with allowances from the reserve.
+    fn lend_to_seller(&mut self, model: &Model) -> Option<Asked> {
+        let Some(reserve) = model.reserve_account() else {
+            return self.name_reserve_account(model);
+        };
+        let day = last_day_in(model, &[DayState::Delivered])?;
+        let trade = self.some_trade(&day, |it| it == TradeStatus::Held(HeldReason::GoodsShort))?;
+        let deadline = day.topup_deadline?.0;
+        if amount(&trade) > 1_000_000_000 {
+            return None;
+        }
+        let (account, bank, date) = (trade.buyer, trade.buyer_bank, day.date);
+        self.advance_to(deadline.max(model.time_ends_ms(Name::SellerDeadline, date)) + 6_000);
+        let sources = self.rng.pick(&["reserve", "registered,reserve"])?;
+        let calls = vec![
+            (self.officer(), switch(Name::SellerCover, sources)),
+            self.issuance(reserve, trade.instrument, trade.quantity),
+            (self.officer(), Command::Deposit { account, bank, amount: Fen(fits(amount(&trade))) }),
+            (self.officer(), Command::FailHeld { date, numbers: vec![trade.number] }),
+        ];
+        self.in_a_row(calls)
+    }
+
+    /// The seller returns the allowances, or officers take the money.
+    fn during_locked_proceeds(&mut self, model: &Model) -> Option<Asked> {
+        let lock = *self.rng.pick(&model.controls.proceeds)?;
+        let (account, instrument, bank) = (lock.account, lock.instrument, lock.bank);
+        let roll = self.rng.below(10);
+        if roll < 3 {
+            let quantity = Quantity(model.debt_in_tonnes(account, instrument));
+            let issuance = self.issuance(account, instrument, quantity);
+            let repayment = Command::ReturnTonnes { account, instrument, quantity };
+            return self.in_a_row(vec![issuance, by_firm(account, repayment)]);
+        }
+        if roll < 7 {
+            let repay_by = model.locked_proceeds(account, instrument, bank)?.repay_by;
+            self.advance_to(beijing_midnight_ms(repay_by) + DAY_MS);
+        }
+        let (account, document) = (self.or_stranger(model, account), self.document());
+        let taking = ControlsCommand::TakeLockedProceeds { account, bank, instrument, document };
+        Some(self.decided(taking))
+    }
+
+    /// Sells collateral at the lowest price of the block band, or one fen below it. A listed trade
+    /// can have such a price only if the listed band is wider.
+    fn cheap_enforcement(&mut self, model: &Model) -> Option<Asked> {
+        let contract = self.some_of_kind(model, |it| it.state == PledgeState::Enforcing)?;
+        let day = last_day_in(model, &[DayState::Open])?;
+        let mut sale = self.sale(model, &contract)?;
+        let lowest = |kind| model.band(kind, contract.instrument, day.date).0;
+        if lowest(TradeKind::Listed) >= lowest(TradeKind::Block) {
+            return self.rng.chance(50).then(|| (self.officer(), switch(Name::ListedBand, "35")));
+        }
+        trade_of(&mut sale)?.price = Price(lowest(TradeKind::Block) - self.rng.between(0, 1));
+        Some(("exchange/sh".to_owned(), Command::Pledge(sale)))
+    }
+
+    fn decline_accepted_pledge(&mut self, model: &Model) -> Option<Asked> {
+        let contract = self.some_of_kind(model, |it| it.state == PledgeState::Accepted)?;
+        let decline = PledgeCommand::Decline { pledge: contract.id, version: contract.version };
+        let decline = Command::Pledge(decline);
+        Some(match self.rng.chance(50) {
+            true => (self.officer(), decline),
+            false => self.decided(ControlsCommand::Order(Box::new(decline))),
+        })
+    }
+
+    /// Under `basic`, issues twice under one document. Under `strict`, reverses such a repetition
+    /// and issues under the document again.
+    fn repeated_issuance(&mut self, model: &Model) -> Option<Asked> {
+        if !model.is_strict() {
+            let (account, instrument) = (self.some_account(model)?, self.some_instrument(model)?);
+            let issuance = self.issuance(account, instrument, Quantity(1));
+            return self.in_a_row(vec![issuance; 2]);
+        }
+        let pairs = model.controls.bookings.windows(2).filter(|pair| {
+            pair[1].document.is_some()
+                && pair[0].document == pair[1].document
+                && !pair[1].is_reversed
+        });
+        let booking = &self.rng.pick(&pairs.collect::<Vec<_>>())?[1];
+        let (event, original) = (booking.event?, booking.figures);
+        let Reversible::Issuance { account, instrument, quantity } = original else { return None };
+        if registered(model, account, instrument) < quantity.0 {
+            return Some(self.issuance(account, instrument, quantity));
+        }
+        let reversal = ControlsCommand::Reverse { event, original, document: self.document() };
+        let document = booking.document.clone()?;
+        let again = (self.officer(), Command::Issue { account, instrument, quantity, document });
+        let calls = vec![self.decided(reversal), again];
+        self.in_a_row(calls)
+    }
+}
