@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use registry_ledger::{
     AccountId, AccountKind, CarryOver, CarryOverApplication, CarryOverCommand, CarryOverFigures,
     CarryOverLimit, CarryOverState, ComplianceYear, Date, DayState, EntryFilter, InstrumentCode,
-    Ledger, MarketReceipt, ParameterName as Name, Quantity, Reason, Scope,
+    Ledger, MarketReceipt, ParameterName as Name, Quantity, Reason, Scope, TradeNumber,
 };
 
 use super::calendar::{beijing_day, date_of, day_number};
@@ -26,6 +26,9 @@ pub(super) struct CarryOverBook {
     pub(super) applications: Vec<CarryOverApplication>,
     /// What counts as held at the end of each day that had a command, by the day's number.
     held: BTreeMap<i64, Vec<(AccountId, InstrumentCode, i128)>>,
+    /// The number of the day on which each settled trade was delivered. Today's deliveries are
+    /// added when the day ends.
+    delivered_on: BTreeMap<(Date, TradeNumber), i64>,
 }
 
 /// The scope of the parameters of a carry-over into an instrument.
@@ -64,15 +67,32 @@ impl Model {
     pub(super) fn note_holdings_of_today(&mut self) {
         let mut held = self.positions.all_but(Position::PendingOut);
         held.extend(self.locks.iter().map(|it| (it.account, it.instrument, it.quantity.0.into())));
-        self.carrying.held.insert(beijing_day(self.now), held);
+        let today = beijing_day(self.now);
+        self.carrying.held.insert(today, held);
+        for day in self.days.values() {
+            for deal in day.deals.iter().filter(|deal| deal.was_delivered()) {
+                self.carrying.delivered_on.entry((day.date, deal.trade.number)).or_insert(today);
+            }
+        }
     }
 
     /// Of all vintages before one, at the end of a day that is over: what a node would let pass.
+    /// A trade that was made by the cut-off and delivered later counts as delivered.
     pub(super) fn held_at(&self, account: AccountId, before: u32, cut_off: Date) -> i128 {
         let then = self.carrying.held.range(..=day_number(cut_off)).next_back();
-        let own = then.into_iter().flat_map(|(_, held)| held).filter(|(by, ..)| *by == account);
+        let mut held = then.map(|(_, held)| held.clone()).unwrap_or_default();
+        for (date, day) in self.days.range(..=cut_off) {
+            for trade in day.deals.iter().filter(|it| it.was_delivered()).map(|it| &it.trade) {
+                let delivered = self.carrying.delivered_on.get(&(*date, trade.number));
+                if delivered.is_none_or(|on| *on > day_number(cut_off)) {
+                    let (code, tonnes) = (trade.instrument, i128::from(trade.quantity.0));
+                    held.extend([(trade.buyer, code, tonnes), (trade.seller, code, -tonnes)]);
+                }
+            }
+        }
+        let own = held.iter().filter(|(by, ..)| *by == account);
         let earlier = own.filter(|(_, of, _)| vintage(*of).is_some_and(|year| year < before));
-        earlier.map(|(.., tonnes)| tonnes).sum()
+        earlier.map(|(.., tonnes)| tonnes).sum::<i128>().max(0)
     }
 
     pub(super) fn carried(&self, account: AccountId, to: InstrumentCode) -> i128 {

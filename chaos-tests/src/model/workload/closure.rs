@@ -85,7 +85,7 @@ impl Workload {
         }
     }
 
-    fn freeze(&mut self, account: AccountId) -> Asked {
+    pub(super) fn freeze(&mut self, account: AccountId) -> Asked {
         let (court, document) = (self.document(), self.document());
         let target = FreezeTarget::Account { account };
         let terms = FreezeTerms::default();

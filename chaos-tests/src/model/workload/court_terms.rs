@@ -45,7 +45,7 @@ impl Workload {
         self.court_order(FreezeCommand::Impose { target, court, document, terms })
     }
 
-    fn lifting(&mut self, freeze: FreezeId) -> Asked {
+    pub(super) fn lifting(&mut self, freeze: FreezeId) -> Asked {
         let document = self.document();
         self.court_order(FreezeCommand::Lift { freeze, document })
     }

@@ -2,7 +2,7 @@
 //! rules, together with the situations that they need.
 
 use registry_ledger::{
-    AccountId, Command, ComplianceCommand, ControlsCommand, DayState, Fen, FreePosition,
+    AccountId, Command, ComplianceCommand, ControlsCommand, DayState, Fen, FreePosition, FreezeId,
     HeldReason, InstrumentCode, ParameterName as Name, PledgeCommand, PledgeState, Price, Quantity,
     Reversible, TradeKind, TradeNumber, TradeStatus,
 };
@@ -16,6 +16,7 @@ use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, beijing_midnight_ms};
 use crate::model::day::amount;
+use crate::model::pledges::{Contract, pledgee_of};
 use crate::model::positions::fits;
 
 impl Workload {
@@ -33,12 +34,13 @@ impl Workload {
             21..29 => self.during_pending_recall(model),
             29..39 if model.is_strict() => self.lend_to_seller(model),
             39..45 => self.during_locked_proceeds(model),
-            45..53 if model.is_strict() => self.cheap_enforcement(model),
-            53..55 => self.decline_accepted_pledge(model),
+            45..52 => self.decline_accepted_pledge(model),
+            52..55 => self.recall_during_offer(model),
             55..57 => self.repeated_issuance(model),
             // Under `strict`, new emissions have days of grace of their own.
-            57..62 if model.has_twelfth_rules() && !model.is_strict() => self.begin_delay(model),
-            62 => Some((self.officer(), self.load_accounts(model))),
+            57..69 if model.has_twelfth_rules() && !model.is_strict() => self.begin_delay(model),
+            69 => Some((self.officer(), self.load_accounts(model))),
+            70..100 if model.has_twelfth_rules() => self.cheap_enforcement(model),
             _ => None,
         }
     }
@@ -74,6 +76,11 @@ impl Workload {
                 let fees = Command::ChargeTradingFees { account, bank, through: date };
                 calls.push((self.officer(), fees));
             }
+            4 => {
+                let account = *self.rng.pick(&[trade.buyer, trade.seller])?;
+                calls.insert(0, self.freeze(account));
+                calls.push(self.lifting(FreezeId(model.orders.len() as u64 + 1)));
+            }
             _ => {}
         }
         self.in_a_row(calls)
@@ -86,13 +93,20 @@ impl Workload {
         Some(self.decided(claim))
     }
 
-    /// Often for a firm whose offer of a pledge is open, so that the claim blocks its acceptance.
     fn new_pending_recall(&mut self, model: &Model) -> Option<Asked> {
-        let offer = self.some_of_kind(model, |contract| contract.offered());
-        let pledgor = offer.map(|it| it.pledgor).filter(|_| self.rng.chance(40));
-        let firm = pledgor.or_else(|| self.some_emitter(model))?;
+        let firm = self.some_emitter(model)?;
         let account = self.or_stranger(model, firm);
         self.pending_recall(model, account)
+    }
+
+    /// A claim arises between the offer of a pledge and its next step.
+    fn recall_during_offer(&mut self, model: &Model) -> Option<Asked> {
+        let mut offers = self.open_contracts(model);
+        offers.retain(|it| it.offered() && model.province_of(it.pledgor).is_some());
+        let offer = self.rng.pick(&offers)?;
+        let (actor, step) = self.next_step(model, offer)?;
+        let claim = self.pending_recall(model, offer.pledgor)?;
+        self.in_a_row(vec![claim, (actor, Command::Pledge(step))])
     }
 
     /// The firm tries to give allowances away, or the claim is collected or ended.
@@ -166,27 +180,39 @@ impl Workload {
     }
 
     /// Sells collateral at the lowest price of the block band, or one fen below it. A listed trade
-    /// can have such a price only if the listed band is wider.
+    /// can have such a price only if the listed band is wider, so that band is widened first.
     fn cheap_enforcement(&mut self, model: &Model) -> Option<Asked> {
-        let contract = self.some_of_kind(model, |it| it.state == PledgeState::Enforcing)?;
         let day = last_day_in(model, &[DayState::Open])?;
-        let mut sale = self.sale(model, &contract)?;
+        let is_in_default =
+            |it: &Contract| [PledgeState::Defaulted, PledgeState::Enforcing].contains(&it.state);
+        let defaulted = self.some_of_kind(model, is_in_default);
+        let contract = defaulted.or_else(|| self.some_of_kind(model, Contract::recognised))?;
         let lowest = |kind| model.band(kind, contract.instrument, day.date).0;
         if lowest(TradeKind::Listed) >= lowest(TradeKind::Block) {
             return self.rng.chance(50).then(|| (self.officer(), switch(Name::ListedBand, "35")));
         }
-        trade_of(&mut sale)?.price = Price(lowest(TradeKind::Block) - self.rng.between(0, 1));
-        Some(("exchange/sh".to_owned(), Command::Pledge(sale)))
+        let (actor, mut step) = self.next_step(model, &contract)?;
+        if let Some(trade) = trade_of(&mut step) {
+            trade.price = Price(lowest(TradeKind::Block) - i64::from(self.rng.chance(70)));
+        }
+        Some((actor, Command::Pledge(step)))
     }
 
+    /// Officers decline an offer that the bank has accepted, or accepts just before.
     fn decline_accepted_pledge(&mut self, model: &Model) -> Option<Asked> {
-        let contract = self.some_of_kind(model, |it| it.state == PledgeState::Accepted)?;
-        let decline = PledgeCommand::Decline { pledge: contract.id, version: contract.version };
-        let decline = Command::Pledge(decline);
-        Some(match self.rng.chance(50) {
+        let contract = self.some_of_kind(model, Contract::offered)?;
+        let (pledge, mut version, mut calls) = (contract.id, contract.version, Vec::new());
+        if contract.state == PledgeState::Proposed {
+            let acceptance = PledgeCommand::Accept { pledge, version };
+            calls.push((pledgee_of(&contract), Command::Pledge(acceptance)));
+            version += 1;
+        }
+        let decline = Command::Pledge(PledgeCommand::Decline { pledge, version });
+        calls.push(match self.rng.chance(75) {
             true => (self.officer(), decline),
             false => self.decided(ControlsCommand::Order(Box::new(decline))),
-        })
+        });
+        self.in_a_row(calls)
     }
 
     /// Under `basic`, issues twice under one document. Under `strict`, reverses such a repetition

@@ -19,7 +19,9 @@ impl Workload {
 
     /// Mostly lets the bank book a receipt, and two officers order what one may not do.
     pub(super) fn under_controls(&mut self, model: &Model, (actor, command): Asked) -> Asked {
-        if !self.rng.chance(if model.is_strict() { 88 } else { 2 }) {
+        // Officers rarely decline a pledge, so they try that alone more often.
+        let percent = if matches!(command, Command::Pledge(_)) { 40 } else { 88 };
+        if !self.rng.chance(if model.is_strict() { percent } else { 2 }) {
             return (actor, command);
         }
         if is_officer(&actor) && needs_second_officer(model, &command) {
