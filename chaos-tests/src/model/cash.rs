@@ -337,6 +337,7 @@ impl Model {
         self.cash.claims.push((buyer, bank, pays));
         self.secure(&deal.trade);
         self.day_mut(date).deals[place].status = TradeStatus::Covered;
+        self.note_end_of_hold(date, place);
         let claim = Fen(fits(self.claim(buyer, bank)));
         Ok(Receipt::Covered { number, shortfall: Fen(fits(pays)), claim })
     }

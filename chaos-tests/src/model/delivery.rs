@@ -148,6 +148,7 @@ impl Model {
         }
         for place in &places {
             self.try_deal(date, *place);
+            self.note_end_of_hold(date, *place);
         }
         self.results(date, &places)
     }
@@ -161,6 +162,7 @@ impl Model {
             if self.has_ninth_rules() {
                 let trade = self.days[&date].deals[*place].trade;
                 self.day_mut(date).deals[*place].status = self.end_default(date, &trade);
+                self.note_end_of_hold(date, *place);
                 continue;
             }
             let deal = &mut self.day_mut(date).deals[*place];

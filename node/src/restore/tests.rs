@@ -247,7 +247,7 @@ async fn a_restored_folder_has_all_up_to_the_wanted_entry_and_is_of_no_cluster_y
         assert_eq!(of.former_cluster_ids, [CLUSTER]);
         assert_eq!(restored.backup_index + restored.entries, end);
         assert_eq!((restored.begins.index, restored.begins.leader_id.node_id), (end + 1, NODE));
-        let state = started(&kept.path("data"), &restored).await;
+        let state = Box::pin(started(&kept.path("data"), &restored)).await;
         assert_eq!(state, (end + 1, Bytes::copy_from_slice(&restored.state_digest)));
         let ledger = ledger_in(&kept.path("data"));
         assert_eq!(ledger.restoration(), Some(of));

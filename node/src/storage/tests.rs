@@ -77,7 +77,7 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, TempDir> for Builder {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn stores_pass_the_consensus_librarys_conformance_suite() {
-    Suite::test_all(Builder).await.expect("conformance");
+    Box::pin(Suite::test_all(Builder)).await.expect("conformance");
 }
 
 pub(crate) fn log_id(term: u64, index: u64) -> LogId {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use registry_ledger::{
     AccountId, ComplianceYear, Date, DayState, Giver, LedgerTime, ParameterName, Scope, Surrender,
-    SurrenderState,
+    SurrenderState, TradeStatus,
 };
 
 use crate::model::calendar::{BEIJING_MS, DAY_MS, beijing_day, day_number};
@@ -83,6 +83,15 @@ impl Model {
         (self.has_thirteenth_rules() && is_late).then_some(today)
     }
 
+    /// A held trade of this day has a new status. If it is settled, the day's delivery ends now.
+    pub(in crate::model) fn note_end_of_hold(&mut self, date: Date, place: usize) {
+        if let Some(today) = self.day_of_late_delivery(date)
+            && self.days[&date].deals[place].was_delivered()
+        {
+            self.day_mut(date).delivered_late_on = Some(today);
+        }
+    }
+
     /// The firm's net purchases that were undelivered on a due day: the days on which each purchase
     /// counts as applied for, and its tonnes.
     fn purchases_delivered_late(
@@ -103,12 +112,14 @@ impl Model {
         purchases
     }
 
-    /// Whether a due day cannot be judged yet, because the last settlement day is undelivered.
+    /// Whether a due day cannot be judged yet, because the last settlement day has trades that are
+    /// undelivered or held.
     fn is_delivery_awaited(&self, due_day: i64) -> bool {
         let Some(last) = self.days.values().next_back() else { return false };
         let (state, traded) = (last.suspended_from.unwrap_or(last.state), day_number(last.date));
+        let has_held = last.deals.iter().any(|it| matches!(it.status, TradeStatus::Held(_)));
         self.has_thirteenth_rules()
-            && ![DayState::Delivered, DayState::Final].contains(&state)
+            && (has_held || ![DayState::Delivered, DayState::Final].contains(&state))
             && traded <= due_day
             && beijing_day(self.now) <= self.last_day_of_grace(traded)
     }

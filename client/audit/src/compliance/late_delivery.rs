@@ -20,9 +20,18 @@ pub(super) struct LatePurchase {
 }
 
 impl Auditor {
-    /// Records a day whose last trades were tried after its date, but within `grace-days`.
+    /// Records a day whose last trades were tried, or whose held trade was settled, after its date
+    /// but within `grace-days`.
     pub(crate) fn note_delivery(&mut self, event: &Event) {
-        let EventKind::TradesDelivered { date, .. } = event.what else { return };
+        let date = match &event.what {
+            EventKind::TradesDelivered { date, .. } | EventKind::ReserveUsed { date, .. } => *date,
+            EventKind::HeldTradesTried { date, results }
+                if results.iter().any(|(_, status)| !status.is_held() && !status.is_failed()) =>
+            {
+                *date
+            }
+            _ => return,
+        };
         let today = beijing_days(event.ledger_time_ms);
         if self.cluster.rules_version() >= DELAYS_ARE_EXCUSED
             && self.day.as_ref().is_some_and(|day| day.state == State::Delivered)
@@ -60,7 +69,7 @@ impl InForce<'_> {
     pub(super) fn awaits_delivery(&self, due_day: i64) -> bool {
         self.rules_version >= DELAYS_ARE_EXCUSED
             && self.day.is_some_and(|day| {
-                day.state != State::Delivered
+                (day.state != State::Delivered || day.held > 0)
                     && day.date.days() <= due_day
                     && self.today <= self.parameters.end_of_grace(day.date.days())
             })

@@ -17,8 +17,9 @@ pub(super) struct LatePurchase {
 }
 
 impl Ledger {
-    /// Notes that a day's trades have just been delivered. A day that is delivered more than
-    /// `grace-days` after its date is a historical day that is being loaded, and excuses nobody.
+    /// Notes that a day's trades, or one of its held trades, have just been delivered. A delivery
+    /// more than `grace-days` after the day belongs to history that is being loaded, and excuses
+    /// nobody.
     pub(crate) fn note_delivery(&mut self, date: Date) {
         let today = self.today();
         if self.excuses_delays() && date < today && today <= self.end_of_grace(date) {
@@ -34,11 +35,13 @@ impl Ledger {
         self.rules_version() >= DELAYS_ARE_EXCUSED
     }
 
-    /// Whether trades that were made by `due` still wait for their delivery. Until then nobody can
-    /// know whether a firm was late on that date.
+    /// Whether trades that were made by `due` are undelivered or held. Until they are resolved,
+    /// nobody can know whether a firm was late on that date.
     pub(super) fn awaits_delivery(&self, due: Date, today: Date) -> bool {
         self.days.last_key_value().is_some_and(|(date, day)| {
-            !matches!(day.underlying_state(), DayState::Delivered | DayState::Final)
+            let is_delivered =
+                matches!(day.underlying_state(), DayState::Delivered | DayState::Final);
+            (!is_delivered || day.held > 0)
                 && *date <= due
                 && today <= self.end_of_grace(*date)
                 && self.excuses_delays()

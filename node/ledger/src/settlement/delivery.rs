@@ -280,6 +280,9 @@ impl Ledger {
                 *counter = counter.saturating_add(1);
             }
         });
+        if matches!(before, TradeStatus::Held(_)) && status.is_settled() {
+            self.note_delivery(date);
+        }
     }
 }
 

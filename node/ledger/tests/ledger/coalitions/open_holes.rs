@@ -3,21 +3,19 @@
 //! with its numbers. When a rule closes a hole, move its test to `controls/`.
 
 use registry_ledger::{
-    AccountId, AuctionNotice, Command, DayState, Fen, ObligationStatus, PledgeId, PledgeState,
-    Price, Quantity, Trade, TradeKind, TradeNumber, TradeStatus,
+    AuctionNotice, Command, DayState, Fen, PledgeId, PledgeState, Price, Quantity, Trade,
+    TradeKind, TradeNumber, TradeStatus,
 };
 
 use crate::auctions::{announce, bid, notice};
 use crate::cash::fund;
-use crate::compliance::{apply, holding, issue, record, year};
+use crate::compliance::holding;
 use crate::controls::{available, payment, set_pending_recall, strict_13};
 use crate::default::{overdue, purchase, sale};
 use crate::holder::{deposit, ok_as};
 use crate::pledge;
 use crate::real_market::{Plays, market};
-use crate::world::{
-    BUYER, GOODS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, today, trade,
-};
+use crate::world::{GOODS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, today, trade};
 
 fn auction_at_any_price(day: &str) -> AuctionNotice {
     let quantity = Quantity(1_000);
@@ -69,21 +67,6 @@ fn one_officer_leaves_a_firm_one_millisecond_to_top_up() {
     let world = world.later(2).after([fail(&[1])]);
     let status = world.ledger.trade(today(), TradeNumber(1)).unwrap().status;
     assert!(matches!(status, TradeStatus::Failed(_)));
-}
-
-fn status_in_january(world: &World, account: AccountId) -> ObligationStatus {
-    let line = world.ledger.obligation(account, year(2020), None).unwrap();
-    world.ledger.obligation_status(&line, date("2022-01-10"))
-}
-
-#[test]
-fn a_firm_is_late_if_officers_cover_its_held_purchase_after_the_deadline() {
-    let world = market().after([record(BUYER, 2020, 100), issue(POOR, cea(), 100)]);
-    let world =
-        strict_13(world.on("2021-12-17")).day("2021-12-31", &[sale(1)], DayState::Delivered);
-    let mut world = failed(world.on("2022-01-01"));
-    ok_as(&mut world, "firm/2", apply(BUYER, 2020, cea(), 100));
-    assert_eq!(status_in_january(&world, BUYER), ObligationStatus::InArrears);
 }
 
 #[test]

@@ -71,7 +71,8 @@ fn a_second_court_can_queue_from_version_13_on() {
 
 #[test]
 fn an_order_without_a_queue_or_beyond_all_that_the_account_has_is_rejected() {
-    let cases: [(fn(i64) -> FreezeTarget, _); 2] = [
+    type Target = fn(i64) -> FreezeTarget;
+    let cases: [(Target, _); 2] = [
         (tonnes, (Reason::InsufficientHolding, "quantity_tco2e")),
         (money, (Reason::InsufficientCash, "amount_yuan")),
     ];

@@ -2,13 +2,16 @@
 //! for 2020 is 31 December 2021, and the grace is 30 days.
 
 use registry_ledger::ObligationStatus::{self, InArrears, Met, MetLate, Open};
-use registry_ledger::{AccountId, Command, ComplianceCommand, DayState, Quantity, Trade};
+use registry_ledger::{
+    AccountId, Command, ComplianceCommand, DayState, Quantity, Trade, TradeNumber,
+};
 
 use super::{document, version_13, versions_12_and_13};
 use crate::compliance::{apply, approve, decline, hubei, issue, record, year};
+use crate::default::sale;
 use crate::holder::{ask_help, give_help};
 use crate::real_market::{Checked, Plays, market};
-use crate::world::{ABC, BUYER, HOUR_MS, ICBC, SELLER, World, cea, date, to_trading, trade};
+use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, to_trading, trade};
 
 fn status(it: &Checked, account: AccountId, on: &str) -> ObligationStatus {
     let line = it.world.ledger.obligation(account, year(2020), None).unwrap();
@@ -93,6 +96,36 @@ fn a_late_delivery_excuses_only_the_net_purchase() {
         );
         assert_eq!([BUYER, SELLER].map(|of| status(&it, of, "2022-01-04")), [expected, InArrears]);
     }
+}
+
+/// Firm 2 emitted 100 t. Its purchase of the deadline day is held, because the seller has not moved
+/// its allowances to trading.
+fn held_purchase() -> World {
+    let world = market().after([record(BUYER, 2020, 100), issue(POOR, cea(), 100)]);
+    world.day("2021-12-31", &[sale(1)], DayState::Delivered)
+}
+
+#[test]
+fn a_held_purchase_that_settles_after_the_deadline_has_days_of_grace() {
+    let (date, numbers) = (date("2021-12-31"), vec![TradeNumber(1)]);
+    let retry = [to_trading(POOR, Quantity(100)), Command::RetryHeld { date, numbers }];
+    let statuses = versions_12_and_13(held_purchase()).map(|it| {
+        let while_held = status(&it, BUYER, "2022-01-04");
+        let it = it.on("2022-01-04").after(retry.clone());
+        [while_held, status(&it, BUYER, "2022-02-03"), status(&it, BUYER, "2022-02-04")]
+    });
+    assert_eq!(statuses, [[InArrears; 3], [Open, Open, InArrears]]);
+}
+
+#[test]
+fn a_held_purchase_that_officers_cover_after_the_deadline_has_days_of_grace() {
+    let fail = Command::FailHeld { date: date("2021-12-31"), numbers: vec![TradeNumber(1)] };
+    let statuses = versions_12_and_13(held_purchase()).map(|it| {
+        let it = it.on("2022-01-04").after([fail.clone()]).until(DayState::Final);
+        let it = it.after([apply(BUYER, 2020, cea(), 100), approve(hubei(), 1)]);
+        status(&it, BUYER, "2022-03-01")
+    });
+    assert_eq!(statuses, [MetLate, Met]);
 }
 
 /// Firm 1 emitted 100 t, and has asked firm 2 to surrender them.
