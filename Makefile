@@ -1,5 +1,5 @@
 # The demo, the tests and the lints use the quick build. Everything that measures or installs uses
-# the release build. docs/building.md explains both.
+# the release build. docs/internals/building.md explains both.
 export REGISTRY_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/twin-city-registry
 export CARGO_TARGET_DIR ?= $(REGISTRY_CACHE)/target
 BIN := $(CARGO_TARGET_DIR)/release
@@ -131,7 +131,7 @@ bench-guard: setup ## Fails when a trade costs the nodes 7 % more processor time
 	@released=$$(.ci/released "$(or $(BASE),2ef6cba)") && $(MAKE) --no-print-directory build && \
 		$(BIN)/bench --beside "$$released" $(ARGS)
 
-compare: build ## Settles the same trades in PostgreSQL, etcd and TigerBeetle, as far as they are installed: docs/performance.md
+compare: build ## Settles the same trades in PostgreSQL, etcd and TigerBeetle, as far as they are installed: docs/internals/performance.md
 	@$(BIN)/compare $(ARGS)
 
 alerts: ## Tests the alert rules for Prometheus
@@ -145,7 +145,7 @@ test-dist: build ## Installs the packages, and runs image and compose file, in a
 	@deploy/packages/test $(or $(PROGRAMS),$(BIN))
 	@tools=$$(.ci/setup-containers) && deploy/containers/test $(or $(PROGRAMS),$(BIN)) $$tools
 
-test-kubernetes: build ## Follows docs/containers.md on a real Kubernetes control plane (as root)
+test-kubernetes: build ## Follows docs/operation/containers.md on a real Kubernetes control plane (as root)
 	@tools=$$(.ci/setup-containers --control-plane) && deploy/containers/test-kubernetes $(or $(PROGRAMS),$(BIN)) $$tools
 
 test-install: setup ## Installs the programs by "cargo install --git" alone (ARGS=registryctl)

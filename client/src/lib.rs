@@ -159,5 +159,5 @@ pub use write_tracker::{WriteSummary, WriteTracker};
 
 /// The program on the page compiles.
 #[cfg(doctest)]
-#[doc = include_str!("../../docs/first-hour.md")]
+#[doc = include_str!("../../docs/getting-started/first-hour.md")]
 struct FirstHour;

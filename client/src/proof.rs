@@ -24,7 +24,7 @@ use crate::connect::Connector;
 use crate::error::ClientError;
 use crate::reads::ReadClient;
 
-/// Of any identity; `docs/access.md` says who may ask for what.
+/// Of any identity; `docs/reference/access.md` says who may ask for what.
 #[derive(Clone, Debug)]
 pub struct ProofClient {
     connector: Connector,

@@ -1,5 +1,5 @@
 # Six nodes in two cities on one machine, to try the image. It needs Docker 26 or later.
-# docs/containers.md has the commands.
+# docs/operation/containers.md has the commands.
 name: carbon-registry
 
 x-image: &image

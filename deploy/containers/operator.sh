@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Bash functions for operating the registry on Kubernetes. docs/containers.md explains them.
+# Bash functions for operating the registry on Kubernetes. docs/operation/containers.md explains them.
 # Source this file from the repository's root. The functions use kubectl's current context and
 # namespace, the certificates in ./pki, and the variables IMAGE and OPERATOR.
 

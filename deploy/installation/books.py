@@ -33,14 +33,14 @@ class Books:
     def _settle_day(self) -> None:
         office = self.cluster.office
         office.host.receive(REPOSITORY / FIGURES, FIGURES)
-        for command in Section("sample-days", "Making and settling a day").commands(
+        for command in Section("getting-started/sample-days", "Making and settling a day").commands(
             "generate-population", "generate-day", "load-population", "settle-day"
         ):
             office.run(command.filled({"3768": FIRMS}).typed_by(OFFICER))
 
     def switch_to_strict_controls(self) -> None:
         """Follows the installation page. From then on, only the bank can book a deposit."""
-        (switch,) = Section("install", "Strict controls").commands("parameter set")
+        (switch,) = Section("operation/install", "Strict controls").commands("parameter set")
         show = Command("registryctl control show --proposal N").typed_by(CHECKER)
         approve = Command("registryctl control approve --proposal N --sha256 HASH").typed_by(CHECKER)
         self.cluster.approve(self.cluster.office.query(switch.typed_by(OFFICER)), show, approve)

@@ -1,4 +1,4 @@
-"""Follows docs/install.md: packages, configuration, certificates and the first start."""
+"""Follows docs/operation/install.md: packages, configuration, certificates and the first start."""
 
 import re
 from collections.abc import Iterable
@@ -12,7 +12,7 @@ TLS_FOLDER = "/etc/registry/tls"
 
 
 def _node_commands() -> list[Command]:
-    return Section("install", "A node").commands(
+    return Section("operation/install", "A node").commands(
         "apt install", "/examples/", TLS_FOLDER, "systemctl"
     )
 
@@ -21,10 +21,10 @@ def install_office(cluster: Cluster) -> None:
     office = cluster.office
     office.host.power_on()
     download(cluster.release, office.host)
-    install = Section("install", "registryctl").command("apt install")
+    install = Section("operation/install", "registryctl").command("apt install")
     office.run(install.filled({"VERSION": cluster.release.version}))
     create_pki = "registryctl pki init --out pki"
-    Section("install", "A node").require_mention(f"`{create_pki}`")
+    Section("operation/install", "A node").require_mention(f"`{create_pki}`")
     office.run(create_pki)
     office.run("cp pki/peer-ca.pem .")
 
@@ -48,7 +48,7 @@ def install_node(cluster: Cluster, node: Node) -> None:
 
 def install_tls_files(cluster: Cluster, node: Node, *files: str) -> None:
     """Brings files from the operators' machine, and installs them while the node may be running."""
-    (command,) = Section("install", "Replacing keys and certificates").commands(TLS_FOLDER)
+    (command,) = Section("operation/install", "Replacing keys and certificates").commands(TLS_FOLDER)
     names = [file.rpartition("/")[2] for file in files]
     for file, name in zip(files, names):
         node.host.receive(cluster.office.host.path(file), name)
@@ -57,7 +57,7 @@ def install_tls_files(cluster: Cluster, node: Node, *files: str) -> None:
 
 def configure(node: Node, key: str, value: str) -> None:
     """Changes one key of the example. The page must tell the reader to change that key."""
-    Section("install", "A node").require_mention(f"`{key}`")
+    Section("operation/install", "A node").require_mention(f"`{key}`")
     path = node.host.path(node.configuration)
     name = key.rpartition(".")[2]
     # The first occurrence is the one before [[members]].
@@ -103,7 +103,7 @@ def start_all(cluster: Cluster) -> None:
 
 
 def _first_start_commands() -> list[Command]:
-    return Section("install", "The first start").commands(
+    return Section("operation/install", "The first start").commands(
         "REGISTRY_ENDPOINTS", "REGISTRY_CLUSTER_ID", "REGISTRY_IDENTITY", "bootstrap", "status"
     )
 

@@ -1,4 +1,4 @@
-"""Follows docs/backup.md and the runbooks backup-behind and restore-from-backup."""
+"""Follows docs/operation/backup.md and the runbooks backup-behind and restore-from-backup."""
 
 import shutil
 from dataclasses import dataclass
@@ -23,7 +23,7 @@ class RestorePoint:
 
 
 def start_archive(cluster: Cluster) -> None:
-    """Takes a backup, and runs the unit from docs/backup.md as its own user."""
+    """Takes a backup, and runs the unit from docs/operation/backup.md as its own user."""
     office = cluster.office
     office.run(f"useradd --system {ARCHIVE_USER} && mkdir -p /backup /etc/registry")
     office.run(runbook("backup-behind", "Do").command("--out /backup/NEW ").filled({"NEW": DAY}))
@@ -37,7 +37,7 @@ def start_archive(cluster: Cluster) -> None:
         "REGISTRY_CERT=/etc/registry/operator-1.pem\n"
         "REGISTRY_KEY=/etc/registry/operator-1.key\n"
     )
-    unit = Section("backup", "Keeping it running").file("ini")
+    unit = Section("operation/backup", "Keeping it running").file("ini")
     office.host.path("/etc/systemd/system/registry-archive.service").write_text(unit)
     office.run(runbook("backup-behind", "Do").command("systemctl start"))
 

@@ -67,7 +67,7 @@ def downgrade_node(cluster: Cluster, node: Node, previous: Release) -> None:
 
 def upgrade_office(cluster: Cluster, release: Release) -> None:
     download(release, cluster.office.host)
-    install = Section("install", "registryctl").command("apt install")
+    install = Section("operation/install", "registryctl").command("apt install")
     cluster.office.run(install.filled({"VERSION": release.version}))
     cluster.release = release
 

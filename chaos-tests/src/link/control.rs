@@ -204,7 +204,7 @@ mod tests {
 
     #[test]
     fn the_lines_of_the_manual_are_read_as_what_they_say() {
-        let manual = include_str!("../../../docs/links.md");
+        let manual = include_str!("../../../docs/internals/links.md");
         let lines: Vec<&str> = manual.lines().filter(|line| line.starts_with(['{', '"'])).collect();
         assert!(lines.len() >= 7, "{lines:?}");
         for line in &lines {

@@ -1,6 +1,6 @@
 //! The wide-area network between the nodes, emulated in user space: one route
 //! per pair of nodes, each with its own delay, bandwidth and faults.
-//! `docs/links.md` says what is not emulated, and how to send commands.
+//! `docs/internals/links.md` says what is not emulated, and how to send commands.
 //!
 //! - Distance and jitter are exact to fractions of a millisecond, jitter from a seed; bytes of a
 //!   connection keep their order.

@@ -1,4 +1,4 @@
-//! `docs/first-hour.md` can be followed as it stands: every block, in order, from a fresh shell.
+//! `docs/getting-started/first-hour.md` can be followed as it stands: every block, in order, from a fresh shell.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -8,7 +8,7 @@ use registry_chaos_tests::cluster::find_binary;
 use registry_chaos_tests::scratch::{self, LeftRunning};
 use tokio::process::Command;
 
-const PAGE: &str = include_str!("../../../docs/first-hour.md");
+const PAGE: &str = include_str!("../../../docs/getting-started/first-hour.md");
 const MAKEFILE: &str = include_str!("../../../Makefile");
 
 /// What these targets do once everything is built, on ports that no other test has and with

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 
 /**
  * Calls to a cluster of nodes: follows the leader, and asks until there is an answer.
- * docs/calling.md has the rules behind it. One caller's connection, to one node at a time, not
+ * docs/integration/calling.md has the rules behind it. One caller's connection, to one node at a time, not
  * to be shared by threads.
  */
 final class Cluster implements AutoCloseable {

@@ -1,6 +1,6 @@
 """Calls to a cluster of nodes: follows the leader, and asks until there is an answer.
 
-docs/calling.md has the rules behind it. Not to be shared by threads.
+docs/integration/calling.md has the rules behind it. Not to be shared by threads.
 """
 
 import logging

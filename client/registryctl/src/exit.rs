@@ -41,7 +41,7 @@ pub(crate) struct Alarm {
     pub(crate) hint: String,
 }
 
-/// An error of this program with a reason code of its own, which `docs/errors.md` lists.
+/// An error of this program with a reason code of its own, which `docs/reference/errors.md` lists.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
 pub(crate) struct Coded {
@@ -245,7 +245,7 @@ fn code_name(code: Code) -> String {
     name
 }
 
-/// Reasons that no node gives: `docs/errors.md` lists them apart.
+/// Reasons that no node gives: `docs/reference/errors.md` lists them apart.
 #[cfg(test)]
 pub(crate) const OWN_REASONS: [&str; 26] = [
     "UNAVAILABLE",

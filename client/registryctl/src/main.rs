@@ -1,4 +1,4 @@
-//! `registryctl`: the registry's command line, see `docs/registryctl.md`.
+//! `registryctl`: the registry's command line, see `docs/guides/registryctl.md`.
 
 #![warn(
     clippy::print_stderr,

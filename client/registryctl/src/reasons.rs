@@ -1,4 +1,4 @@
-//! What each reason code means and what to do about it, from `docs/errors.md`.
+//! What each reason code means and what to do about it, from `docs/reference/errors.md`.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 use crate::language::{self, Language};
 use crate::pages;
 
-const PAGE: &str = include_str!("../../../docs/errors.md");
-const PAGE_ZH: &str = include_str!("../../../docs/zh/errors.md");
+const PAGE: &str = include_str!("../../../docs/reference/errors.md");
+const PAGE_ZH: &str = include_str!("../../../docs/zh/reference/errors.md");
 
 /// What the page says of a reason code.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-# The Kubernetes manifests that both cities share. docs/containers.md explains how to install them.
+# The Kubernetes manifests that both cities share. docs/operation/containers.md explains how to install them.
 resources: [nodes.yaml, services.yaml, budget.yaml]
 configMapGenerator:
   - name: configuration

@@ -1,4 +1,4 @@
-"""Reads the named code blocks of docs/containers.md, so that the tests run what the page says."""
+"""Reads the named code blocks of docs/operation/containers.md, so that the tests run what the page says."""
 
 import re
 import textwrap
@@ -12,7 +12,7 @@ NAMED_BLOCK = re.compile(r"^ *```\w+ (\S+)\n(.*?)^ *```$", re.MULTILINE | re.DOT
 
 class Page:
     def __init__(self) -> None:
-        text = (REPOSITORY / "docs/containers.md").read_text()
+        text = (REPOSITORY / "docs/operation/containers.md").read_text()
         self._blocks = {name: textwrap.dedent(body) for name, body in NAMED_BLOCK.findall(text)}
         self.unused = set(self._blocks)
 

@@ -1,4 +1,4 @@
-//! Why a command is refused. Codes are stable: `docs/errors.md` lists each.
+//! Why a command is refused. Codes are stable: `docs/reference/errors.md` lists each.
 
 use crate::types::{HeldReason, TradeNumber};
 

@@ -4,7 +4,7 @@
 //! the ledger's own record says which one stands, so that the log gives the same
 //! state whoever applies it and whenever: members of different programs agree while
 //! they are upgraded one after the other, and an old log is applied as it was.
-//! Why so: docs/decisions/0010-changing-a-rule.md.
+//! Why so: docs/internals/decisions/0010-changing-a-rule.md.
 //!
 //! # Changing a rule
 //!
@@ -26,7 +26,7 @@
 //! 5. **Tests.** Old and new side by side in `node/ledger/tests/ledger/rules.rs` and `rules/`:
 //!    they differ where the change says, nowhere else; a log over the activation gives one state
 //!    wherever a node begins.
-//! 6. **Docs.** A new reason stands in `docs/errors.md`; decision 10's table gets a line.
+//! 6. **Docs.** A new reason stands in `docs/reference/errors.md`; decision 10's table gets a line.
 //!    `client/registryctl/src/commands/effect/rules.rs` says what changes for callers.
 //!
 //! `registry-node --rules-up-to N` rehearses an upgrade: the node behaves like a program that

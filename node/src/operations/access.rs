@@ -1,5 +1,5 @@
 //! Which role may call which RPC: operations say it in their rows, everything else here.
-//! What is in neither is denied. `docs/access.md` shows the whole table to readers.
+//! What is in neither is denied. `docs/reference/access.md` shows the whole table to readers.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

@@ -316,10 +316,10 @@ fn a_province_acts_for_itself_only() {
     }
 }
 
-/// `docs/access.md` has one table row per RPC and one column per role.
+/// `docs/reference/access.md` has one table row per RPC and one column per role.
 #[test]
 fn the_documented_table_is_the_enforced_one() {
-    let doc = include_str!("../../../docs/access.md");
+    let doc = include_str!("../../../docs/reference/access.md");
     let mut documented = BTreeMap::new();
     for line in doc.lines().filter(|line| line.starts_with("| `")) {
         let cells: Vec<&str> = line.trim_matches('|').split('|').map(str::trim).collect();

@@ -142,7 +142,7 @@ pub(super) fn damaged(path: &Path, why: impl Into<String>) -> RestoreError {
 }
 
 impl RestoreError {
-    /// A stable code: docs/errors.md.
+    /// A stable code: docs/reference/errors.md.
     pub(crate) fn reason(&self) -> &'static str {
         match self {
             Self::NotEmpty(_) => "FOLDER_IN_USE",

@@ -1,5 +1,5 @@
 //! Makes this node's data folder of another cluster's backup, offline: what
-//! `registryctl backup restore` runs. docs/backup.md, docs/decisions/0009.
+//! `registryctl backup restore` runs. docs/operation/backup.md, docs/internals/decisions/0009.
 //!
 //! Every record is checked against the signed state digest, and archived entries are applied by
 //! the node's own code. The result is kept apart from its source: peers refuse another cluster
@@ -103,7 +103,7 @@ pub enum RestoreRefused {
 pub struct NotMade(RestoreError);
 
 impl RestoreRefused {
-    /// A stable code: docs/errors.md.
+    /// A stable code: docs/reference/errors.md.
     #[must_use]
     pub fn reason(&self) -> &str {
         match self {

@@ -1,4 +1,4 @@
-//! The only place where a "no" becomes a gRPC status. `docs/errors.md` lists
+//! The only place where a "no" becomes a gRPC status. `docs/reference/errors.md` lists
 //! every reason; the matches have no catch-all, so a new one must be placed.
 
 use std::collections::BTreeMap;

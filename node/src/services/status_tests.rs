@@ -287,10 +287,10 @@ fn a_fault_keeps_its_details_to_the_log() {
     assert!(!status.message().contains("0x17"));
 }
 
-/// `docs/errors.md` has a table row per reason: code, gRPC code, meaning, what to do.
+/// `docs/reference/errors.md` has a table row per reason: code, gRPC code, meaning, what to do.
 #[test]
 fn every_reason_is_documented_with_its_code() {
-    let doc = include_str!("../../../docs/errors.md");
+    let doc = include_str!("../../../docs/reference/errors.md");
     let mut documented = BTreeSet::new();
     for line in doc.lines().filter(|line| line.starts_with("| `")) {
         let cells: Vec<&str> = line.trim_matches('|').split('|').map(str::trim).collect();

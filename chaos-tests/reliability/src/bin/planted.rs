@@ -31,7 +31,7 @@ const OF_REAL_NODES: [Bug; 3] = [Bug::SignsUnseen, Bug::HistoryRewritten, Bug::S
 /// Under the nemesis clients work at least so long.
 const REAL_NODES_WORK: Duration = Duration::from_secs(20);
 
-/// Shows that the tests find bugs, and prints what showed each: `docs/reliability.md` sums it up.
+/// Shows that the tests find bugs, and prints what showed each: `docs/internals/reliability.md` sums it up.
 #[derive(Debug, Parser)]
 #[command(version)]
 struct Args {

@@ -1,5 +1,5 @@
 //! Six real nodes on real disks in two cities, clients that work, and a nemesis that
-//! leaves them no peace: `docs/reliability.md`.
+//! leaves them no peace: `docs/internals/reliability.md`.
 //!
 //! [`run`] forms a cluster, follows its log into an archive, and lets clients and the
 //! nemesis work. Then everything is healed, all must agree, and what was answered and

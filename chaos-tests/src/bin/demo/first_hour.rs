@@ -1,4 +1,4 @@
-//! `first-hour.env`: what `docs/first-hour.md` works with, found in the cluster that is left
+//! `first-hour.env`: what `docs/getting-started/first-hour.md` works with, found in the cluster that is left
 //! running, so that nobody has to look for numbers first.
 
 use std::fs;
@@ -48,7 +48,7 @@ pub(crate) async fn write(cluster: &Cluster) -> anyhow::Result<()> {
     let program = registryctl()?;
     let programs = shell_quoted(program.parent().context("the folder of registryctl")?);
     let text = format!(
-        r#"# For docs/first-hour.md, made by `demo --keep`.
+        r#"# For docs/getting-started/first-hour.md, made by `demo --keep`.
 PATH={programs}:$PATH
 # They would go before the context.
 unset REGISTRY_ENDPOINTS REGISTRY_CLUSTER_ID REGISTRY_IDENTITY REGISTRY_CA REGISTRY_CERT REGISTRY_KEY

@@ -210,8 +210,10 @@ pub(crate) fn kept(
     }
     let file = shell_quoted(&work_dir.join(first_hour::FILE));
     match first_hour {
-        Ok(()) => console.say(&format!("  go on with docs/first-hour.md after `. {file}`")),
-        Err(why) => console.say(&format!("  docs/first-hour.md cannot be followed here: {why:#}")),
+        Ok(()) => console
+            .say(&format!("  go on with docs/getting-started/first-hour.md after `. {file}`")),
+        Err(why) => console
+            .say(&format!("  docs/getting-started/first-hour.md cannot be followed here: {why:#}")),
     }
     let stop = match work_dir == repository_root().join("target/demo") {
         true => "make demo-stop".to_owned(),

@@ -1,5 +1,5 @@
 //! What is written of a registry for later: the manifest of a backup and the archive of the
-//! log behind it. `docs/backup.md`.
+//! log behind it. `docs/operation/backup.md`.
 
 mod access;
 pub mod archive;

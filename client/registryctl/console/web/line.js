@@ -4,7 +4,7 @@ import { dateOf } from './format.js';
 import { language } from './words.js';
 
 /**
- * An object as `registryctl --output json` prints it; docs/registryctl.md has the rules.
+ * An object as `registryctl --output json` prints it; docs/guides/registryctl.md has the rules.
  * @typedef {Record<string, any>} Row
  */
 /** @typedef {Record<string, string | number | undefined>} Asked */

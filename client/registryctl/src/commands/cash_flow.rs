@@ -355,7 +355,7 @@ impl Reject {
     }
 }
 
-/// The withdrawal after this step, with the states of docs/market.md.
+/// The withdrawal after this step, with the states of docs/market/overview.md.
 fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
     let balance = reply.balance.clone().unwrap_or_default();
     let withdrawal = reply.withdrawal.clone().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! `explain`: what `docs/errors.md` says of a reason code.
+//! `explain`: what `docs/reference/errors.md` says of a reason code.
 
 use anyhow::{Result, bail};
 use clap::Args;

@@ -1,5 +1,5 @@
 //! `console`: the registry as pages in a browser, asked with the user's own certificate. It
-//! only reads. See `docs/console.md`, and decision 14 for why it is made so.
+//! only reads. See `docs/guides/console.md`, and decision 14 for why it is made so.
 //!
 //! Where things are, beside this module's own files (paths below `client/registryctl`):
 //!

@@ -13,7 +13,7 @@ use registry_client::hex;
 use sha2::{Digest as _, Sha256};
 
 /// Below `docs`; the Chinese page has the same path below `docs/zh`.
-const PAGES: [&str; 4] = ["controls.md", "errors.md", "first-hour.md", "market.md"];
+const PAGES: [&str; 3] = ["controls.md", "reference/errors.md", "getting-started/first-hour.md"];
 const FOLDERS: [&str; 2] = ["market", "runbooks"];
 const MADE_FROM: &str = "<!-- made from ";
 

@@ -214,7 +214,7 @@ fn fields() -> Found {
         found.insert(state.to_owned(), "proto/registry/v1/cluster.proto".to_owned());
     }
     for reason in crate::output::HELD_FOR {
-        found.insert(reason.to_owned(), "docs/errors.md".to_owned());
+        found.insert(reason.to_owned(), "docs/reference/errors.md".to_owned());
     }
     found_texts::keys_in_folder(&root(), "client/registryctl/src", &mut found);
     found

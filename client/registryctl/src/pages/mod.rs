@@ -69,14 +69,14 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
 
 /// What the runbooks lean on.
 pub(crate) const BACKGROUND: &[Page] = pages! {
-    "operation" "docs/operation.md"
-    "configuration" "docs/configuration.md"
-    "install" "docs/install.md"
-    "limits" "docs/limits.md"
-    "backup" "docs/backup.md"
-    "drills" "docs/drills.md"
-    "access" "docs/access.md"
-    "commands" "docs/registryctl.md"
+    "operation" "docs/operation/two-cities.md"
+    "configuration" "docs/reference/configuration.md"
+    "install" "docs/operation/install.md"
+    "limits" "docs/reference/limits.md"
+    "backup" "docs/operation/backup.md"
+    "drills" "docs/operation/drills.md"
+    "access" "docs/reference/access.md"
+    "commands" "docs/guides/registryctl.md"
     "formats" "docs/formats.md"
 };
 
@@ -119,7 +119,7 @@ fn of_alarm(code: &str) -> Option<Page> {
     let operation = BACKGROUND.iter().find(|page| page.name == "operation")?;
     let row = format!("| `{}` | ", code.to_uppercase());
     let row = operation.markdown.lines().find_map(|line| line.strip_prefix(&row))?;
-    let (_, link) = row.split_once("](runbooks/")?;
+    let (_, link) = row.split_once("](../runbooks/")?;
     let (name, _) = link.split_once(".md)")?;
     RUNBOOKS.iter().find(|page| page.name == name).copied()
 }

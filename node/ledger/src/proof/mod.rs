@@ -1,7 +1,7 @@
 //! What lets outsiders believe the ledger: whose signatures make a checkpoint, statements that
 //! are events so that they can be proven, and the keys with which participants sign.
 //!
-//! No signature is made or checked here; docs/decisions/0015-proofs.md says who does.
+//! No signature is made or checked here; docs/internals/decisions/0015-proofs.md says who does.
 
 mod certificate;
 mod policy;

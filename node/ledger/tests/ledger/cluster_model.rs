@@ -1,7 +1,7 @@
 //! Long random walks through the cluster's commands, in every layout: the ledger answers
 //! and records what a naive model does, and some things always hold.
 //!
-//! The model says what `docs/operation.md`, `docs/errors.md` and the comments of the
+//! The model says what `docs/operation/two-cities.md`, `docs/reference/errors.md` and the comments of the
 //! commands say; it has nothing of the ledger's code but its types.
 //! `CLUSTER_SEED=n` replays the walks of one seed and shows their commands.
 
@@ -128,7 +128,7 @@ fn kind(command: &ClusterCommand) -> &'static str {
     }
 }
 
-/// As `docs/access.md` says.
+/// As `docs/reference/access.md` says.
 fn needs_checker(command: &ClusterCommand) -> bool {
     ["leave", "return", "right", "override", "rules"].contains(&kind(command))
 }

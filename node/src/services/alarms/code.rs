@@ -10,7 +10,7 @@ macro_rules! codes {
         }
 
         impl Code {
-            /// All of them, in the order of `docs/operation.md`.
+            /// All of them, in the order of `docs/operation/two-cities.md`.
             pub(crate) const ALL: &[Self] = &[$(Self::$code,)*];
 
             /// As status and metrics have it.
@@ -125,14 +125,15 @@ mod tests {
 
     #[test]
     fn every_alarm_has_a_runbook_that_names_it_and_a_line_in_the_manual() {
-        let manual = read("docs/operation.md");
+        let manual = read("docs/operation/two-cities.md");
         for code in Code::ALL {
             let (name, runbook) = (code.name(), code.runbook());
             assert!(read(runbook).contains(&format!("`{name}`")), "{runbook}: no word of {name}");
             let page = runbook.strip_prefix("docs/").expect("a page");
             let row = manual.lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-            let row = row.unwrap_or_else(|| panic!("docs/operation.md has no row for {name}"));
-            assert!(row.contains(&format!("]({page})")), "{row}");
+            let row =
+                row.unwrap_or_else(|| panic!("docs/operation/two-cities.md has no row for {name}"));
+            assert!(row.contains(&format!("](../{page})")), "{row}");
         }
     }
 

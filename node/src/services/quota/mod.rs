@@ -1,5 +1,5 @@
 //! Bounds what callers can hold on this node: connections, open calls, streams and buffered
-//! bytes, for each caller and in total. `docs/limits.md` has the figures.
+//! bytes, for each caller and in total. `docs/reference/limits.md` has the figures.
 //!
 //! Participants may fill three quarters of each total, and the market's own institutions
 //! fifteen sixteenths. The rest is reserved for operators, who must be able to reach a node

@@ -26,7 +26,7 @@ pub(super) enum Drill {
     Restore,
 }
 
-/// What an interruption may last, from docs/drills.md; none is named where nobody
+/// What an interruption may last, from docs/operation/drills.md; none is named where nobody
 /// promised anything.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Limits {

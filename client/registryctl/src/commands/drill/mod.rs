@@ -1,5 +1,5 @@
 //! `drill`: rehearses what operators fear, on a cluster of its own or on one that a
-//! file describes, and keeps a report of it. See `docs/drills.md`.
+//! file describes, and keeps a report of it. See `docs/operation/drills.md`.
 
 mod alerts;
 mod certificates;

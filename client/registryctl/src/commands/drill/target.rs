@@ -19,7 +19,7 @@ use crate::exit::Usage;
 /// One probe in each city, and the one that both fight for.
 const ACCOUNTS: usize = 3;
 
-/// What every target can do to a node or a city; `docs/drills.md` says what each is to do.
+/// What every target can do to a node or a city; `docs/operation/drills.md` says what each is to do.
 const COMMANDS: [&str; 5] = ["kill", "stop", "start", "isolate", "heal"];
 /// What a target may be able to do besides: some drills need it.
 const MORE_COMMANDS: [&str; 8] = [
@@ -33,7 +33,7 @@ const MORE_COMMANDS: [&str; 8] = [
     "put_back_disk",
 ];
 
-/// A file that describes a cluster for drills; `docs/drills.md` explains each key.
+/// A file that describes a cluster for drills; `docs/operation/drills.md` explains each key.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Target {
