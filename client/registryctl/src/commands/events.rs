@@ -1,4 +1,4 @@
-//! `events`: what changed the registry, listed and as it happens.
+//! `events`: lists the events of the journal, or prints them as they occur.
 
 use std::error::Error;
 
@@ -15,16 +15,17 @@ use crate::instrument_arg::instrument;
 use crate::output::{self, Lines, Page};
 use crate::views::event;
 
-/// Events, one a line.
+/// The subcommands of `events`, which print one event per line.
 #[derive(Debug, Subcommand)]
 pub(crate) enum EventsCommand {
-    /// List events so far, oldest first (registry, auditor, a firm or a bank its own).
+    /// List events, oldest first (registry, auditor, a firm or a bank its own).
     List(List),
     /// Print events as they happen, until interrupted (registry, auditor, firm, bank).
     ///
-    /// When its node breaks or is silent for ten seconds it goes on at another: nothing is missed,
-    /// nothing comes twice. Standard error says when the feed is cut off and when it is current
-    /// again, in JSON with `feed` (`CUT_OFF`, `CURRENT`) and `through_event`.
+    /// If the node fails or is silent for ten seconds, the command continues at another node. No
+    /// event is missed or repeated. A message on standard error says when the feed is cut off and
+    /// when it is current again. In JSON, it has the keys `feed` (`CUT_OFF`, `CURRENT`) and
+    /// `through_event`.
     Watch(Watch),
 }
 
@@ -32,10 +33,10 @@ pub(crate) enum EventsCommand {
 pub(crate) struct List {
     #[command(flatten)]
     about: AboutWhat,
-    /// Number of the last event that you have seen; 0 begins with the first of all.
+    /// Start after the event with this number; 0 starts with the first event.
     #[arg(long, default_value_t = 0)]
     after: u64,
-    /// Number of events at most.
+    /// Maximum number of events.
     #[arg(long, default_value_t = 100)]
     limit: u64,
 }
@@ -44,16 +45,17 @@ pub(crate) struct List {
 pub(crate) struct Watch {
     #[command(flatten)]
     about: AboutWhat,
-    /// Number of the last event that you have seen; 0 begins with the first of all.
+    /// Start after the event with this number; 0 starts with the first event.
     #[arg(long, default_value_t = 0)]
     after: u64,
 }
 
-/// One thing that events are about; all events without it.
+/// An optional filter that selects the events of one subject. Without it, all events are shown.
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 pub(crate) struct AboutWhat {
-    /// Only events of this account, by its number; those of its trades stand under their day: --date.
+    /// Only events of this account, by its number. Its trades are listed under their settlement
+    /// day: use --date.
     #[arg(long)]
     account: Option<AccountArg>,
     /// Only events of this instrument, such as CEA-2020.
@@ -112,7 +114,7 @@ impl EventsCommand {
             Self::List(list) => list.run(global).await?,
             Self::Watch(watch) => watch.run(global).await?,
         }
-        // Everything was printed line by line.
+        // The events have already been printed line by line.
         Ok(Page::default())
     }
 }

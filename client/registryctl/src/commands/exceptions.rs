@@ -1,4 +1,4 @@
-//! `exceptions`: the daily report of what a controller must review.
+//! `exceptions`: the daily report of the items that a controller must review.
 
 use std::path::{Path, PathBuf};
 
@@ -25,14 +25,14 @@ const CACHED_STATES_LIMIT: usize = 8;
 /// browser tabs from reading the journal concurrently.
 static CACHED_STATES: Mutex<Vec<ReportState>> = Mutex::const_new(Vec::new());
 
-/// List what a controller must review for a day (registry, auditor).
+/// List a day's exceptions for a controller to review (registry, auditor).
 ///
 /// The report lists unconfirmed deposits, differences to bank balances, draws on the reserve,
 /// reversals, overrides, parameter changes, trades and repos far from the close, and everything
 /// that one person did alone. It is computed from the journal, independently of the ledger.
 ///
-/// The exit code is 0 whether or not the report lists anything. Use `audit` to check that the
-/// rules were followed.
+/// The exit code is 0 whether or not the report lists anything. Use `audit` to check that the rules
+/// were followed.
 #[derive(Debug, Args)]
 pub(crate) struct Exceptions {
     /// Calendar day in Beijing on which the events were recorded, YYYY-MM-DD.

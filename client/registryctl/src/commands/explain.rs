@@ -1,4 +1,4 @@
-//! `explain`: what `docs/reference/errors.md` says of a reason code.
+//! `explain`: prints the description of a reason code from `docs/reference/errors.md`.
 
 use anyhow::{Result, bail};
 use clap::Args;
@@ -7,10 +7,10 @@ use crate::exit::Usage;
 use crate::output::{Page, Record};
 use crate::reasons::{self, Explained};
 
-/// Say what a reason code means and what to do about it; asks no node.
+/// Explain a reason code and how to resolve it; works offline.
 #[derive(Debug, Args)]
 pub(crate) struct Explain {
-    /// The code that an error begins with, such as CASH_SHORT; all of them without.
+    /// Code at the start of an error, such as CASH_SHORT. Default: list all codes.
     reason: Option<String>,
 }
 
@@ -24,8 +24,8 @@ impl Explain {
         match reasons::explained(&asked) {
             Some((reason, explained)) => Ok(Page::default().one(record(reason, explained))),
             None => bail!(Usage(format!(
-                "there is no reason code {asked}; `registryctl explain` lists all, and \
-                 `registryctl runbook {asked}` is for the code of an alarm"
+                "there is no reason code {asked}; `registryctl explain` lists all codes, and \
+                 `registryctl runbook {asked}` explains the code of an alarm"
             ))),
         }
     }

@@ -1,5 +1,5 @@
-//! Events as they happen, one a line. Whether a feed that prints nothing is quiet or cut
-//! off is told on standard error, never among the data.
+//! Prints events as they occur, one per line. Warnings that the feed is cut off, rather than idle,
+//! go to standard error and never mix with the data.
 
 use std::mem::replace;
 use std::ops::ControlFlow;
@@ -17,22 +17,22 @@ use crate::language::say;
 use crate::output::{self, Format, Lines};
 use crate::views::event;
 
-/// A feed that has not been current for so long is cut off.
+/// A feed that has not been current for this long is reported as cut off.
 const CUT_OFF: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// What a watch hands its messages to.
+/// The callback that receives each reply of a watch.
 pub(super) type OnReply = Box<dyn FnMut(&WatchEventsReply) -> ControlFlow<()> + Send>;
 
-/// What is known of a feed.
+/// The state of an event feed.
 #[derive(Debug, Default)]
 struct Feed {
-    /// All that had happened then was told. None as long as no node has said so: those of
-    /// the first release never do.
+    /// The latest time up to which all events have been received. `None` until a node reports it,
+    /// which nodes of the first release never do.
     current_at: Option<Instant>,
     through_event: u64,
     is_cut_off: bool,
-    /// Why events cannot be printed.
+    /// The error that occurred while printing events.
     failed: Option<anyhow::Error>,
 }
 
@@ -42,11 +42,11 @@ impl Feed {
         let Some(stamp) = &reply.stamp else { return };
         let age = u64::try_from(stamp.stale_ms).ok().map(Duration::from_millis);
         let current_at = age.and_then(|age| now.checked_sub(age));
-        // A node that does not know how old it is counts from here on.
+        // If the node does not know how stale it is, count from the first reply.
         self.current_at = self.current_at.max(current_at).or(Some(now));
     }
 
-    /// What to tell, if that is another thing than before.
+    /// Returns a message if the feed has been cut off or has recovered since the last call.
     fn news(&mut self, now: Instant, format: Format) -> Option<String> {
         let age = now.saturating_duration_since(self.current_at?);
         let is_cut_off = age >= CUT_OFF;
@@ -58,12 +58,12 @@ impl Feed {
             true => (
                 "CUT_OFF",
                 format!(
-                    "the feed is cut off: for {} s no node has known whether anything came \
-                     behind event {through}; it goes on by itself",
+                    "the feed is cut off: for {} s no node has known whether there are events \
+                     after event {through}; it resumes automatically",
                     age.as_secs()
                 ),
             ),
-            false => ("CURRENT", "the feed is current again; no event is missed".to_owned()),
+            false => ("CURRENT", "the feed is current again; no event was missed".to_owned()),
         };
         Some(match format {
             Format::Table | Format::Csv => format!("warning: {message}"),
@@ -74,7 +74,7 @@ impl Feed {
     }
 }
 
-/// Prints what a watch hands over, until it fails or nobody reads on.
+/// Prints the events of a watch until it fails or the output is closed.
 pub(super) async fn print<W>(format: Format, watch: impl FnOnce(OnReply) -> W) -> Result<()>
 where
     W: Future<Output = std::result::Result<WatchReport, ClientError>>,
@@ -140,7 +140,7 @@ mod tests {
         assert_eq!(feed.news(at(60), Format::Table), None, "nobody has said anything yet");
         feed.heard(&reply(7, 40), at(60));
         assert_eq!(feed.news(at(69), Format::Table), None);
-        // A node that is cut off says how old it is.
+        // A node that is cut off reports how stale it is.
         feed.heard(&reply(7, 9_000), at(69));
         let told = feed.news(at(71), Format::Table).expect("a warning");
         assert!(told.contains("cut off: for 11 s") && told.contains("event 7"), "{told}");

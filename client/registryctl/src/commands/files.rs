@@ -1,4 +1,4 @@
-//! Files with tables, by their paths.
+//! Reads and writes table files (CSV and workbooks), and adds the file name to errors.
 
 pub(crate) mod output_file;
 
@@ -20,33 +20,34 @@ use super::notes;
 use crate::exit::{Advice, Place};
 use crate::language::say;
 
-/// Columns of written tables that hold no numbers.
+/// The columns that are written to a workbook as text rather than as numbers.
 const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_at"];
 
-/// Files of office programs, which would not open what we wrote under such a name.
+/// Extensions of office formats that we cannot write. Office programs would fail to open our output
+/// under such a name.
 const NEVER_WRITTEN: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "docx", "pdf"];
 
-/// A file's rows and where they stand.
+/// The rows of a file, with their line numbers.
 #[derive(Clone, Debug)]
 pub(crate) struct Rows<T> {
     pub(crate) rows: Vec<T>,
     pub(crate) lines: Lines,
-    /// The file, with the sheet of a workbook.
+    /// The name of the file, including the sheet if it is a workbook.
     pub(crate) file: String,
-    /// What people were told about it.
+    /// The notes about the file that were shown to the user.
     pub(crate) notes: Vec<String>,
 }
 
 #[cfg(test)]
 impl<T> Rows<T> {
-    /// A file with nothing but a header above them.
+    /// Wraps rows as if they came from a file with a single header line.
     pub(crate) fn below_a_header(rows: Vec<T>, file: &str) -> Self {
         let lines = (2..).take(rows.len()).collect();
         Self { rows, lines, file: file.to_owned(), notes: Vec::new() }
     }
 }
 
-/// Reads a table, and tells people what they should know of it.
+/// Reads a table, and prints any notes about it.
 pub(crate) fn table<T>(
     path: &Path,
     read: impl FnOnce(File) -> Result<Table<T>, Fault>,
@@ -66,17 +67,17 @@ fn told(notes: &[Note], path: &Path) -> Vec<String> {
     notes.inspect(|note| notes::tell(note)).collect()
 }
 
-/// How a file is called: with the sheet if it is a workbook.
+/// Returns the name of a file for messages, including the sheet if it is a workbook.
 fn named(path: &Path, sheet: Option<&str>) -> String {
     let path = path.display();
     match sheet {
-        // No sentence that names a file translates its name.
+        // Translate here, because messages never translate the file names in them.
         Some(sheet) => say(&format!("{path}, sheet {sheet}")).into_owned(),
         None => path.to_string(),
     }
 }
 
-/// The error, with its place and what to do.
+/// Converts a fault into an error that includes its location and the remedy.
 fn misread(mut fault: Fault, path: &Path) -> Error {
     fault.place.file = Some(path.display().to_string());
     let file = named(path, fault.place.sheet.as_deref());
@@ -102,13 +103,13 @@ pub(crate) fn trades(path: &Path) -> Result<Vec<DayTrade>> {
     Ok(trade_table(path)?.rows)
 }
 
-/// Trades whose account numbers are the registry's.
+/// Reads trades whose account numbers are already the registry's own.
 pub(crate) fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
     let Rows { rows, lines, file, notes } = trade_table(path)?;
     Ok(Rows { rows: rows.iter().map(wire_day_trade).collect(), lines, file, notes })
 }
 
-/// The only trade of a file.
+/// Reads a file that must contain exactly one trade.
 pub(crate) fn single_trade(path: &Path) -> Result<Trade> {
     match trades(path)?.as_slice() {
         [trade] => Ok(wire_day_trade(trade)),
@@ -120,7 +121,7 @@ pub(crate) fn population(path: &Path) -> Result<Population> {
     Ok(population_with_notes(path)?.0)
 }
 
-/// The firms, and what people were told about their file.
+/// Reads the firms, and also returns the notes that were shown about the file.
 pub(crate) fn population_with_notes(path: &Path) -> Result<(Population, Vec<String>)> {
     let read = Population::read_table(opened(path)?);
     let (population, notes) = read.map_err(|fault| misread(fault, path))?;
@@ -144,7 +145,7 @@ pub(super) fn is_called(path: &Path, extension: &str) -> bool {
     path.extension().is_some_and(|kind| kind.eq_ignore_ascii_case(extension))
 }
 
-/// The name of a file to write that is no workbook.
+/// Parses the name of an output file that cannot be a workbook.
 pub(super) fn plain_name(text: &str) -> Result<PathBuf, String> {
     match is_called(Path::new(text), "xlsx") {
         true => Err("this command writes no workbook: choose a name without .xlsx".to_owned()),
@@ -152,7 +153,7 @@ pub(super) fn plain_name(text: &str) -> Result<PathBuf, String> {
     }
 }
 
-/// The name of a table to write.
+/// Parses the name of an output table, rejecting office formats that we cannot write.
 pub(super) fn table_name(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
     match NEVER_WRITTEN.iter().find(|kind| is_called(&path, kind)) {
@@ -161,7 +162,7 @@ pub(super) fn table_name(text: &str) -> Result<PathBuf, String> {
     }
 }
 
-/// Writes a table: CSV for programs, or a workbook for people if the file is called so.
+/// Writes a table as CSV, or as a workbook if the file name ends in `.xlsx`.
 fn write_table(
     path: &Path,
     sheet: &str,
@@ -179,7 +180,7 @@ fn write_table(
     output_file::replace(path, &book, Audience::Owner)
 }
 
-/// The same table as a workbook.
+/// Converts a CSV table to a workbook.
 fn workbook(csv: &[u8], sheet: &str) -> Result<Vec<u8>> {
     let mut file = csv::Reader::from_reader(csv);
     let header = file.headers()?.clone();

@@ -1,4 +1,4 @@
-//! `generate-population` and `generate-day`: sample input.
+//! `generate-population` and `generate-day`: generate sample input files.
 
 use std::path::PathBuf;
 
@@ -20,7 +20,7 @@ pub(crate) struct GeneratePopulation {
     /// Number of firms.
     #[arg(long, default_value_t = DEFAULT_FIRM_COUNT)]
     firms: usize,
-    /// Number that decides what is invented: the same one gives the same firms.
+    /// Seed for the random data. The same seed gives the same firms.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// File to write: CSV, or a workbook if its name ends in .xlsx.
@@ -31,40 +31,40 @@ pub(crate) struct GeneratePopulation {
 /// Make a day's trades that add up to its published figures exactly.
 #[derive(Debug, Args)]
 pub(crate) struct GenerateDay {
-    /// File of published figures of one day or several: CSV or xlsx.
+    /// File with the published figures of one or more days: CSV or xlsx.
     #[arg(long)]
     figures: PathBuf,
-    /// Day to make, YYYY-MM-DD; a file of one day needs none.
+    /// Day to generate, YYYY-MM-DD. Optional if the file has only one day.
     #[arg(long)]
     date: Option<Day>,
     /// File of the firms that trade, as `generate-population` writes it: CSV or xlsx.
     #[arg(long)]
     population: PathBuf,
-    /// Number that decides what is invented: the same one gives the same trades.
+    /// Seed for the random data. The same seed gives the same trades.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Instrument that is traded, such as CEA-2020; left out, the one that the file names for the
-    /// day, or CEA-2020 if it names none.
+    /// Instrument to trade, such as CEA-2020. Default: the day's instrument in the file, or
+    /// CEA-2020 if the file names none.
     #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
-    /// Number of listed trades; left out, so many that one has about 500 t.
+    /// Number of listed trades. Default: enough for about 500 t per trade.
     #[arg(long)]
     listed_trades: Option<u64>,
     /// File of the trades to write: CSV, or a workbook if its name ends in .xlsx.
     #[arg(long, value_parser = files::table_name)]
     out: PathBuf,
-    /// File to write as well, CSV or .xlsx: the firms with the tonnes and the money that these
-    /// trades need.
+    /// Also write the firms, with the allowances and money that these trades need, to this CSV or
+    /// .xlsx file.
     ///
-    /// Each firm gets tonnes for all its sales, and money for each purchase at its time. Only the
-    /// trades of --goods-short and --cash-short are left short; a day of very few trades may have
-    /// fewer.
+    /// Each firm gets enough allowances for all its sales, and enough money for each purchase when
+    /// it is made. Only the trades of --goods-short and --cash-short are left short. A day with
+    /// very few trades may have fewer short trades.
     #[arg(long)]
     funded_population: Option<PathBuf>,
-    /// Trades that shall lack tonnes, with --funded-population.
+    /// Number of trades that are short of allowances, with --funded-population.
     #[arg(long, default_value_t = HeldPlan::default().goods_short)]
     goods_short: usize,
-    /// Trades that shall lack money, with --funded-population.
+    /// Number of trades that are short of money, with --funded-population.
     #[arg(long, default_value_t = HeldPlan::default().cash_short)]
     cash_short: usize,
 }
@@ -81,7 +81,7 @@ impl GeneratePopulation {
 }
 
 impl GenerateDay {
-    /// The figures that are asked for, under the instrument of their trades.
+    /// Returns the figures of the requested day, with the instrument that the trades will have.
     fn row(&self) -> Result<PublishedDay> {
         let (file, date) = (self.figures.display(), self.date.as_deref());
         let mut rows = files::table(&self.figures, read_published_days)?.rows;
@@ -97,7 +97,8 @@ impl GenerateDay {
         let named = named.join(", ");
         let asked = self.instrument.as_ref();
         rows.retain(|day| {
-            // Files without the column are made into any instrument, and so are days that had none.
+            // Figures without an instrument column, or with an empty cell, can be used for any
+            // instrument.
             named == DEFAULT_INSTRUMENT || asked.is_none_or(|asked| *asked == day.instrument)
         });
         let [day @ PublishedDay { instrument, .. }] = rows.as_slice() else {
@@ -105,7 +106,7 @@ impl GenerateDay {
         };
         let asked = asked.unwrap_or(instrument);
         if names_others && asked != instrument {
-            notes::tell(&format!("the figures of {instrument} are made into trades of {asked}"));
+            notes::tell(&format!("the figures of {instrument} are used to generate trades of {asked}"));
         }
         Ok(PublishedDay::new(asked, day.figures.clone()).with_auctions(day.auctions))
     }

@@ -1,27 +1,27 @@
-//! Whether the cluster serves, judged from the nodes that answer.
+//! Determines whether the cluster is serving, from the statuses of the nodes that respond.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use registry_client::proto::{GetStatusReply, MemberStatus};
 use registry_client::{NodeStatus, comparable, is_fenced, is_superseded};
 
-/// A leader that heard no majority of each city for longer takes nothing any more: the
-/// longest time that nodes wait for a leader unless they are configured otherwise, and
-/// a heartbeat.
+/// A leader that has not heard from a majority of each city for longer than this cannot commit. The
+/// value is the default maximum election timeout plus one heartbeat.
 const QUORUM_AGE_LIMIT_MS: i64 = 2_500;
-/// Who heard of a quorum that recently hears of it with every message of a leader.
+/// A node whose last confirmation of a quorum is at most this old is in contact with a working
+/// leader.
 const HEARS_QUORUM_MS: i64 = 1_000;
 
 /// The alarm of a node that has not heard of a commit for too long.
 const COMMITS_STALL: &str = "COMMITS_STALL";
 
-/// How long ago something was committed, as a node knows it; none when it never was, or
-/// the node does not say.
+/// Returns the time since the last commit that the node knows of. Returns `None` if there was no
+/// commit, or if the node does not report it.
 pub(crate) fn commit_age_ms(status: &GetStatusReply) -> Option<i64> {
     Some(status.commit_age_ms).filter(|age| *age > 0)
 }
 
-/// What the answers say together.
+/// The combined view of the statuses of all responding nodes.
 pub(crate) struct Health<'a> {
     answers: Vec<&'a GetStatusReply>,
     halves: Option<(&'a GetStatusReply, &'a GetStatusReply)>,
@@ -32,7 +32,7 @@ impl<'a> Health<'a> {
     pub(crate) fn new(nodes: &'a [NodeStatus]) -> Self {
         let all: Vec<&GetStatusReply> =
             nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
-        // What nodes say that the others went on without counts only among themselves.
+        // Ignore superseded nodes, unless no other node responds.
         let taking_part: Vec<&GetStatusReply> =
             all.iter().copied().filter(|status| !is_superseded(status)).collect();
         let halves = halves(&taking_part);
@@ -42,12 +42,12 @@ impl<'a> Health<'a> {
         Self { answers, halves, members }
     }
 
-    /// The answer that knows most of the membership.
+    /// Returns the status with the most recent view of the membership.
     pub(crate) fn newest(&self) -> Option<&'a GetStatusReply> {
         self.answers.iter().copied().max_by_key(|status| (status.term, status.applied_log_index))
     }
 
-    /// The node of the newest term that says that it leads.
+    /// Returns the node that reports being the leader of the newest term.
     pub(crate) fn leader(&self) -> Option<&'a GetStatusReply> {
         let term = self.newest()?.term;
         self.answers
@@ -56,12 +56,13 @@ impl<'a> Health<'a> {
             .find(|status| status.raft_state == "leader" && status.term == term)
     }
 
-    /// The member that clients reach at this address, by what others say.
+    /// Returns the member with this client address, according to the nodes that responded.
     pub(crate) fn member_at(&self, endpoint: &str) -> Option<&'a MemberStatus> {
         self.members.values().copied().find(|member| member.client_address == endpoint)
     }
 
-    /// What keeps the cluster from serving; empty when nothing does.
+    /// Returns the faults that prevent the cluster from serving. The list is empty if there are
+    /// none.
     pub(crate) fn faults(&self) -> Vec<String> {
         if !self.answers.iter().any(|status| status.bootstrapped) {
             return vec!["NOT BOOTSTRAPPED".to_owned()];
@@ -92,14 +93,14 @@ impl<'a> Health<'a> {
         if self.answers.iter().any(|status| status.bootstrapped && !status.membership_as_layout) {
             faults.push("MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS".to_owned());
         }
-        // Whatever is the cause is told above, if it is known.
+        // Report the stall only if no more specific cause was found above.
         if faults.is_empty() && !self.commits() {
             faults.push("NOTHING HAS BEEN COMMITTED IN THE LAST SECONDS".to_owned());
         }
         faults
     }
 
-    /// Whether the leader, or without one any node, knows of a commit of the last seconds.
+    /// Returns whether the leader, or any node if there is no leader, knows of a recent commit.
     fn commits(&self) -> bool {
         let has_commits = |of: &GetStatusReply| {
             let stall = of.alarm_list.iter().any(|alarm| alarm.code == COMMITS_STALL);
@@ -111,28 +112,27 @@ impl<'a> Health<'a> {
         }
     }
 
-    /// Nodes that answer, hold the registry and take part.
+    /// Returns the ids of the responding nodes that are bootstrapped and not fenced.
     pub(crate) fn answered(&self) -> BTreeSet<u64> {
-        // An empty one holds nothing, whatever id it came back under; a fenced one votes no
-        // more.
+        // An empty node has no data even if it reuses a member's id, and a fenced node cannot vote.
         let votes = |status: &&&GetStatusReply| status.bootstrapped && !is_fenced(status);
         let holding = self.answers.iter().filter(votes);
         holding.map(|status| status.node_id).collect()
     }
 
-    /// Names of nodes that lost a part of the log that they had acknowledged.
+    /// Returns the names of the nodes that are fenced because they lost acknowledged log entries.
     pub(crate) fn fenced(&self) -> Vec<&'a str> {
         let fenced = self.answers.iter().filter(|status| is_fenced(status));
         fenced.map(|status| status.node_name.as_str()).collect()
     }
 
-    /// Whether a node that answers follows a leader who has a quorum.
+    /// Returns whether any responding node follows a leader that has a quorum.
     fn hears_quorum(&self) -> bool {
         let fresh = 0..=HEARS_QUORUM_MS;
         self.answers.iter().any(|of| of.leader_id > 0 && fresh.contains(&of.quorum_age_ms))
     }
 
-    /// Cities of which most voters do not answer.
+    /// Returns the cities in which a majority of the voters is not available.
     pub(crate) fn silent_cities(&self) -> Vec<String> {
         let answered = self.answered();
         self.cities_without_majority(|id| answered.contains(&id))
@@ -142,7 +142,7 @@ impl<'a> Health<'a> {
         self.answers.iter().any(|status| status.node_id == node_id && is_fenced(status))
     }
 
-    /// Cities in which at most half of the voters can vote.
+    /// Returns the cities in which at most half of the voters can vote.
     fn cities_without_majority(&self, can_vote: impl Fn(u64) -> bool) -> Vec<String> {
         let sets = self.newest().map(|status| status.voter_sets.as_slice()).unwrap_or_default();
         let lost = sets.iter().filter(|set| {
@@ -162,7 +162,8 @@ impl<'a> Health<'a> {
     }
 }
 
-/// Two leaders that have no voter in common: each takes writes without the other.
+/// Finds two leaders that have no voter in common, and so accept writes independently (split
+/// brain).
 fn halves<'a>(
     taking_part: &[&'a GetStatusReply],
 ) -> Option<(&'a GetStatusReply, &'a GetStatusReply)> {
@@ -192,7 +193,8 @@ pub(crate) fn digest_at(status: &GetStatusReply, at_index: u64) -> DigestAt<'_> 
     }
 }
 
-/// Whether all comparable nodes hold one state; none when some did not tell theirs.
+/// Returns whether all comparable nodes have the same state digest. Returns `None` if no digests
+/// differ but some are missing.
 pub(crate) fn digests_agree(nodes: &[NodeStatus], at_index: u64) -> Option<bool> {
     let answers = comparable(nodes).into_iter();
     let digests: Vec<DigestAt<'_>> = answers.map(|status| digest_at(status, at_index)).collect();

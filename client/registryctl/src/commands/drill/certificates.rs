@@ -1,4 +1,5 @@
-//! The certificates of all nodes end soon, and are renewed while the nodes run.
+//! The certificate renewal drill: gives every node TLS certificates that expire soon, and then
+//! renews them without a restart.
 
 use std::time::Instant;
 
@@ -24,7 +25,8 @@ pub(super) async fn renewed(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await
 }
 
-/// One node after the other, each once the one before serves what it got.
+/// Renews the TLS certificates of one node at a time, and waits until that node serves them. With
+/// `ending`, the new certificates expire within days.
 async fn certified(rehearsal: &Rehearsal, ending: bool) -> Result<()> {
     for node in rehearsal.target.members() {
         let before = rehearsal.watch.said(&node).unwrap_or_default().certificates;

@@ -1,4 +1,4 @@
-//! Reports are kept one after the other: each names the hash of the one before, and
+//! Stores drill reports as a hash chain. Each report contains the hash of the previous report, and
 //! the file `chain.jsonl` lists them all.
 
 use std::fs;
@@ -20,32 +20,32 @@ use crate::commands::files::output_file::{self, Audience};
 use crate::exit::{Coded, Place};
 
 pub(super) const CHAIN: &str = "chain.jsonl";
-/// A longer file is no report: a drill of an hour has about 13 megabytes.
+/// Maximum size of a report file. The report of a one-hour drill is about 13 MB.
 const FILE_BYTES: u64 = 64 << 20;
 const SUMMARY: &str = "report.json";
-/// Before the first report.
+/// The value of `previous_sha256` in the first report.
 const NOTHING: &str = "";
 
-/// A line of the chain.
+/// One line of the chain file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Link {
-    /// In the folder of the chain.
+    /// The name of the report file, in the same directory as the chain file.
     file: String,
     sha256: String,
     html_sha256: String,
     previous_sha256: String,
 }
 
-/// A folder of reports.
+/// A directory of reports.
 pub(super) struct ReportStore {
     folder: PathBuf,
     newest: String,
-    /// Of this command.
+    /// The drills that the current command has run.
     drills: Vec<Line>,
     left_out: Vec<LeftOut>,
 }
 
-/// A drill that could not take place.
+/// A drill that was skipped because it cannot run on the target.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct LeftOut {
     pub(super) name: &'static str,
@@ -58,20 +58,20 @@ pub(super) struct Kept {
     pub(super) line: Line,
     pub(super) failures: Vec<String>,
     pub(super) sha256: String,
-    /// For people.
+    /// The path of the report's HTML page.
     pub(super) html: String,
 }
 
-/// A chain that holds.
+/// The result of verifying an intact chain.
 pub(super) struct Verified {
     pub(super) reports: usize,
-    /// Those that a node signed; programs of the first release had none signed.
+    /// The number of reports that a node signed. The first release did not sign reports.
     pub(super) signed: usize,
     pub(super) newest_sha256: String,
 }
 
 impl ReportStore {
-    /// The folder is made when it is not there; what it has must be whole.
+    /// Opens the directory, creating it if necessary. Fails unless its chain is intact.
     pub(super) fn open(folder: &Path) -> Result<Self> {
         fs::create_dir_all(folder).with_context(|| format!("making {}", folder.display()))?;
         let newest = verify(folder, None, None)?.newest_sha256;
@@ -83,7 +83,7 @@ impl ReportStore {
         &self.newest
     }
 
-    /// Writes the report, its page, the chain and the summary of this command.
+    /// Writes the report and its HTML page, extends the chain and updates the command's summary.
     pub(super) fn keep(&mut self, report: DrillReport) -> Result<Kept> {
         let line = report.line();
         let name = format!("{}-{}-{}", stamp(report.began_at_ms), line.name, line.layout);
@@ -110,13 +110,13 @@ impl ReportStore {
         Ok(Kept { line, failures: report.failures, sha256: link.sha256, html })
     }
 
-    /// Notes in the summary that a drill did not take place, and why.
+    /// Records in the summary that a drill was skipped, and why.
     pub(super) fn leave_out(&mut self, of: LeftOut) -> Result<()> {
         self.left_out.push(of);
         self.sum_up()
     }
 
-    /// Of this command.
+    /// Returns the drills that the current command has skipped.
     pub(super) fn left_out(&self) -> &[LeftOut] {
         &self.left_out
     }
@@ -130,7 +130,7 @@ impl ReportStore {
         output_file::replace(&self.folder.join(name), bytes, Audience::Public)
     }
 
-    /// A name that no report has yet.
+    /// Returns `name`, with a number appended if a report already has that name.
     fn free(&self, name: &str) -> String {
         let taken = |name: &str| self.folder.join(format!("{name}.json")).exists();
         let numbered = (2_u32..).map(|number| format!("{name}-{number}"));
@@ -139,8 +139,10 @@ impl ReportStore {
     }
 }
 
-/// Reads every report that the chain lists and compares. Nodes of `authority` must have
-/// signed those that are signed; without one, nodes of the authority that each names.
+/// Verifies the hashes and signatures of every report in the chain.
+///
+/// A signed report must have been signed by a node that the CA `authority` certified. Without
+/// `authority`, the CA included in each report is used.
 pub(super) fn verify(
     folder: &Path,
     newest: Option<&str>,
@@ -154,7 +156,7 @@ pub(super) fn verify(
     Ok(verified)
 }
 
-/// Hands over each report that holds, oldest first: its hash, itself, whether it is signed.
+/// Passes each valid report to `take`, oldest first, with its hash and whether it is signed.
 pub(super) fn follow(
     folder: &Path,
     authority: Option<&PeerAuthority>,
@@ -183,7 +185,7 @@ pub(super) fn follow(
     Ok(Verified { reports, signed, newest_sha256: before })
 }
 
-/// Answers the report with its line of the chain.
+/// Validates one line of the chain against its files. Returns the line and the report.
 fn checked(folder: &Path, line: &str, before: &str) -> Result<(Link, Value)> {
     let link: Link = serde_json::from_str(line)
         .map_err(|error| broken(format!("the chain is damaged: {error}")))?;
@@ -192,7 +194,7 @@ fn checked(folder: &Path, line: &str, before: &str) -> Result<(Link, Value)> {
     }
     let stem = link.file.strip_suffix(".json").filter(|stem| is_plain(stem));
     let stem = stem.ok_or_else(|| {
-        broken(format!("the chain names {:?}, which is no report of this folder", link.file))
+        broken(format!("the chain lists {:?}, which is not a report in this folder", link.file))
     })?;
     let report = plain_file(folder, &link.file)?;
     let drawn = format!("{stem}.html");
@@ -205,46 +207,46 @@ fn checked(folder: &Path, line: &str, before: &str) -> Result<(Link, Value)> {
         }
     }
     let told: Value = serde_json::from_slice(&report)
-        .map_err(|error| broken(format!("{} is no report: {error}", link.file)))?;
+        .map_err(|error| broken(format!("{} is not a valid report: {error}", link.file)))?;
     if told["previous_sha256"] != *before {
-        bail!(broken(format!("{} names another report before it", link.file)));
+        bail!(broken(format!("{} names a different previous report than the chain does", link.file)));
     }
     Ok((link, told))
 }
 
-/// As reports are named: nothing that leads out of the folder.
+/// Returns whether `name` is a valid report name, which cannot refer to a file outside the
+/// directory.
 fn is_plain(name: &str) -> bool {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     !name.is_empty() && name.bytes().all(plain)
 }
 
-/// The bytes of a file of the folder: no link, no device, and not endless.
+/// Reads a regular file in the directory. Rejects symbolic links, devices and oversized files.
 fn plain_file(folder: &Path, name: &str) -> Result<Vec<u8>> {
     let path = folder.join(name);
     let unreadable = |error: std::io::Error| broken(format!("{name} cannot be read: {error}"));
     let found = fs::symlink_metadata(&path).map_err(unreadable)?;
     if !found.is_file() {
-        bail!(broken(format!("{name} is no plain file")));
+        bail!(broken(format!("{name} is not a regular file")));
     }
     if found.len() > FILE_BYTES {
         bail!(broken(format!("{name} is longer than {} MiB", FILE_BYTES >> 20)));
     }
     let file = fs::File::open(&path).map_err(unreadable)?;
     let mut bytes = Vec::new();
-    // It may have grown since.
+    // The file may have grown since its size was checked.
     file.take(FILE_BYTES).read_to_end(&mut bytes).map_err(unreadable)?;
     Ok(bytes)
 }
 
 fn broken(text: String) -> anyhow::Error {
-    let hint = "bring the folder back from where reports are archived, or begin another with \
-                --reports";
+    let hint = "restore the folder from your archive of reports, or start a new folder with --reports";
     Coded { reason: "REPORT_BROKEN", text, hint }.into()
 }
 
 fn not_signed(file: &str, error: &anyhow::Error) -> anyhow::Error {
-    let hint = "see that --peer-ca is the peer authority of the drilled cluster at that time; if \
-                it is, do not rely on this report";
+    let hint = "check that --peer-ca is the peer CA that the cluster used at the time of the drill; if \
+         it is, do not rely on this report";
     Coded { reason: "REPORT_BROKEN", text: format!("{file}: {error:#}"), hint }.into()
 }
 
@@ -252,7 +254,7 @@ fn sha256(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes))
 }
 
-/// UTC, fit for a file name.
+/// Formats a time in UTC for use in a file name.
 fn stamp(unix_ms: i64) -> String {
     let form = format_description!("[year][month][day]T[hour][minute][second]Z");
     let time = OffsetDateTime::from_unix_timestamp(unix_ms / 1_000);
@@ -304,7 +306,7 @@ mod tests {
         verify(folder.path(), None, None).expect("as before");
     }
 
-    /// The folder with a chain of one line that names this file.
+    /// Writes a chain whose only line lists `file`, and returns the verification error.
     fn naming(folder: &Path, file: &str) -> String {
         let line = json!({
             "file": file, "sha256": "00", "html_sha256": "00", "previous_sha256": "",
@@ -324,12 +326,12 @@ mod tests {
         for file in ["../other.json", "/etc/hostname.json", "a/b.json", "chain.jsonl", ".json", ""]
         {
             let told = naming(&within, file);
-            assert!(told.contains("no report of this folder"), "{file}: {told}");
+            assert!(told.contains("not a report in this folder"), "{file}: {told}");
         }
         std::os::unix::fs::symlink("../other.json", within.join("link.json")).expect("a link");
-        assert!(naming(&within, "link.json").contains("no plain file"));
+        assert!(naming(&within, "link.json").contains("not a regular file"));
         fs::create_dir(within.join("folder.json")).expect("a folder");
-        assert!(naming(&within, "folder.json").contains("no plain file"));
+        assert!(naming(&within, "folder.json").contains("not a regular file"));
         let long = fs::File::create(within.join("long.json")).expect("a file");
         long.set_len(FILE_BYTES + 1).expect("a sparse file");
         assert!(naming(&within, "long.json").contains("longer than 64 MiB"));
@@ -338,7 +340,7 @@ mod tests {
         fs::remove_file(within.join(CHAIN)).expect("removed");
         std::os::unix::fs::symlink("/dev/zero", within.join(CHAIN)).expect("a link");
         let error = verify(&within, None, None).err().expect("a device");
-        assert!(format!("{error:#}").contains("no plain file"), "{error:#}");
+        assert!(format!("{error:#}").contains("not a regular file"), "{error:#}");
     }
     #[test]
     fn a_chain_that_the_first_release_began_is_verified_and_goes_on() {

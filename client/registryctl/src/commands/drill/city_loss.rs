@@ -1,5 +1,5 @@
-//! A city is lost: recovered by two operators where the layout needs them, survived
-//! by itself where there is a third place; and brought back.
+//! The city loss drill: kills all nodes of a city and later brings the city back. In the dual-city
+//! layout, two operators run the recovery. With a witness site, failover is automatic.
 
 use std::time::Instant;
 
@@ -10,7 +10,7 @@ use super::course::Fault;
 use super::rehearsal::{PATIENCE, Rehearsal, names};
 use super::target::Node;
 
-/// Witnessed: the leader's city goes, the others go on.
+/// Runs the drill in the witnessed layout: kills the leader's city, and the other sites continue.
 pub(super) async fn survived(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let leader = rehearsal.leader().await?;
@@ -25,8 +25,8 @@ pub(super) async fn survived(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await
 }
 
-/// Dual-city: the leader's city goes, the one that has the right recovers, and new
-/// nodes bring the lost one back.
+/// Runs the drill in the dual-city layout: kills the leader's city, fails over to the recovery
+/// city, and rebuilds the lost city from spare nodes.
 pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let before = rehearsal.record().await?;

@@ -1,4 +1,4 @@
-//! A node's clock runs behind, and it is made to lead.
+//! The clock drill: sets a node's clock back and then makes that node the leader.
 
 use std::time::{Duration, Instant};
 
@@ -9,14 +9,14 @@ use super::alerts::Situation;
 use super::rehearsal::{PATIENCE, Rehearsal, has_alarm};
 use super::target::Node;
 
-/// Far beyond `raft.clock_ahead_limit_ms`.
+/// The amount by which the clock is set back. It far exceeds `raft.clock_ahead_limit_ms`.
 const BEHIND_MS: i64 = 600_000;
 const ALARM: &str = "CLOCK_BEHIND";
-/// Between two attempts to make a node lead.
+/// Delay between attempts to transfer the leadership to a node.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Nothing that is recorded is wrong by it, but what ends by time would end late: such a
-/// leader hands over by itself.
+/// Checks that a leader with a slow clock transfers its leadership automatically. A slow clock does
+/// not make any record wrong, but it would delay expiries.
 pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let node = rehearsal.follower().await?;
@@ -42,14 +42,14 @@ pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await
 }
 
-/// Answers the term in which it does.
+/// Transfers the leadership to `node`, and returns the term in which it leads.
 async fn made_to_lead(rehearsal: &Rehearsal, node: &Node) -> Result<u64> {
     let operator = rehearsal.target.operator()?;
     let deadline = Instant::now() + PATIENCE;
     loop {
         match operator.hand_over("", node.id).await {
             Ok(moved) if moved.to_node_id == node.id => return Ok(moved.term),
-            // It lacked entries, or another one was quicker.
+            // The node was missing entries, or another node won the election.
             Ok(_) | Err(ClientError::Rejected(_)) if Instant::now() < deadline => {}
             Ok(_) => bail!("{} was not elected", node.name),
             Err(error) => return Err(error.into()),

@@ -1,4 +1,4 @@
-//! What drills do to a target: the commands of its file.
+//! Runs the shell commands of a target file, with which drills inject and repair faults.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,9 +12,9 @@ use tokio::process::Command;
 use super::course::Fault;
 use super::target::{Node, Target};
 
-/// Time for one command.
+/// Maximum run time of one command.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(60);
-/// Until a certificate ends that is to be renewed soon, and until an ordinary one does.
+/// Validity in days of a TLS certificate that is about to expire. `DAYS` is the normal validity.
 const DAYS_OF_ENDING: u32 = 10;
 const DAYS: u32 = 365;
 
@@ -73,7 +73,8 @@ impl Target {
         self.at("restore", node, more).await
     }
 
-    /// The node's clock goes before the others' by so much, or is right again.
+    /// Sets the node's clock ahead by `offset_ms`, or back if it is negative. An offset of 0
+    /// restores the correct time.
     pub(super) async fn set_clock(&self, node: &Node, offset_ms: i64) -> Result<()> {
         let fault = Fault::Clock(node.clone());
         self.course.begins(fault.clone());
@@ -84,7 +85,8 @@ impl Target {
         Ok(())
     }
 
-    /// Certifies a node that runs anew for both ports, for a year or for some days only.
+    /// Issues new TLS certificates for both ports of a running node. They are valid for a year, or
+    /// only for a few days with `ending`.
     pub(super) async fn renew_certificates(&self, node: &Node, ending: bool) -> Result<()> {
         let fault = Fault::EndingCertificates(node.clone());
         if ending {
@@ -98,18 +100,19 @@ impl Target {
         Ok(())
     }
 
-    /// Whether a node's own disk is spared, because others have it too.
+    /// Returns whether the target can move a node to a small disk, so that the drill does not fill
+    /// a disk that is shared with others.
     pub(super) fn has_small_disks(&self) -> bool {
         self.commands.contains_key("start_on_small_disk")
     }
 
-    /// Starts a node that was stopped on a disk that may be filled.
+    /// Starts a stopped node on a small disk that is safe to fill.
     pub(super) async fn start_on_small_disk(&self, node: &Node) -> Result<()> {
         self.course.begins(Fault::SmallDisk(node.clone()));
         self.at("start_on_small_disk", node, []).await
     }
 
-    /// Stops it there and starts it where it was.
+    /// Stops a node that runs on a small disk, and starts it on its original disk.
     pub(super) async fn leave_small_disk(&self, node: &Node) -> Result<()> {
         self.stop(node).await?;
         self.start(std::slice::from_ref(node)).await?;
@@ -128,12 +131,12 @@ impl Target {
         Ok(())
     }
 
-    /// Keeps a copy of a stopped node's disk.
+    /// Saves a copy of a stopped node's disk.
     pub(super) async fn copy_disk(&self, node: &Node) -> Result<()> {
         self.at("copy_disk", node, []).await
     }
 
-    /// Puts that copy in the disk's place.
+    /// Replaces the node's disk with the saved copy.
     pub(super) async fn put_back_disk(&self, node: &Node) -> Result<()> {
         self.at("put_back_disk", node, []).await
     }

@@ -1,4 +1,4 @@
-//! Under what a drill took place: when, where, by which programs, and under what load.
+//! The conditions under which a drill ran: time, hardware, software versions and load.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +12,10 @@ use super::session::Session;
 pub(super) struct Conditions {
     pub(super) target: String,
     pub(super) layout: String,
-    /// Emulated; absent where the distance is real.
+    /// The emulated round-trip time between the cities. `None` if the latency is real.
     pub(super) rtt_ms: Option<u64>,
     pub(super) runs: u32,
-    /// Of the machine that the drill is run from; a local cluster is on it.
+    /// The hardware of the machine that runs the drill, and the local cluster if there is one.
     hardware: Hardware,
     version: &'static str,
     previous_sha256: String,
@@ -29,27 +29,27 @@ struct Hardware {
     kernel: String,
 }
 
-/// What ran.
+/// The versions of the programs and of the rules during a drill.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Versions {
     pub(super) registryctl: &'static str,
-    /// By name, of those that belonged to the cluster at the end.
+    /// The version of each node that was a member at the end of the drill, by node name.
     pub(super) nodes: BTreeMap<String, String>,
-    /// Of the ledger's rules in force; 0 when no node said it.
+    /// The rules version in force, or 0 if no node reported it.
     pub(super) rules: u32,
 }
 
-/// What was asked while it was measured, and what the machine did besides.
+/// The load on the cluster and on this machine during the measurement.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Load {
-    /// Answered ones, of all probes together.
+    /// The rate of acknowledged writes, summed over all probes.
     pub(super) writes_per_second: u64,
     pub(super) reads_per_second: u64,
-    /// With those that both sides were asked for.
+    /// The number of successful requests, including those of the split-brain test.
     pub(super) requests_answered: usize,
-    /// Written by anybody.
+    /// The number of log entries written during the drill, by any client.
     pub(super) log_entries: u64,
-    /// Of the machine that the drill is run from, over 1, 5 and 15 minutes.
+    /// The load averages over 1, 5 and 15 minutes of the machine that runs the drill.
     pub(super) load_average_before: String,
     pub(super) load_average_after: String,
 }
@@ -65,7 +65,7 @@ impl Conditions {
         }
     }
 
-    /// For people.
+    /// Returns a readable description of the hardware.
     pub(super) fn machine(&self) -> String {
         let Hardware { processor, processors, memory_mib, kernel } = &self.hardware;
         format!("{processors} × {processor}, {memory_mib} MiB, {kernel}")
@@ -73,7 +73,7 @@ impl Conditions {
 }
 
 impl Hardware {
-    /// What the kernel tells; empty where it tells nothing.
+    /// Reads the hardware details from `/proc`. Details that are not available are left empty.
     fn here() -> Self {
         let field = |text: &str, key: &str| {
             let lines = text.lines().filter_map(|line| line.split_once(':'));
@@ -101,7 +101,7 @@ impl Versions {
         }
     }
 
-    /// For people.
+    /// Returns a readable summary for the HTML page.
     pub(super) fn words(&self) -> String {
         let mut programs: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (node, version) in &self.nodes {
@@ -141,7 +141,7 @@ impl Load {
         }
     }
 
-    /// For people.
+    /// Returns a readable summary for the HTML page.
     pub(super) fn words(&self) -> String {
         format!(
             "{} writes and {} reads a second by the probes, {} requests answered, {} log entries \
@@ -156,13 +156,13 @@ impl Load {
     }
 }
 
-/// As the kernel tells it: over 1, 5 and 15 minutes.
+/// Returns the kernel's load averages over 1, 5 and 15 minutes.
 pub(super) fn load_average() -> String {
     let told = told_in("/proc/loadavg");
     told.split_whitespace().take(3).collect::<Vec<&str>>().join(" ")
 }
 
-/// Date and time with the zone, which is UTC.
+/// Formats a time as RFC 3339 in UTC.
 pub(super) fn date_and_time(unix_ms: i64) -> String {
     let time = OffsetDateTime::from_unix_timestamp(unix_ms / 1_000);
     time.ok().and_then(|time| time.format(&Rfc3339).ok()).unwrap_or_default()

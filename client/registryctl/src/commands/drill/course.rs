@@ -1,31 +1,31 @@
-//! What drills have done to a target so far: which nodes took the places of others, and
-//! which faults are still to be undone, also when a drill is interrupted.
+//! Tracks the changes that drills have made to a target: the nodes that were replaced, and the
+//! faults that must still be undone, even if a drill is interrupted.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::target::Node;
 
-/// All copies of a target share it.
+/// The changes made to a target so far. All clones of the target share this state.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Course(Arc<Mutex<Known>>);
 
 #[derive(Debug, Default)]
 struct Known {
     faults: Vec<Fault>,
-    /// Ids of nodes that were replaced, and of spare ones that have a vote since.
+    /// The ids of replaced nodes. `seated` has the ids of the spare nodes that became voters.
     gone: BTreeSet<u64>,
     seated: BTreeSet<u64>,
 }
 
-/// Something that stays until it is undone.
+/// An injected fault that lasts until it is undone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
     /// The node's clock is wrong.
     Clock(Node),
-    /// The node's certificates end within days.
+    /// The node's TLS certificates expire within days.
     EndingCertificates(Node),
-    /// The node's disk has no room.
+    /// The node's disk is full.
     FullDisk(Node),
     /// The node runs on a small disk that is not its own.
     SmallDisk(Node),
@@ -51,19 +51,19 @@ impl Course {
         self.known().faults.retain(|of| of != fault);
     }
 
-    /// What is to be undone, the last one first.
+    /// Returns the faults that must still be undone, newest first.
     pub(super) fn faults(&self) -> Vec<Fault> {
         self.known().faults.iter().rev().cloned().collect()
     }
 
-    /// Spare nodes have the places of others for good.
+    /// Records that the spare nodes `seated` have permanently replaced the nodes `gone`.
     pub(super) fn replaced(&self, gone: &[Node], seated: &[Node]) {
         let mut known = self.known();
         known.gone.extend(gone.iter().map(|node| node.id));
         known.seated.extend(seated.iter().map(|node| node.id));
     }
 
-    /// The node as it is by now; none when it was replaced.
+    /// Returns the node with its current role, or `None` if it was replaced.
     pub(super) fn now(&self, node: &Node) -> Option<Node> {
         let known = self.known();
         let spare = node.spare && !known.seated.contains(&node.id);

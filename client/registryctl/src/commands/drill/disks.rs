@@ -1,5 +1,5 @@
-//! What happens to a node's disk: it is full for a while, or it is put back from an older
-//! copy, as with a snapshot of a virtual machine.
+//! The disk drills: a node's disk is full for a while, or is rolled back to an older copy, as when
+//! a VM snapshot is restored.
 
 use std::time::{Duration, Instant};
 
@@ -13,16 +13,18 @@ use super::rehearsal::{PATIENCE, Rehearsal};
 use super::target::Node;
 use super::watch::leader;
 
-/// The log's file has room in advance, so a node may go on for long after its disk is full.
+/// Maximum time to wait for a node with a full disk to exit. The log file is preallocated, so the
+/// node may keep running long after its disk is full.
 const ENDS_WITHIN: Duration = Duration::from_secs(10);
-/// Who does not answer for so long has ended.
+/// A node that does not respond for this long is considered to have exited.
 const SILENT: Duration = Duration::from_secs(2);
-/// Longer than a unit waits before it starts a node again.
+/// How long the disk stays full. It exceeds the restart delay of the node's systemd unit.
 const FULL_FOR: Duration = Duration::from_secs(12);
-/// Between two looks at what others know, or two attempts to seat a node.
+/// Delay between polls of the nodes, and between attempts to make a node a voter.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// No room, and room again: nobody starts the node but its own unit.
+/// Fills a follower's disk and frees it again. The node's service unit must restart the node
+/// without an operator's help.
 pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let node = rehearsal.follower().await?;
@@ -46,7 +48,7 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.until_alarm("MEMBER_UNREACHABLE", true).await?;
     rehearsal.observe(&Situation::NODES_LOST).await;
     tokio::time::sleep(FULL_FOR).await;
-    // It may answer for a moment after each start, until it has to write.
+    // The node may respond briefly after each restart, until its first write fails.
     let has = rehearsal.watch.said(&node).map_or(0, |status| status.last_log_index);
     ensure!(has <= ended_at, "{} goes on writing: its disk is not full", node.name);
 
@@ -64,7 +66,7 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     Ok(())
 }
 
-/// Whether a node ends by itself soon.
+/// Returns whether the node exits within `ENDS_WITHIN`.
 async fn ends(rehearsal: &Rehearsal, node: &Node) -> bool {
     let (began, mut answered) = (Instant::now(), Instant::now());
     while began.elapsed() < ENDS_WITHIN {
@@ -79,7 +81,8 @@ async fn ends(rehearsal: &Rehearsal, node: &Node) -> bool {
     false
 }
 
-/// The node itself cannot tell that it lacks something; the others know what it had.
+/// Rolls a follower's disk back, checks that the node is fenced, and replaces it. The node cannot
+/// detect the loss itself, but the other members know which entries it had acknowledged.
 pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let (node, spare) = replaceable(rehearsal).await?;
@@ -120,8 +123,8 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.measured("replacement", from).await
 }
 
-/// A member that does not lead, and a spare node of its city: of the one that may recover
-/// alone if it has any, because the other one needs its own when it is lost.
+/// Picks a follower and a spare node in the same city. Prefers the recovery city, because the other
+/// city needs its spare nodes for the city loss drill.
 async fn replaceable(rehearsal: &Rehearsal) -> Result<(Node, Node)> {
     let leader = rehearsal.leader().await?.node_id;
     let first = rehearsal.record().await?.recovery_city;
@@ -133,8 +136,8 @@ async fn replaceable(rehearsal: &Rehearsal) -> Result<(Node, Node)> {
     pairs.next().context("no spare node stands in the city of a member that does not lead")
 }
 
-/// Waits until every other member knows that the node had more than `copied`: whoever starts
-/// with less is found out by what they know.
+/// Waits until every other member knows that `node` has acknowledged entries after `copied`. The
+/// members use this watermark to detect that the node has restarted with a shorter log.
 async fn known_to_others(rehearsal: &Rehearsal, node: &Node, copied: u64) -> Result<()> {
     let operator = rehearsal.target.operator()?;
     let deadline = Instant::now() + PATIENCE;
@@ -151,7 +154,7 @@ async fn known_to_others(rehearsal: &Rehearsal, node: &Node, copied: u64) -> Res
     Ok(())
 }
 
-/// Gives the spare node the vote as soon as it has the log.
+/// Makes `spare` a voter in place of `node` as soon as it has caught up with the log.
 async fn seated(rehearsal: &mut Rehearsal, node: &Node, spare: &Node) -> Result<()> {
     let (id, replaced) = (spare.id.to_string(), node.id.to_string());
     let seat = ["cluster", "seat", "--node-id", &id, "--replaces", &replaced];

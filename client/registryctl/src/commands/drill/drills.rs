@@ -1,4 +1,4 @@
-//! What each drill does. A run leaves the target as whole as it found it.
+//! The steps and limits of each drill. A run leaves the target as healthy as it found it.
 
 use std::time::Instant;
 
@@ -10,7 +10,7 @@ use super::alerts::Situation;
 use super::rehearsal::Rehearsal;
 use super::{certificates, city_loss, clock, disks, restore};
 
-/// A drill by its name.
+/// The available drills.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Drill {
     Switchover,
@@ -26,8 +26,8 @@ pub(super) enum Drill {
     Restore,
 }
 
-/// What an interruption may last, from docs/operation/drills.md; none is named where nobody
-/// promised anything.
+/// The maximum duration of an interruption, from `docs/operation/drills.md`. A limit is `None` if
+/// no target is promised.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Limits {
     pub(super) p50_ms: Option<u64>,
@@ -65,24 +65,24 @@ impl Drill {
         }
     }
 
-    /// What is done to the cluster.
+    /// Returns a one-line description of the drill for the help and the console.
     pub(super) fn purpose(self) -> &'static str {
         match self {
             Self::Switchover => "The leader moves to the other city",
             Self::LeaderKill => "The leader's process is killed and started again",
-            Self::NodeLoss => "The process of another node is killed and started again",
+            Self::NodeLoss => "A follower's process is killed and started again",
             Self::RollingRestart => "Every node is restarted, the leader last",
-            Self::ClockBehind => "The clock of a node that leads is put back by ten minutes",
-            Self::CertificateRenewal => "Every node gets other certificates while it runs",
-            Self::DiskFull => "A node's disk has no room for some time",
-            Self::DiskPutBack => "A node's disk is put back from an older copy",
-            Self::CityIsolation => "The leader's city is cut off and joined again",
+            Self::ClockBehind => "The leader's clock is set back by ten minutes",
+            Self::CertificateRenewal => "Every node's TLS certificates are renewed without a restart",
+            Self::DiskFull => "A node's disk is full for a while",
+            Self::DiskPutBack => "A node's disk is rolled back to an older copy",
+            Self::CityIsolation => "The leader's city is disconnected and then reconnected",
             Self::CityLoss => "Every node of the leader's city is killed",
             Self::Restore => "A backup is taken and restored as another cluster",
         }
     }
 
-    /// Commands that not every target has and this drill needs.
+    /// Returns the optional commands of a target file that this drill needs.
     pub(super) fn commands(self) -> &'static [&'static str] {
         match self {
             Self::ClockBehind => &["set_clock"],
@@ -93,7 +93,8 @@ impl Drill {
         }
     }
 
-    /// Whether a run leaves other nodes behind than it found.
+    /// Returns whether a run consumes spare or restored nodes, so that it cannot be repeated on the
+    /// same cluster.
     pub(super) fn uses_up_nodes(self, layout: &str) -> bool {
         match self {
             Self::DiskPutBack | Self::Restore => true,
@@ -122,7 +123,7 @@ impl Drill {
     }
 }
 
-/// Of a measured event in a layout.
+/// Returns the limits for a measured event in the given layout.
 pub(super) fn limits(event: &str, layout: &str) -> Limits {
     let by_p99 = |ms| Limits { p50_ms: None, p99_ms: Some(ms) };
     match (event, layout) {
@@ -141,9 +142,9 @@ pub(super) fn limits(event: &str, layout: &str) -> Limits {
         ) => by_p99(1_000),
         ("leader-kill", _) => Limits { p50_ms: Some(2_000), ..by_p99(4_000) },
         ("city-loss" | "city-isolation", "witnessed") => by_p99(5_000),
-        // From the operator's command.
+        // Measured from the operator's recovery command.
         ("city-loss", _) => by_p99(30_000),
-        // From the moment at which the cities see each other again.
+        // Measured from the moment at which the cities are reconnected.
         ("city-isolation", _) => by_p99(5_000),
         _ => Limits::default(),
     }
@@ -183,7 +184,7 @@ async fn node_loss(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await
 }
 
-/// Followers first, the leader last.
+/// Restarts the followers one by one, and then the leader.
 async fn rolling_restart(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let leader = rehearsal.leader().await?.node_id;
@@ -200,7 +201,7 @@ async fn rolling_restart(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.measured("rolling-restart", from).await
 }
 
-/// The leader's city is cut from the others and joined again.
+/// Disconnects the leader's city from the other sites, and then reconnects it.
 async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let leader = rehearsal.leader().await?;
@@ -230,8 +231,8 @@ async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     Ok(())
 }
 
-/// Asks a side that has no quorum until it refuses, and notes how soon it does and
-/// what it still tells.
+/// Reads from a city without a quorum until it refuses linearizable reads. Records the refusal, and
+/// the age of the stale reads that the city still serves.
 async fn refused(rehearsal: &mut Rehearsal, city: &str) -> Result<()> {
     let registry = rehearsal.bound_to(city)?;
     let account_id = rehearsal.target.account(0).account_id;

@@ -1,4 +1,4 @@
-//! A report for people: one page that needs nothing beside it.
+//! Renders a drill report as a self-contained HTML page.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -27,7 +27,7 @@ code { font-size: .9em; word-break: break-all; }
 .key span { display: inline-block; width: .8em; height: .8em; margin: 0 .3em 0 1em; }
 ";
 
-/// States with the colour of their bars, as in [`STYLE`].
+/// The legend: each node state with the colour of its bars, as in [`STYLE`].
 const KEY: [(&str, &str); 9] = [
     ("leader", "#136f3a"),
     ("follower", "#8fb8de"),
@@ -40,7 +40,7 @@ const KEY: [(&str, &str); 9] = [
     ("no answer", "#cf3d35"),
 ];
 
-/// A whole HTML document.
+/// Returns the report as a complete HTML document.
 pub(super) fn page(report: &DrillReport) -> String {
     let mut out = String::new();
     let add = &mut out;

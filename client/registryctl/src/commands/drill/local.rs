@@ -1,5 +1,4 @@
-//! A cluster on this machine that lives as long as a drill: the program `demo` starts
-//! and ends it.
+//! A temporary cluster on this machine for one drill. The `demo` program starts and stops it.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -14,12 +13,12 @@ use crate::exit::Usage;
 use crate::output::note;
 
 const PROGRAM: &str = "demo";
-/// Names another program, for tests.
+/// The environment variable that overrides the path of `demo`, for tests.
 const PROGRAM_VARIABLE: &str = "REGISTRY_DEMO_BIN";
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Ended at the latest when it is dropped.
+/// A running local cluster. Dropping it stops the cluster if it is still running.
 pub(super) struct Local {
     folder: PathBuf,
     stopped: bool,
@@ -37,7 +36,8 @@ impl Local {
         Target::read(&self.folder.join("drill-target.toml"))
     }
 
-    /// What the drill found stands, however this goes.
+    /// Stops the cluster. A failure is only printed, because it does not affect the drill's
+    /// results.
     pub(super) async fn stop(mut self) {
         self.stopped = true;
         if let Err(error) = self.told(&["stop"], STOP_TIMEOUT).await {
@@ -81,7 +81,7 @@ impl Drop for Local {
     }
 }
 
-/// Beside this program.
+/// Returns the path of `demo`, which is expected in the same directory as this binary.
 fn program() -> Result<PathBuf> {
     if let Some(named) = std::env::var_os(PROGRAM_VARIABLE) {
         return Ok(named.into());
@@ -90,8 +90,8 @@ fn program() -> Result<PathBuf> {
     let beside = own.with_file_name(PROGRAM);
     if !beside.is_file() {
         bail!(Usage(format!(
-            "a local cluster is started by the program {PROGRAM:?}, which is not beside this one: \
-             build it with `make build`, or name a cluster with --target"
+            "a local cluster needs the program {PROGRAM:?} in the same directory as \
+             registryctl: build it with `make build`, or name a cluster with --target"
         )));
     }
     Ok(beside)

@@ -1,5 +1,5 @@
-//! `drill`: rehearses what operators fear, on a cluster of its own or on one that a
-//! file describes, and keeps a report of it. See `docs/operation/drills.md`.
+//! `drill`: rehearses failures on a temporary local cluster, or on a cluster described by a target
+//! file, and stores a report. See `docs/operation/drills.md`.
 
 mod alerts;
 mod certificates;
@@ -48,33 +48,33 @@ use super::stop::stop_asked;
 use crate::exit::{self, Alarm, Coded, Usage};
 use crate::output::{self, Page, Record};
 
-/// The layouts that are drilled; reports are named by them.
+/// The layouts that can be drilled. A report's file name includes its layout.
 const LAYOUTS: [&str; 2] = ["dual-city", "witnessed"];
 
 #[derive(Debug, Args)]
 pub(crate) struct DrillCommand {
-    /// What to rehearse.
+    /// Drill to run.
     #[arg(value_parser = what())]
     drill: What,
-    /// Layout of the local cluster; left out, dual-city, and for `all` both.
+    /// Layout of the local cluster. Default: dual-city, or both for `all`.
     ///
-    /// It needs the program `demo` beside this one.
+    /// A local cluster needs the `demo` program in the same directory as registryctl.
     #[arg(long, value_parser = layouts(), conflicts_with = "target")]
     layout: Option<String>,
     /// Number of times that each event is repeated, 1 to 1000.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     runs: u32,
-    /// Time for a message to the other city and back, on the local cluster, in milliseconds.
+    /// Round-trip time between the cities of the local cluster, in milliseconds.
     #[arg(long, default_value_t = 12, conflicts_with = "target")]
     rtt_ms: u64,
-    /// File that describes the cluster to rehearse on, in place of a local one; nodes of it are
-    /// ended and its network is cut.
+    /// File that describes an existing cluster to drill instead of a local cluster. The drill kills
+    /// its nodes and cuts its network.
     #[arg(long, value_name = "FILE")]
     target: Option<PathBuf>,
-    /// Name of the cluster in --target, in place of typing it when asked.
+    /// Name of the cluster in --target, to confirm without a prompt.
     #[arg(long, requires = "target", value_name = "NAME")]
     confirm: Option<String>,
-    /// Folder that keeps the reports; the local cluster works below it.
+    /// Folder in which reports are stored. The local cluster also stores its data there.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
     /// Prometheus's `promtool`, which evaluates the alert rules. Default: the one on the PATH.
@@ -86,12 +86,13 @@ pub(crate) struct DrillCommand {
     /// Prometheus rule file to evaluate. Default: the rules that are shipped with this release.
     #[arg(long, value_name = "FILE")]
     alert_rules: Option<PathBuf>,
-    /// With `verify`: hash of the newest report, as its drill told it.
+    /// With `verify`: expected hash of the newest report, as printed by its drill.
     #[arg(long, value_name = "SHA256")]
     newest: Option<String>,
-    /// With `verify`: PEM file of the peer authority whose nodes must have signed.
+    /// With `verify`: PEM file of the peer CA whose nodes must have signed the reports.
     ///
-    /// Left out, it is the one that each report names: that of a local cluster is gone with it.
+    /// Default: the CA included in each report, because the CA of a local cluster is deleted with
+    /// the cluster.
     #[arg(long, value_name = "FILE")]
     peer_ca: Option<PathBuf>,
 }
@@ -107,8 +108,8 @@ fn what() -> impl TypedValueParser<Value = What> {
     let value = |name: &'static str, purpose| PossibleValue::new(name).help(purpose);
     let drills = Drill::ALL.map(|drill| value(drill.name(), drill.purpose()));
     let more = [
-        value("all", "All of these, one after the other"),
-        value("verify", "Check the reports that are kept; nothing is rehearsed"),
+        value("all", "Run all drills, one after the other"),
+        value("verify", "Verify the stored reports without running a drill"),
     ];
     PossibleValuesParser::new(drills.into_iter().chain(more)).map(|name| {
         let drill = Drill::ALL.into_iter().find(|drill| drill.name() == name);
@@ -124,21 +125,21 @@ fn layouts() -> PossibleValuesParser {
     let value = |name: &'static str, purpose| PossibleValue::new(name).help(purpose);
     PossibleValuesParser::new([
         value("dual-city", "Two cities with three nodes each"),
-        value("witnessed", "Two cities with two nodes each, and one node in a third place"),
+        value("witnessed", "Two cities with two nodes each, and one node at a witness site"),
         value("both", "Both, one after the other"),
     ])
 }
 
-/// Where a drill takes place.
+/// The cluster on which a drill runs.
 enum Place {
     Given(Box<Target>),
     Local { layout: String },
 }
 
-/// What came of a drill.
+/// The result of trying to run a drill.
 enum Outcome {
     Rehearsed(Box<DrillReport>),
-    /// It cannot take place here, and nothing was done: why.
+    /// The drill cannot run on this cluster for the given reason. Nothing was changed.
     LeftOut(String),
 }
 
@@ -178,15 +179,15 @@ impl DrillCommand {
             asked = stop_asked() => asked.map_err(Into::into).and_then(|()| {
                 bail!(Coded {
                     reason: "STOPPED",
-                    text: "asked to stop; the report of the drill under way is not written"
+                    text: "stopped on request; no report was written for the drill in progress"
                         .to_owned(),
-                    hint: "see that the cluster is whole: `cluster status`",
+                    hint: "check that the cluster is healthy: `cluster status`",
                 })
             }),
         };
         for place in &places {
             if let (Place::Given(target), Err(_)) = (place, &outcome) {
-                target.undo().await.context("undoing what the drill had begun")?;
+                target.undo().await.context("undoing the drill's changes")?;
             }
         }
         Ok(page(&outcome?, store.left_out(), &self.reports))
@@ -212,14 +213,14 @@ impl DrillCommand {
         Ok(chosen.into_iter().map(|layout| Place::Local { layout: layout.to_owned() }).collect())
     }
 
-    /// Nodes of somebody's cluster are about to be killed.
+    /// Requires the user to confirm the cluster's name, because the drill will kill its nodes.
     fn confirmed(&self, target: &Target) -> Result<()> {
         let typed = match &self.confirm {
             Some(typed) => typed.clone(),
             None if std::io::stdin().is_terminal() => {
                 output::ask(&format!(
-                    "This ends processes and cuts the network of {:?}, a {} cluster.\n\
-                     Type its name to go on: ",
+                    "This kills processes and cuts the network of {:?}, a {} cluster.\nType its \
+                     name to continue: ",
                     target.name, target.layout
                 ));
                 let mut line = String::new();
@@ -227,7 +228,7 @@ impl DrillCommand {
                 line.trim().to_owned()
             }
             None => bail!(Usage(format!(
-                "a drill on {:?} ends processes there: give its name with --confirm",
+                "a drill on {:?} kills its processes: give its name with --confirm",
                 target.name
             ))),
         };
@@ -240,7 +241,7 @@ impl DrillCommand {
         Ok(())
     }
 
-    /// A report comes of whatever is begun.
+    /// Runs one drill. A drill that has started always produces a report, even if it fails.
     async fn rehearse(
         &self,
         drill: Drill,
@@ -257,13 +258,13 @@ impl DrillCommand {
                 conditions.target = target.name.clone();
                 conditions.layout = target.layout.clone();
                 conditions.rtt_ms = target.rtt_ms;
-                // Nodes that are used up are there once.
+                // The target's spare nodes are enough for only one run.
                 if drill.uses_up_nodes(&target.layout) {
                     conditions.runs = 1;
                 }
                 announce(drill, &conditions);
                 let session = async {
-                    // Something else may have changed since the drill before.
+                    // The cluster may have changed since the previous drill.
                     record::compare(target).await?;
                     let target = (**target).clone();
                     Session::rehearsed(
@@ -291,7 +292,8 @@ impl DrillCommand {
         }
     }
 
-    /// The last cluster stays until its node has signed the report.
+    /// Runs a drill on local clusters. The last cluster keeps running until one of its nodes has
+    /// signed the report.
     async fn on_local_clusters(
         &self,
         drill: Drill,
@@ -347,7 +349,7 @@ impl DrillCommand {
             .with("signed_reports", verified.signed)
             .with("newest_sha256", verified.newest_sha256);
         Ok(Page::default()
-            .with_headline("every report is as it was written, and none is missing".to_owned())
+            .with_headline("every report is unchanged, and no report is missing".to_owned())
             .one(record))
     }
 }
@@ -358,7 +360,7 @@ fn announce(drill: Drill, conditions: &Conditions) {
 }
 
 fn not_here(drill: Drill, why: &str) -> Usage {
-    Usage(format!("{} cannot take place here: {why}; nothing was done", drill.name()))
+    Usage(format!("{} cannot run on this cluster: {why}; nothing was done", drill.name()))
 }
 
 fn left_out(drill: Drill, place: &Place, why: String) -> LeftOut {
@@ -366,7 +368,7 @@ fn left_out(drill: Drill, place: &Place, why: String) -> LeftOut {
         Place::Given(target) => target.layout.clone(),
         Place::Local { layout } => layout.clone(),
     };
-    output::note(&format!("{}, {layout}, is left out: {why}", drill.name()));
+    output::note(&format!("{}, {layout}, is skipped: {why}", drill.name()));
     LeftOut { name: drill.name(), layout, why }
 }
 
@@ -380,7 +382,7 @@ fn note(session: Result<Session>, sessions: &mut Vec<Session>, failures: &mut Ve
     }
 }
 
-/// Prefix of request ids, never the same.
+/// Returns a unique prefix for the request ids of a run.
 fn run_id() -> String {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     format!("drill-{}", since.as_millis())
@@ -397,7 +399,7 @@ fn page(kept: &[chain::Kept], left_out: &[LeftOut], reports: &Path) -> Page {
     };
     let headline = match left_out.len() {
         0 => headline,
-        count => format!("{headline}; {count} left out"),
+        count => format!("{headline}; {count} skipped"),
     };
     let optional = |ms: Option<u64>| ms.map_or_else(String::new, |ms| ms.to_string());
     let lines = kept.iter().map(|kept| {
@@ -431,8 +433,9 @@ fn page(kept: &[chain::Kept], left_out: &[LeftOut], reports: &Path) -> Page {
     }
     let page = page.one(record);
     if kept.is_empty() {
-        let text = "no drill took place: each was left out".to_owned();
-        let hint = "see what the target file lacks: `registryctl runbook drills`".to_owned();
+        let text = "no drill took place: all drills were skipped".to_owned();
+        let hint = "check which commands or nodes are missing from the target file: `registryctl \
+             runbook drills`".to_owned();
         return page.with_alarm(Alarm { text, exit_code: exit::OTHER, hint });
     }
     if failed.is_empty() {
@@ -440,7 +443,8 @@ fn page(kept: &[chain::Kept], left_out: &[LeftOut], reports: &Path) -> Page {
     }
     let why = kept.iter().flat_map(|kept| kept.failures.iter().map(String::as_str));
     let text = format!("{}: {}", failed.join(", "), why.collect::<Vec<&str>>().join("; "));
-    let hint = "open the report; `registryctl runbook drills` says what each drill expects";
+    let hint = "open the report; `registryctl runbook drills` describes the expected result of each \
+         drill";
     let hint = hint.to_owned();
     page.with_alarm(Alarm { text, exit_code: exit::OTHER, hint })
 }

@@ -1,5 +1,5 @@
-//! Whether a target file describes the cluster as it is: nodes are replaced, and a
-//! drill on a file of before would wait for nodes that are gone, or end others.
+//! Checks that a target file matches the cluster's current topology. After nodes are replaced, a
+//! drill with an outdated file would wait for removed nodes or kill the wrong ones.
 
 use std::collections::BTreeSet;
 
@@ -11,10 +11,10 @@ use super::target::{Node, Target};
 use crate::commands::cluster::no_answer;
 use crate::exit::Coded;
 
-const HINT: &str = "correct the file by `cluster record`, or bring the cluster back to what the \
-                    file says: `registryctl runbook drills`";
+const HINT: &str = "correct the file to match `cluster record`, or restore the cluster to the state that the \
+     file describes: `registryctl runbook drills`";
 
-/// Asks the target's nodes and compares; nothing is done to them.
+/// Queries the target's nodes and fails if they differ from the file. It changes nothing.
 pub(super) async fn compare(target: &Target) -> Result<()> {
     let nodes = target.watcher()?.statuses(0).await;
     if let Some(error) = no_answer(&nodes) {
@@ -79,7 +79,7 @@ fn of_node(node: &Node, record: &Topology) -> Option<String> {
     }
 }
 
-/// Another node answers where the file says that this one does.
+/// Reports a difference if a different node responds at the endpoint of `node`.
 fn elsewhere(node: &Node, nodes: &[NodeStatus]) -> Option<String> {
     let asked = nodes.iter().find(|of| of.endpoint == node.endpoint)?;
     let found = asked.status.as_ref().ok()?.node_id;

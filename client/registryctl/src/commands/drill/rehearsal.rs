@@ -1,4 +1,4 @@
-//! A drill under way: what is done to the target, and who looks on meanwhile.
+//! A drill in progress: the actions on the target, and the probes and monitors that observe them.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -18,16 +18,16 @@ use super::target::{Node, Target};
 use super::watch::{Change, Watch, leader};
 use crate::output;
 
-/// Time for anything that a drill waits for, except where it says otherwise.
+/// Default timeout for any condition that a drill waits for.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
-/// Time for one call of a probe with all its attempts: nobody gives up before the
-/// drill has brought the service back.
+/// Timeout for one call of a probe, including its retries. It is long enough that no probe gives up
+/// before the drill has restored the service.
 const PROBE_PATIENCE: Duration = Duration::from_secs(120);
-/// Time for a command that an operator types.
+/// Timeout for a `registryctl` command that the drill runs as an operator.
 const COMMAND_PATIENCE: Duration = Duration::from_secs(900);
-/// Time for a caller that is bound to a city.
+/// Timeout for a client that is restricted to the nodes of one city.
 const BOUND_PATIENCE: Duration = Duration::from_secs(2);
-/// Writes of each probe that show that the service is there.
+/// The number of writes that each probe must complete to show that the service is available.
 const SOME_WRITES: usize = 20;
 
 /// One drill from its first to its last run.
@@ -38,32 +38,33 @@ pub(super) struct Rehearsal {
     pub(super) contest: Contest,
     /// The recorder of the nodes' metrics, or the reason why they are not available.
     pub(super) recorder: Result<Recorder>,
-    /// The machine that the drill is run from.
+    /// The monitor that detects stalls of the machine that runs the drill.
     pub(super) machine: StallMonitor,
     pub(super) began: Instant,
     pub(super) steps: watch::Sender<Vec<Step>>,
     pub(super) measured: Vec<Measured>,
-    /// Other clusters that were made meanwhile, with what became of their nodes.
+    /// Additional clusters that the drill created, with the state changes of their nodes.
     pub(super) beside: Vec<(Target, Vec<Change>)>,
-    /// Prefix of every request id, never the same.
+    /// The prefix of every request id, unique to this run.
     pub(super) run_id: String,
 }
 
-/// An event whose interruption is measured: between the two moments.
+/// An event, and the period in which its service interruption is measured.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Measured {
     pub(super) name: &'static str,
     pub(super) from: Instant,
     pub(super) until: Instant,
-    /// The time itself counts, not how long nobody was answered in it.
+    /// Whether the entire period counts, rather than the longest gap between responses in it.
     pub(super) whole: bool,
 }
 
 impl Rehearsal {
-    /// Lets the probes begin.
+    /// Starts the probes and monitors.
     pub(super) async fn begin(target: Target, run_id: &str, alerts: &AlertOptions) -> Result<Self> {
         let recorder = Recorder::start(&target, alerts).await;
-        // A local cluster has its disk there; of a distant one nobody need write beside its file.
+        // A local cluster stores its data in the target's directory. For a remote cluster, that
+        // directory may be read-only.
         let machine = StallMonitor::start(&target.folder)
             .or_else(|_| StallMonitor::start(&std::env::temp_dir()))
             .context("watching this machine")?;
@@ -95,7 +96,7 @@ impl Rehearsal {
         })
     }
 
-    /// Notes something, and tells it.
+    /// Records a step for the report and prints it.
     pub(super) fn note(&mut self, what: impl Into<String>) {
         let (at_ms, what) = (since(self.began, Instant::now()), what.into());
         let since = Duration::from_millis(at_ms).as_secs_f64();
@@ -103,8 +104,10 @@ impl Rehearsal {
         self.steps.send_modify(|steps| steps.push(Step { at_ms, what }));
     }
 
-    /// Waits until every member answers, one leads, all have caught up, and the
-    /// membership is what the layout says; then until the probes wrote some more.
+    /// Waits until the cluster is healthy and the probes have completed more writes.
+    ///
+    /// Healthy means that every member responds, follows the same leader, has caught up, and has
+    /// the membership that the layout requires.
     pub(super) async fn whole(&self) -> Result<()> {
         let members: Vec<u64> = self.target.members().map(|node| node.id).collect();
         let whole = |statuses: &[NodeStatus]| {
@@ -132,7 +135,7 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// Ends a measurement that began at `from` once the service is there for sure.
+    /// Ends a measurement that began at `from`, once writes show that the service is available.
     pub(super) async fn measured(&mut self, name: &'static str, from: Instant) -> Result<()> {
         self.some_writes().await?;
         self.measured.push(Measured { name, from, until: Instant::now(), whole: false });
@@ -157,7 +160,7 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// Notes how long something took.
+    /// Records the entire time since `from` as the duration of an event.
     pub(super) fn took(&mut self, name: &'static str, from: Instant) {
         self.measured.push(Measured { name, from, until: Instant::now(), whole: true });
     }
@@ -166,7 +169,7 @@ impl Rehearsal {
         self.watch.until("a leader", PATIENCE, leader).await
     }
 
-    /// A member that does not lead, in the leader's city if there is one.
+    /// Returns a follower, preferably one in the leader's city.
     pub(super) async fn follower(&self) -> Result<Node> {
         let leader = self.leader().await?;
         let near = self.target.members_in(&leader.city).into_iter();
@@ -174,7 +177,7 @@ impl Rehearsal {
         followers.next().context("every member leads")
     }
 
-    /// Another leader than this one, standing where one should.
+    /// Waits for a leader that satisfies `wanted` and is not at the witness site.
     pub(super) async fn next_leader(
         &self,
         wanted: impl Fn(&GetStatusReply) -> bool,
@@ -185,7 +188,7 @@ impl Rehearsal {
         self.watch.until("the next leader", PATIENCE, found).await
     }
 
-    /// The cluster as the ledger records it.
+    /// Returns the cluster topology that the ledger records.
     pub(super) async fn record(&self) -> Result<Topology> {
         let newest = |statuses: &[NodeStatus]| {
             let answers = statuses.iter().filter_map(|node| node.status.as_ref().ok());
@@ -207,14 +210,14 @@ impl Rehearsal {
         self.watch.until(what, PATIENCE, found).await
     }
 
-    /// One of the two cities that is not this one, nor the third place.
+    /// Returns the main city other than `city`. A witness site is never returned.
     pub(super) async fn other_city(&self, city: &str) -> Result<String> {
         let record = self.record().await?;
         let others = record.cities.into_iter().filter(|of| of.city != city && !of.is_witness);
         others.map(|of| of.city).next().context("there is no other city")
     }
 
-    /// Waits until a node says of itself what is wanted.
+    /// Waits until the node's own status satisfies `wanted`.
     pub(super) async fn until_said(
         &self,
         node: &Node,
@@ -228,7 +231,8 @@ impl Rehearsal {
         self.watch.until(&format!("{}: {what}", node.name), PATIENCE, said).await
     }
 
-    /// Waits until the leader has an alarm, or has it no more; notes it.
+    /// Waits until the leader's alarm `code` is active or, if `there` is false, cleared. Records
+    /// this as a step.
     pub(super) async fn until_alarm(&mut self, code: &str, there: bool) -> Result<()> {
         let told = |statuses: &[NodeStatus]| {
             let leader = leader(statuses)?;
@@ -276,7 +280,7 @@ impl Rehearsal {
         self.watch.until(&format!("{} to answer", names(nodes)), PATIENCE, answering).await
     }
 
-    /// Lets a spare node have the log; it does not vote yet.
+    /// Admits a spare node as a learner, which receives the log but does not vote.
     pub(super) async fn admit(&mut self, node: &Node) -> Result<()> {
         let id = node.id.to_string();
         let admit = [
@@ -296,13 +300,13 @@ impl Rehearsal {
         self.typed(&admit).await.map(drop)
     }
 
-    /// Types a command as the first operator.
+    /// Runs a `registryctl` command as the first operator.
     pub(super) async fn typed(&mut self, arguments: &[&str]) -> Result<Value> {
         let endpoints: Vec<String> = self.target.members().map(|node| node.endpoint).collect();
         self.typed_at(0, &endpoints, arguments).await
     }
 
-    /// One operator proposes, the other approves.
+    /// Runs a maker-checker command: the first operator proposes it, and the second approves it.
     pub(super) async fn typed_by_two(&mut self, arguments: &[&str]) -> Result<()> {
         let proposed = self.typed(arguments).await?;
         let id = proposed["proposal_id"].to_string();
@@ -313,7 +317,7 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// Types a command as an operator, at certain nodes.
+    /// Runs a `registryctl` command as the given operator against the given endpoints.
     pub(super) async fn typed_at(
         &mut self,
         operator: usize,
@@ -324,7 +328,7 @@ impl Rehearsal {
         self.typed_on(&target, operator, endpoints, arguments).await
     }
 
-    /// The same at another cluster.
+    /// Runs a `registryctl` command as an operator of `target`, which may be a different cluster.
     pub(super) async fn typed_on(
         &mut self,
         target: &Target,
@@ -338,7 +342,7 @@ impl Rehearsal {
         child.arg("--endpoints").arg(endpoints.join(","));
         child.arg("--identity").arg(target.operator_path(operator));
         child.args(["--output", "json"]).args(arguments);
-        // A context of whoever drills may mean another cluster.
+        // The user's own context may point to a different cluster.
         child.env("REGISTRYCTL_CONFIG", "/dev/null");
         child.stdin(Stdio::null()).kill_on_drop(true);
         let ended = tokio::time::timeout(COMMAND_PATIENCE, child.output()).await;
@@ -351,7 +355,7 @@ impl Rehearsal {
         serde_json::from_slice(&ended.stdout).with_context(|| format!("answer of `{command}`"))
     }
 
-    /// A caller that asks the nodes of a city only.
+    /// Returns a client that calls only the nodes of one city.
     pub(super) fn bound_to(&self, city: &str) -> Result<RegistryClient> {
         bound(&self.target, city)
     }

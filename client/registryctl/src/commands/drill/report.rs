@@ -1,4 +1,4 @@
-//! What came of a drill, measured against the limits.
+//! The report of a drill: its results, compared with the limits.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::signature::Signature;
 use super::target::Target;
 use crate::output;
 
-/// Of the report's own form.
+/// The version of the report format.
 const FORMAT: u32 = 1;
 
 #[derive(Clone, Debug, Serialize)]
@@ -21,49 +21,49 @@ pub(super) struct DrillReport {
     #[serde(flatten)]
     pub(super) conditions: Conditions,
     pub(super) began_at_ms: i64,
-    /// The same for people, and when it ended.
+    /// The start time in RFC 3339 format. `ended_at` has the same format.
     pub(super) began_at: String,
     pub(super) ended_at: String,
     pub(super) versions: Versions,
     pub(super) load: Load,
     pub(super) passed: bool,
-    /// Why it did not pass.
+    /// The reasons why the drill failed.
     pub(super) failures: Vec<String>,
     pub(super) measures: Vec<Measure>,
-    /// Log entries that were acknowledged and are gone.
+    /// The number of acknowledged log entries that were lost.
     pub(super) rpo_entries: usize,
     pub(super) acknowledged: usize,
     pub(super) acknowledged_lost: usize,
     pub(super) failed_requests: usize,
-    /// Request ids under which both cities were asked, each for something else.
+    /// The number of request ids that were sent to both cities, with different content for each.
     pub(super) contested: usize,
-    /// Those that both were granted.
+    /// The number of contested request ids that both cities accepted.
     pub(super) split_brain_writes: usize,
     /// Whether the alert rules were evaluated in every session. A session says why not.
     pub(super) alerts_evaluated: bool,
     pub(super) sessions: Vec<Session>,
-    /// Of a node of the cluster, over everything else.
+    /// A node's signature over all other fields of the report.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) signature: Option<Signature>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) not_signed_because: Option<String>,
 }
 
-/// An event over all runs.
+/// The statistics of one event over all runs.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Measure {
     pub(super) event: &'static str,
     pub(super) runs: usize,
     pub(super) rto_ms_p50: u64,
     pub(super) rto_ms_p99: u64,
-    /// Without the time in which the machine itself stood still.
+    /// The median RTO, excluding the time during which the machine itself was stalled.
     pub(super) rto_own_ms_p50: u64,
     pub(super) rto_own_ms_p99: u64,
     pub(super) limit_ms_p50: Option<u64>,
     pub(super) limit_ms_p99: Option<u64>,
 }
 
-/// A drill in the summary.
+/// One drill's line in the summary.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Line {
     pub(super) name: &'static str,
@@ -120,7 +120,7 @@ impl DrillReport {
         report.judged()
     }
 
-    /// Has a node of the drilled cluster answer for it.
+    /// Asks a node of the drilled cluster to sign the report. Records the reason if that fails.
     pub(super) async fn signed_at(mut self, target: &Target) -> Self {
         let digests = self.sessions.last().and_then(|session| session.digests.first());
         let log_index = digests.map_or(0, |of| of.log_index);
@@ -145,7 +145,7 @@ impl DrillReport {
                 self.failures.push(format!("{count} {what}"));
             }
         }
-        // What nobody tried is not shown.
+        // A drill cannot pass a check that it never exercised.
         for (count, what) in [
             (self.measures.len(), "no event was measured"),
             (self.acknowledged, "no write was acknowledged"),
@@ -190,7 +190,7 @@ impl Measure {
     }
 }
 
-/// In the order in which they were measured first.
+/// Returns the statistics of each event, in the order in which the events were first measured.
 fn measures(sessions: &[Session], layout: &str) -> Vec<Measure> {
     let all = || sessions.iter().flat_map(|session| &session.measured);
     let mut by_event: BTreeMap<&str, (Vec<u64>, Vec<u64>)> = BTreeMap::new();
@@ -222,7 +222,8 @@ fn measures(sessions: &[Session], layout: &str) -> Vec<Measure> {
     order.into_iter().map(measure).collect()
 }
 
-/// The least value that so many per cent of the sorted values do not exceed.
+/// Returns the nearest-rank percentile `per_cent` of the sorted values, or 0 if there are no
+/// values.
 fn nearest_rank(sorted: &[u64], per_cent: usize) -> u64 {
     let rank = (sorted.len() * per_cent).div_ceil(100).max(1);
     sorted.get(rank - 1).copied().unwrap_or_default()
@@ -303,7 +304,7 @@ mod tests {
             (&nodes, &5.into())
         );
         assert_eq!(report["began_at"], "1970-01-01T00:00:00Z");
-        // Five writes, five reads and one that both sides were asked for, in 10 ms.
+        // Five writes, five reads and one contested request, in 10 ms.
         let load = &report["load"];
         assert_eq!(
             (&load["writes_per_second"], &load["requests_answered"]),
@@ -329,7 +330,7 @@ mod tests {
         let passed = judged(session(&[1_000, 1_500, 3_000]));
         assert!(passed.passed, "{:?}", passed.failures);
         assert_eq!(passed.line().rto_ms_p50, Some(1_500));
-        // What the machine itself took is told, and not held against the registry.
+        // The machine's own stalls are reported, but do not count towards the limits.
         let mut stalled = session(&[1_000, 1_500, 9_000]);
         stalled.measured[2].rto_own_ms = 3_000;
         let passed = judged(stalled);

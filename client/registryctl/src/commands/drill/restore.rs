@@ -1,5 +1,5 @@
-//! The registry is restored beside the one that lives, as another cluster, from a
-//! backup and the archived log behind it.
+//! The restore drill: restores a backup and the subsequent archived log as a second cluster, while
+//! the live cluster keeps running.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -12,7 +12,8 @@ use super::rehearsal::{PATIENCE, Rehearsal, names};
 use super::target::{Node, Target};
 use super::watch::{Watch, leader};
 
-/// The first node of the new cluster asks all others to fetch everything.
+/// Timeout for bootstrapping the restored cluster, in which all other nodes fetch the entire state
+/// from the first node.
 const FOUNDING_TIMEOUT: Duration = Duration::from_secs(600);
 
 pub(super) async fn from_backup(rehearsal: &mut Rehearsal) -> Result<()> {
@@ -52,7 +53,7 @@ pub(super) async fn from_backup(rehearsal: &mut Rehearsal) -> Result<()> {
     outcome
 }
 
-/// Acknowledged before the last entry that is archived.
+/// Performs writes that are acknowledged before the log is archived, and so must be restored.
 async fn writes(rehearsal: &Rehearsal) -> Result<ProbeLog> {
     let target = &rehearsal.target;
     let endpoints = target.members().map(|node| node.endpoint).collect();
@@ -64,7 +65,7 @@ async fn writes(rehearsal: &Rehearsal) -> Result<ProbeLog> {
     probe.stop().await.context("a probe came to harm")
 }
 
-/// What the registry that lives held at the position.
+/// Returns the state digest of the live cluster at `log_index`.
 async fn digest_at(rehearsal: &Rehearsal, log_index: u64) -> Result<String> {
     let nodes = rehearsal.target.watcher()?.statuses(log_index).await;
     let mut digests = nodes
@@ -108,7 +109,8 @@ async fn restore(
     Ok(())
 }
 
-/// The restored registry has the state of the position and every answer before it.
+/// Checks that the restored cluster started with the state digest `digest`, and still returns the
+/// original response to every write in `promised`.
 async fn compared(
     rehearsal: &mut Rehearsal,
     restored: &Target,

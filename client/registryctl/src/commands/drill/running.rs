@@ -1,5 +1,5 @@
-//! A drill under way, for whoever follows it: `running.json` beside the reports, in the shape
-//! of a report's session. It proves nothing, and is gone with the session.
+//! Publishes the progress of a drill as `running.json` in the reports directory, in the format of a
+//! report's session. The file is not evidence, and is deleted when the session ends.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -14,12 +14,12 @@ use super::session::{BUCKET_MS, NodeLine, StateChange, Step, now_ms, since};
 use super::watch::{Statuses, state};
 
 pub(super) const FILE: &str = "running.json";
-/// The file is written after so many looks.
+/// The number of polls between two writes of the file.
 const LOOKS_PER_WRITE: u64 = 4;
-/// Of each probe the last ten minutes are kept.
+/// The number of time buckets retained per probe, which covers the last ten minutes.
 const BUCKETS: usize = 6_000;
 
-/// Writes until it is dropped.
+/// Keeps the progress file up to date until it is dropped.
 pub(super) struct Running {
     path: PathBuf,
     task: JoinHandle<()>,
@@ -39,7 +39,7 @@ struct Counted {
     city: String,
     now: watch::Receiver<usize>,
     before: usize,
-    /// When, and how many since the look before.
+    /// Pairs of a time and the number of writes acknowledged since the previous poll.
     answered: Vec<(u64, usize)>,
 }
 
@@ -80,7 +80,7 @@ impl Onlooker {
             if looks % LOOKS_PER_WRITE != 0 {
                 continue;
             }
-            // The drill does not depend on who follows it.
+            // Errors are ignored, because the drill must not depend on its observers.
             let text = self.json(at_ms).to_string();
             if tokio::fs::write(&new, text).await.is_ok() {
                 let _ = tokio::fs::rename(&new, &path).await;

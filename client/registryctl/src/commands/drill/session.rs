@@ -1,5 +1,5 @@
-//! What was seen from the first to the last run on one cluster, as reports have it:
-//! every moment in milliseconds since the beginning.
+//! The observations of all runs on one cluster, in the form that reports store. Times are in
+//! milliseconds since the start of the session.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -20,13 +20,13 @@ use super::target::{Node, Target};
 use super::watch::Change;
 use crate::output;
 
-/// Samples are counted by so much time.
+/// The width of the time buckets in which samples are counted.
 pub(super) const BUCKET_MS: u64 = 100;
-/// Interruptions that are listed.
+/// Minimum length of a gap between writes for it to be listed in the report.
 const NOTABLE_GAP: Duration = Duration::from_millis(250);
-/// Failed requests that are told in words.
+/// Maximum number of failed requests per probe whose errors are listed in the report.
 const TOLD_FAILURES: usize = 10;
-/// Between two questions for the digests.
+/// Delay between queries for the state digests.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Debug, Serialize)]
@@ -38,12 +38,12 @@ pub(super) struct Session {
     pub(super) nodes: Vec<NodeLine>,
     pub(super) probes: Vec<ProbeLine>,
     pub(super) contest: ContestLine,
-    /// Of all nodes that belong to the cluster at the end, at one log index.
+    /// The state digests of all final members, at the same log index.
     pub(super) digests: Vec<NodeDigest>,
     pub(super) rpo_entries: usize,
-    /// Written to the log meanwhile, by anybody.
+    /// The number of log entries written during the session, by any client.
     pub(super) log_entries: u64,
-    /// Of the machine that the drill is run from, at the beginning and at the end.
+    /// The load averages of the machine that runs the drill, at the start and at the end.
     pub(super) load_averages: [String; 2],
     pub(super) alerts: AlertReport,
     pub(super) failures: Vec<String>,
@@ -55,19 +55,19 @@ pub(super) struct Step {
     pub(super) what: String,
 }
 
-/// How long nobody was answered during an event.
+/// The service interruption that was measured during an event.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Interruption {
     pub(super) event: &'static str,
     pub(super) from_ms: u64,
     pub(super) until_ms: u64,
-    /// The longest time without an answered write or read, of the probe that had to
-    /// wait longest; of a restoration the time that it took.
+    /// The longest time that any probe went without a successful write or read. For a restore, this
+    /// is the duration of the restore.
     pub(super) rto_ms: u64,
-    /// The same without the time in which the machine itself stood still: what limits are
-    /// held against.
+    /// `rto_ms`, excluding the time during which the machine itself was stalled. The limits apply
+    /// to this value.
     pub(super) rto_own_ms: u64,
-    /// How long it stood still between the two moments.
+    /// The time for which the machine was stalled between `from_ms` and `until_ms`.
     pub(super) machine_stalled_ms: u64,
 }
 
@@ -88,17 +88,17 @@ pub(super) struct StateChange {
 
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct ProbeLine {
-    /// The city whose nodes it asks first.
+    /// The city whose nodes the probe tries first.
     pub(super) city: String,
     pub(super) account_id: u64,
     pub(super) acknowledged: usize,
     pub(super) reads: usize,
     pub(super) failed: usize,
-    /// Acknowledged, and not there any more.
+    /// The writes that were acknowledged and later found missing.
     pub(super) lost: Vec<String>,
-    /// Times without an answered write.
+    /// The periods without an acknowledged write, as start and end times.
     pub(super) gaps_ms: Vec<(u64, u64)>,
-    /// Beginning of each tenth of a second, writes, reads and failed requests in it.
+    /// One tuple per 100 ms bucket: its start time, and its writes, reads and failed requests.
     pub(super) answered: Vec<(u64, u32, u32, u32)>,
 }
 
@@ -113,7 +113,7 @@ pub(super) struct ContestLine {
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct SideLine {
     pub(super) city: String,
-    /// When it asked, and whether it was granted.
+    /// The time of each request, and whether it was accepted.
     pub(super) asked: Vec<(u64, bool)>,
 }
 
@@ -122,14 +122,14 @@ pub(super) struct NodeDigest {
     pub(super) node: String,
     pub(super) log_index: u64,
     pub(super) state_sha256: String,
-    /// Of the program.
+    /// The version of the node's binary.
     pub(super) version: String,
-    /// Of the rules in force there.
+    /// The rules version in force on the node.
     pub(super) rules_version: u32,
 }
 
 impl Session {
-    /// Rehearses, and tells what was seen whether it went well or not.
+    /// Runs the drill `runs` times and returns the observations, whether or not it passed.
     pub(super) async fn rehearsed(
         drill: Drill,
         target: Target,
@@ -261,14 +261,14 @@ impl Session {
     }
 }
 
-/// As it was when the drill began.
+/// The values recorded at the start of the drill.
 struct Before {
     began_at_ms: i64,
     load_average: String,
     last_log_index: u64,
 }
 
-/// Of the node that has most; 0 when none answers.
+/// Returns the highest last log index of any node, or 0 if no node responds.
 async fn last_log_index(target: &Target) -> Result<u64> {
     let nodes = target.watcher()?.statuses(0).await;
     Ok(comparable(&nodes).into_iter().map(|of| of.last_log_index).max().unwrap_or(0))
@@ -321,7 +321,7 @@ fn node_lines(nodes: &[Node], changes: &[Change], began: Instant) -> Vec<NodeLin
 }
 
 impl NodeLine {
-    /// Before anything was seen of it.
+    /// Creates a line for the node, with no state changes yet.
     pub(super) fn of(node: &Node) -> Self {
         Self { id: node.id, name: node.name.clone(), city: node.city.clone(), changes: Vec::new() }
     }
@@ -379,8 +379,7 @@ impl ContestLine {
     }
 }
 
-/// Asks until every node that belongs to the cluster tells the digest of the same
-/// log index.
+/// Polls until every member reports its state digest at the same log index.
 async fn digests(target: &Target) -> Result<Vec<NodeDigest>> {
     let operator = target.watcher()?;
     let deadline = Instant::now() + PATIENCE;

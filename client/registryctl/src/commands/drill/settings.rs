@@ -12,7 +12,7 @@ use super::watch::leader;
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Describes each setting that differs between two records of the cluster.
+/// Describes each setting that differs between two cluster topologies.
 pub(super) fn changes(before: &Topology, after: &Topology) -> Vec<String> {
     let settings = [
         ("preferred_city", &before.preferred_city, &after.preferred_city),

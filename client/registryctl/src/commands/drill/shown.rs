@@ -1,4 +1,4 @@
-//! Drills as the console shows them. No report is shown that the chain does not vouch for.
+//! Provides the drill data for the console. Only reports that the hash chain verifies are shown.
 
 use std::path::Path;
 
@@ -11,13 +11,13 @@ use super::{chain, running};
 use crate::exit::Usage;
 use crate::language::say;
 
-/// A drill that has not written for so long was killed.
+/// A drill that has not updated its progress file for this long is considered killed.
 const SILENT_MS: i64 = 5_000;
-/// What a list has of each report.
+/// The fields of a report that the list of reports shows.
 const LISTED: [&str; 8] =
     ["name", "layout", "target", "runs", "began_at_ms", "passed", "measures", "rpo_entries"];
 
-/// The drills that there are, and the reports up to where the chain breaks, if it does.
+/// Returns the available drills and the reports. If the chain is broken, the list ends there.
 pub(crate) fn all(folder: &Path) -> Value {
     let mut reports = Vec::new();
     let verified = chain::follow(folder, None, |sha256, report, is_signed| {
@@ -36,7 +36,7 @@ pub(crate) fn all(folder: &Path) -> Value {
     json!({ "drills": drills, "reports": reports, "broken": broken, "folder": folder })
 }
 
-/// The report that has this hash.
+/// Returns the report whose hash is `wanted`.
 pub(crate) fn one(folder: &Path, wanted: &str) -> Result<Value> {
     let mut found = None;
     let verified = chain::follow(folder, None, |sha256, report, _| {
@@ -52,7 +52,8 @@ pub(crate) fn one(folder: &Path, wanted: &str) -> Result<Value> {
     }
 }
 
-/// The drill under way, if one is, and a number that changes when a report is added.
+/// Returns the drill in progress, if any, and the size of the chain file, which changes whenever a
+/// report is added.
 pub(crate) fn running(folder: &Path) -> Value {
     let session = std::fs::read(folder.join(running::FILE)).ok();
     let session = session.and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());

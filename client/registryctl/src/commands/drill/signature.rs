@@ -1,5 +1,5 @@
-//! A node answers for a report: it signs the report's hash beside what the registry held at
-//! the end of the drill. Whoever changes a report afterwards lacks the node's key.
+//! Signs and verifies drill reports. A node signs the report's hash together with its state digest
+//! at the end of the drill, so the report cannot be changed without the node's key.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,33 +17,33 @@ use sha2::{Digest as _, Sha256};
 use super::conditions::date_and_time;
 use super::target::Target;
 
-/// In a report; all but this key is signed.
+/// The JSON key of the signature in a report. All other keys are signed.
 const KEY: &str = "signature";
-/// Name of clusters that end with their drill, and their authority with them.
+/// The target name of temporary local clusters, whose CA is deleted after the drill.
 pub(super) const LOCAL: &str = "local";
-/// Time for one node.
+/// Timeout for one node to sign.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Everything but the last two can be read off the document.
+/// A node's signature of a report. All fields except the last two are derived from `document`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Signature {
     pub(super) node: String,
     pub(super) signed_at: String,
     cluster_id: String,
     pub(super) log_index: u64,
-    /// Of the node's state there.
+    /// The node's state digest at `log_index`.
     pub(super) state_sha256: String,
-    /// Of the report without its signature: docs/formats.md.
+    /// The hash of the report without its signature, as specified in `docs/formats.md`.
     report_sha256: String,
     /// An encoded `registry.v1.SignedDocument`.
     document: String,
-    /// PEM: who certified the node.
+    /// The certificate of the CA that certified the node, in PEM format.
     peer_authority: String,
 }
 
 impl Signature {
-    /// Asks the members one after the other until one has signed. They are to say what they
-    /// held at `log_index`, 0 for the end of their logs.
+    /// Asks the members in turn until one signs. The node also attests its state digest at
+    /// `log_index`, or at the end of its log if `log_index` is 0.
     pub(super) async fn ask(
         report: &impl Serialize,
         target: &Target,
@@ -87,9 +87,10 @@ impl Signature {
     }
 }
 
-/// Whether a report is signed; a signature that does not fit is an error. It must be of a
-/// node of `authority`; without one, and for a local cluster, of the one that the report
-/// names.
+/// Returns whether a report is signed, and fails if its signature is invalid.
+///
+/// The signer must be certified by the CA `authority`. Without `authority`, and for a local
+/// cluster, the CA included in the report is used.
 pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result<bool> {
     let Some(told) = report.get(KEY) else { return Ok(false) };
     let told: Signature = serde_json::from_value(told.clone()).context("its signature")?;
@@ -99,7 +100,7 @@ pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result
         None => PeerAuthority::from_pem("that the report names".to_owned(), pem.as_bytes())?,
     };
     let document = unhex(&told.document).and_then(|of| SignedDocument::decode(&of[..]).ok());
-    let document = document.context("its signature is no signed document")?;
+    let document = document.context("its signature is not a valid signed document")?;
     let signed = Signature::read(&document, &authority, pem)?;
     ensure!(signed == told, "{} signed something else than the report shows", signed.node);
     let sha256 = hex(&report_sha256(report)?);
@@ -114,7 +115,7 @@ pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result
     for state in states.filter(|state| state["log_index"] == signed.log_index) {
         ensure!(
             state["state_sha256"] == *signed.state_sha256,
-            "{} held another state than the report says of {}",
+            "the state that {} signed differs from the state that the report shows for {}",
             signed.node,
             state["node"]
         );
@@ -122,15 +123,15 @@ pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result
     Ok(true)
 }
 
-/// Of everything but the signature, whatever the file's layout.
+/// Hashes the report without its signature. The hash does not depend on key order or whitespace.
 fn report_sha256(report: &Value) -> Result<[u8; 32]> {
-    let mut unsigned = report.as_object().context("a report is an object")?.clone();
+    let mut unsigned = report.as_object().context("the report is not a JSON object")?.clone();
     unsigned.remove(KEY);
     let bytes = serde_json::to_vec(&Sorted(&Value::Object(unsigned)))?;
     Ok(Sha256::digest(bytes).into())
 }
 
-/// Keys in the order of their bytes.
+/// Serializes a JSON value with its keys sorted bytewise.
 struct Sorted<'a>(&'a Value);
 
 impl Serialize for Sorted<'_> {
@@ -167,7 +168,7 @@ mod tests {
         PeerAuthority::from_file(&pki.join("peer-ca.pem")).expect("an authority")
     }
 
-    /// What node sh-1 answers, by docs/formats.md.
+    /// Builds the attestation that node sh-1 would return, according to `docs/formats.md`.
     fn attested(pki: &Path, document_sha256: [u8; 32]) -> SignedDocument {
         let said = Attestation {
             format: 1,
@@ -198,7 +199,7 @@ mod tests {
         }
     }
 
-    /// A report with its signature, and the folder of who certified the node.
+    /// Returns the directory of the CA that certified the node, and a signed report.
     fn signed(target: &str, state_sha256: &str) -> (tempfile::TempDir, Value) {
         let folder = tempfile::tempdir().expect("a folder");
         let pki = folder.path().join("pki");
@@ -231,7 +232,7 @@ mod tests {
         assert!(changed("/rto_ms_p99", 1.into()).contains("signed a report with the hash"));
         let later = changed("/signature/signed_at", "2030-01-01T00:00:00Z".into());
         assert!(later.contains("signed something else"), "{later}");
-        assert!(changed("/signature/document", "00".into()).contains("no signed document"));
+        assert!(changed("/signature/document", "00".into()).contains("not a valid signed document"));
         assert!(changed("/signature", json!({})).contains("its signature"));
     }
 
@@ -239,7 +240,7 @@ mod tests {
     fn a_node_signs_no_other_state_than_its_own() {
         let (_folder, report) = signed("staging", &hex(&[0xbb; 32]));
         let told = refused(&report, None);
-        assert!(told.contains("held another state than the report says"), "{told}");
+        assert!(told.contains("differs from the state that the report shows"), "{told}");
     }
 
     #[test]

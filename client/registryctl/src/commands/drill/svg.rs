@@ -1,5 +1,4 @@
-//! The chart of a session: what each node was, what was answered and what was done,
-//! over one time axis.
+//! Draws the timeline of a session: the nodes' states, the responses and the drill's steps.
 
 use svg::node::element::{Circle, Line, Rectangle, Text, Title};
 use svg::{Document, Node as _};
@@ -10,9 +9,9 @@ const WIDTH: f64 = 1_160.0;
 const LABEL: f64 = 150.0;
 const ROW: f64 = 22.0;
 const BAR: f64 = 14.0;
-/// Room for the numbers of the steps.
+/// Height reserved for the step numbers.
 const TOP: f64 = 38.0;
-/// Answers in a tenth of a second that fill a row.
+/// The number of responses per 100 ms at which a bar has its full height.
 const FULL: f64 = 40.0;
 
 struct Chart {
@@ -21,7 +20,7 @@ struct Chart {
     y: f64,
 }
 
-/// An SVG element.
+/// Returns the timeline as an SVG element.
 pub(super) fn timeline(session: &Session) -> String {
     let rows = session.nodes.len() + session.probes.len() + session.contest.sides.len();
     let height = TOP + ROW * (rows as f64 + 2.0);
@@ -60,7 +59,7 @@ impl Chart {
         self.out.append(Text::new(text).set("x", 0).set("y", self.y + BAR - 3.0));
     }
 
-    /// Bands behind everything: when an interruption was measured.
+    /// Draws a background band for each period in which an interruption was measured.
     fn measured(&mut self, session: &Session, height: f64) {
         for of in &session.measured {
             let title = format!("{}: nothing was answered for {} ms", of.event, of.rto_ms);
@@ -114,7 +113,7 @@ impl Chart {
     fn steps(&mut self, session: &Session, height: f64) {
         for (number, step) in session.steps.iter().enumerate() {
             let (x, number) = (self.x(step.at_ms), number + 1);
-            // Neighbours at three heights, so that they stay apart.
+            // Alternate between three heights, so that adjacent numbers do not overlap.
             let y = 11 + (number % 3) * 10;
             let line = Line::new().set("class", "step").set("x1", x).set("x2", x);
             self.out.append(line.set("y1", y).set("y2", height - ROW));
@@ -137,12 +136,12 @@ impl Chart {
     }
 }
 
-/// Wide enough to be seen.
+/// Creates a rectangle that is at least one unit wide, so that it stays visible.
 fn rectangle(class: &str, x: f64, width: f64) -> Rectangle {
     Rectangle::new().set("class", class).set("x", x).set("width", rounded(width.max(1.0)))
 }
 
-/// To a tenth: more digits only make the page longer.
+/// Rounds to one decimal place, because more digits would only enlarge the page.
 fn rounded(length: f64) -> f64 {
     (length * 10.0).round() / 10.0
 }

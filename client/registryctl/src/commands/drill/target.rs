@@ -1,4 +1,4 @@
-//! What a drill is done to: nodes, and the commands that lose and bring them back.
+//! The target of a drill: its nodes, and the commands that inject and repair faults.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -16,12 +16,12 @@ use super::course::Course;
 use super::drills::Drill;
 use crate::exit::Usage;
 
-/// One probe in each city, and the one that both fight for.
+/// The accounts that a drill needs: one for each city's probe, and one for the split-brain test.
 const ACCOUNTS: usize = 3;
 
-/// What every target can do to a node or a city; `docs/operation/drills.md` says what each is to do.
+/// The commands that every target file must define. `docs/operation/drills.md` specifies them.
 const COMMANDS: [&str; 5] = ["kill", "stop", "start", "isolate", "heal"];
-/// What a target may be able to do besides: some drills need it.
+/// The optional commands, which only some drills need.
 const MORE_COMMANDS: [&str; 8] = [
     "restore",
     "set_clock",
@@ -37,29 +37,29 @@ const MORE_COMMANDS: [&str; 8] = [
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Target {
-    /// Typed by the operator before anything is done.
+    /// The cluster's name, which the operator must type to confirm a drill.
     pub(super) name: String,
     pub(super) layout: String,
-    /// Emulated; absent where the distance is real.
+    /// The emulated round-trip time between the cities. `None` if the latency is real.
     #[serde(default)]
     pub(super) rtt_ms: Option<u64>,
-    /// Folder of the identities, relative to the file.
+    /// The directory of the identities, relative to the target file.
     pki: PathBuf,
-    /// Two operators, the second approves what the first proposes.
+    /// The names of two operators. The second approves the proposals of the first.
     operators: [String; 2],
-    /// The officer in whose name the probes write.
+    /// The registry officer as whom the probes write.
     officer: String,
-    /// Target file of a cluster that does not run, into which a backup may be restored.
+    /// The target file of a stopped cluster into which a backup may be restored.
     #[serde(default)]
     restored: Option<PathBuf>,
-    /// What `sh` runs.
+    /// The shell commands, by name. They are run with `sh -c`.
     pub(super) commands: BTreeMap<String, String>,
-    /// Drills that are not for this target, and why.
+    /// The drills to skip on this target, each with the reason.
     #[serde(default)]
     left_out: BTreeMap<String, String>,
     accounts: Vec<Account>,
     pub(super) nodes: Vec<Node>,
-    /// Of the file; commands run there.
+    /// The directory of the target file, which is the working directory of the commands.
     #[serde(skip)]
     pub(super) folder: PathBuf,
     #[serde(skip)]
@@ -81,14 +81,14 @@ pub(super) struct Node {
     pub(super) id: u64,
     pub(super) name: String,
     pub(super) city: String,
-    /// Where it answers clients.
+    /// The address of the node's client port.
     pub(super) endpoint: String,
-    /// Where other nodes reach it.
+    /// The address of the node's peer port.
     pub(super) peer_address: String,
-    /// Where it serves its metrics. Without it, the alerts are not evaluated.
+    /// The address of the node's metrics. Without it, the alerts are not evaluated.
     #[serde(default)]
     pub(super) metrics_address: Option<String>,
-    /// Stands by, empty, to take the place of a lost one.
+    /// Whether this is an empty standby node that can replace a lost node.
     #[serde(default)]
     pub(super) spare: bool,
 }
@@ -116,13 +116,13 @@ impl Target {
             bail!(Usage(format!("layout: it must be {known}, not {found:?}")));
         }
         if self.cities().len() < 2 {
-            bail!(Usage("nodes: they stand in one place; drills need two cities".to_owned()));
+            bail!(Usage("nodes: all nodes are in one city; drills need two cities".to_owned()));
         }
         let is_known =
             |key: &&String| COMMANDS.iter().chain(&MORE_COMMANDS).any(|of| key.as_str() == *of);
         if let Some(key) = self.commands.keys().find(|key| !is_known(key)) {
             let known = [&COMMANDS[..], &MORE_COMMANDS].concat().join(", ");
-            bail!(Usage(format!("commands: {key:?} is none of {known}")));
+            bail!(Usage(format!("commands: {key:?} is not one of {known}")));
         }
         if let Some(key) = COMMANDS.iter().find(|key| !self.commands.contains_key(**key)) {
             bail!(Usage(format!("commands: missing field `{key}`")));
@@ -134,7 +134,7 @@ impl Target {
         Ok(())
     }
 
-    /// Why a drill cannot take place here, in words that name what the file lacks.
+    /// Returns the reason why a drill cannot run on this target, or `None` if it can.
     pub(super) fn cannot(&self, drill: Drill) -> Option<String> {
         if let Some(why) = self.left_out.get(drill.name()) {
             return Some(why.clone());
@@ -156,7 +156,7 @@ impl Target {
         }
     }
 
-    /// In the order in which the file names them first.
+    /// Returns the cities in the order of their first appearance in the file.
     pub(super) fn cities(&self) -> Vec<String> {
         let mut cities: Vec<String> = Vec::new();
         for node in self.nodes.iter().filter(|node| !node.spare) {
@@ -167,12 +167,12 @@ impl Target {
         cities
     }
 
-    /// The nodes as they are after the drills so far.
+    /// Returns the nodes, taking into account the replacements that drills have made.
     pub(super) fn present(&self) -> Vec<Node> {
         self.nodes.iter().filter_map(|node| self.course.now(node)).collect()
     }
 
-    /// All but the spare ones.
+    /// Returns the current nodes, excluding spare nodes.
     pub(super) fn members(&self) -> impl Iterator<Item = Node> {
         self.present().into_iter().filter(|node| !node.spare)
     }
@@ -190,7 +190,7 @@ impl Target {
         found.with_context(|| format!("node {id} leads and is not in the target's file: add it"))
     }
 
-    /// Of the members, those of a city first.
+    /// Returns the members' endpoints, starting with those in `city`.
     pub(super) fn endpoints_from(&self, city: &str) -> Vec<String> {
         let near = self.members().filter(|node| node.city == city);
         let far = self.members().filter(|node| node.city != city);
@@ -209,25 +209,25 @@ impl Target {
         Ok(Identity::from_pki(&self.folder.join(&self.pki), &self.officer)?)
     }
 
-    /// The cluster into which a backup of this one may be restored.
+    /// Reads the target into which a backup of this cluster may be restored.
     pub(super) fn restored(&self) -> Result<Self> {
         let path = self.restored.as_ref().context("the target file names no other cluster")?;
         Self::read(&self.folder.join(path))
     }
 
-    /// A new folder for the backups of a drill.
+    /// Creates a directory for the backups of a drill.
     pub(super) fn backups(&self, name: &str) -> Result<PathBuf> {
         let folder = self.folder.join("backups").join(name);
         std::fs::create_dir_all(&folder).with_context(|| format!("making {}", folder.display()))?;
         Ok(folder)
     }
 
-    /// Whose nodes sign backups.
+    /// Returns the path of the peer CA, which certifies the nodes that sign backups and reports.
     pub(super) fn peer_authority(&self) -> PathBuf {
         self.folder.join(&self.pki).join("peer-ca.pem")
     }
 
-    /// Asks every node, the spare ones too, and soon gives up a silent one.
+    /// Returns a client with short timeouts for polling all nodes, including spare nodes.
     pub(super) fn watcher(&self) -> Result<OperatorClient> {
         let mut cluster = self.cluster()?;
         cluster.attempt_timeout = Duration::from_millis(500);
@@ -235,7 +235,7 @@ impl Target {
         Ok(OperatorClient::new(cluster.connector()?))
     }
 
-    /// The first operator's client.
+    /// Returns a client with the first operator's identity.
     pub(super) fn operator(&self) -> Result<OperatorClient> {
         Ok(OperatorClient::new(self.cluster()?.connector()?))
     }
@@ -310,7 +310,7 @@ pub(super) mod tests {
         for (from, to, expected) in [
             ("name = \"both\"", "", "missing field `name`"),
             ("{ account_id = 3, bank_id = 104 },", "", "3 are needed, 2 are named"),
-            ("city = \"wuhan\"", "city = \"shanghai\"", "they stand in one place"),
+            ("city = \"wuhan\"", "city = \"shanghai\"", "all nodes are in one city"),
             ("heal = ", "cure = ", "cure"),
             ("dual-city", "../../etc", "it must be dual-city or witnessed, not \"../../etc\""),
         ] {
@@ -367,7 +367,7 @@ pub(super) mod tests {
         let target = target.expect("a target");
         let (lost, spares) = (target.members_in("wuhan"), target.spares_in("wuhan"));
         assert_eq!((lost[0].id, spares[0].id), (21, 24));
-        // Whoever drills has a copy.
+        // Drills work on a clone of the target.
         target.clone().course.replaced(&lost, &spares);
         let members: Vec<u64> = target.members().map(|node| node.id).collect();
         assert_eq!((members, target.spares_in("wuhan").len()), (vec![11, 24], 0));

@@ -1,4 +1,4 @@
-//! What every node did, looked at many times a second.
+//! Polls the status of every node many times per second, and records the state changes.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,10 +14,10 @@ use super::target::{Node, Target};
 const INTERVAL: Duration = Duration::from_millis(50);
 const NOBODY_LOOKS: &str = "nobody looks at the nodes any more";
 
-/// The statuses of all nodes, one after the other as the target names them.
+/// The statuses of all nodes, in the order of the target file.
 pub(super) type Statuses = Arc<Vec<NodeStatus>>;
 
-/// Looks on until it is stopped.
+/// Polls the nodes until it is stopped.
 #[derive(Debug)]
 pub(super) struct Watch {
     stop: watch::Sender<bool>,
@@ -25,15 +25,15 @@ pub(super) struct Watch {
     task: JoinHandle<Vec<Change>>,
 }
 
-/// A node was seen in another state than before.
+/// An observed change of a node's state.
 #[derive(Clone, Debug)]
 pub(super) struct Change {
     pub(super) at: Instant,
-    /// Place in the target's list.
+    /// The index of the node in the target's list.
     pub(super) node: usize,
-    /// One word.
+    /// The new state, as one word.
     pub(super) state: &'static str,
-    /// The rest.
+    /// Details of the state, such as the term.
     pub(super) more: String,
 }
 
@@ -46,31 +46,31 @@ impl Watch {
         Ok(Self { stop, latest, task })
     }
 
-    /// Waits until every node was asked after this call: who was stopped a moment ago is not
-    /// taken for one that answers.
+    /// Waits for a poll that started after this call, so that a node that has just been stopped is
+    /// not mistaken for a running node.
     pub(super) async fn looked_anew(&self) -> Result<()> {
         let mut latest = self.latest.clone();
         latest.mark_unchanged();
-        // The first of them may have been asked before.
+        // The first poll to complete may have started before this call.
         for _ in 0..2 {
             latest.changed().await.context(NOBODY_LOOKS)?;
         }
         Ok(())
     }
 
-    /// What the nodes say, from now on.
+    /// Subscribes to the nodes' statuses.
     pub(super) fn latest(&self) -> watch::Receiver<Statuses> {
         self.latest.clone()
     }
 
-    /// What a node answered the last time, if it did.
+    /// Returns the node's status from the latest poll, or `None` if it did not respond.
     pub(super) fn said(&self, node: &Node) -> Option<GetStatusReply> {
         let latest = self.latest.borrow().clone();
         let own = latest.iter().find(|of| of.endpoint == node.endpoint)?;
         own.status.as_ref().ok().cloned()
     }
 
-    /// Waits until what the nodes say is as wanted.
+    /// Waits until `wanted` returns a value for the nodes' statuses.
     pub(super) async fn until<T>(
         &self,
         what: &str,
@@ -107,7 +107,7 @@ async fn look(
     let mut seen: Vec<(&'static str, String)> = vec![("", String::new()); nodes.len()];
     while !*stopped.borrow() {
         let at = Instant::now();
-        // Addresses learnt meanwhile come after those of the target.
+        // Addresses that the client discovered later follow those of the target.
         let mut statuses = operator.statuses(0).await;
         statuses.truncate(nodes.len());
         for (node, (status, before)) in statuses.iter().zip(&mut seen).enumerate() {
@@ -142,7 +142,8 @@ pub(super) fn state(status: Option<&GetStatusReply>) -> (&'static str, String) {
     (state, format!("term {}{epoch}", status.term))
 }
 
-/// Who leads, as most of those say that belong to the present epoch.
+/// Returns the leader of the newest term, if a majority of the responding nodes of the current
+/// recovery epoch follow it.
 pub(super) fn leader(statuses: &[NodeStatus]) -> Option<GetStatusReply> {
     let answers = statuses.iter().filter_map(|node| node.status.as_ref().ok());
     let present: Vec<&GetStatusReply> =

@@ -1,5 +1,5 @@
-//! `failover`: where the leader stands, which cities are in the quorum, and who
-//! may go on alone.
+//! `failover`: manages the leader's city, the cities in the quorum, and the right to continue
+//! alone.
 
 mod proof;
 mod recover;
@@ -19,79 +19,82 @@ use crate::commands::health::Health;
 use crate::commands::{control, node};
 use crate::output::Page;
 
-/// Moving between the cities (operator).
+/// Switchover and failover between the cities (operator).
 #[derive(Debug, Subcommand)]
 pub(crate) enum FailoverCommand {
-    /// Check whether the leader can stand in a city, then move it there (operator).
+    /// Check that a city can lead, then move the leader there (operator).
     ///
     /// It takes about a second, and no request fails.
     Switchover(switchover::Switchover),
-    /// Say in which city the leader should stand from now on (operator).
+    /// Set the preferred city for the leader (operator).
     Prefer(Prefer),
     /// Propose to take a city out of the quorum, for maintenance (operator).
     ///
-    /// From the approval on, what is written is safe in the other city only. It also takes back a
-    /// return that waits for dead nodes.
+    /// After the approval, writes are durable only in the other city. The command also cancels a
+    /// city's return that is waiting for failed nodes.
     ///
-    /// This only proposes it: another operator looks at it with `control show` and has it carried
-    /// out with `control approve`.
+    /// This only creates a proposal. Another operator reviews it with `control show` and executes
+    /// it with `control approve`.
     Leave(CityAndDocument),
     /// Propose to bring a city back into the quorum (operator).
     ///
-    /// It counts again once most of its nodes have the whole log: `cluster record` shows that.
+    /// The city rejoins once a majority of its nodes have the complete log. `cluster record` shows
+    /// the progress.
     ///
-    /// This only proposes it: another operator looks at it with `control show` and has it carried
-    /// out with `control approve`.
+    /// This only creates a proposal. Another operator reviews it with `control show` and executes
+    /// it with `control approve`.
     Return(CityAndDocument),
-    /// Propose which city may go on alone if the other one is lost (operator).
+    /// Propose which city may continue alone if the other is lost (operator).
     ///
-    /// This only proposes it: another operator looks at it with `control show` and has it carried
-    /// out with `control approve`.
+    /// This only creates a proposal. Another operator reviews it with `control show` and executes
+    /// it with `control approve`.
     Right(CityAndDocument),
-    /// Make a sealed override, with which a city may go on once (operator).
+    /// Create a single-use override for the standby city to fail over (operator).
     ///
-    /// It is for the city that has not the right to go on alone. Next: another operator approves it
-    /// with `control approve`, then `failover seal` has the nodes sign it.
+    /// Normally only the recovery city may continue alone. Create the override in advance, while
+    /// both cities are up, and store it offline. Another operator then approves it with `control
+    /// approve`, and `failover seal` has the nodes sign it.
     Override(sealed::Override),
-    /// Have nodes of both cities sign an override that is approved (operator).
+    /// Have nodes of both cities sign an approved override (operator).
     Seal(sealed::Seal),
-    /// Check a sealed override and who signed it; asks no node.
+    /// Verify a sealed override and its signatures; works offline.
     VerifyOverride(sealed::VerifyOverride),
-    /// Go on without a city that is lost, with what the survivors hold (two operators).
+    /// Fail over from a lost city to the surviving nodes (two operators).
     ///
-    /// Look at the plan with --dry-run first. The second operator approves it with `failover
-    /// approve` while this command waits. Never do it for both cities: two registries would go on,
-    /// each with its own truth.
+    /// Review the plan with --dry-run first. The second operator approves it with `failover
+    /// approve` while this command waits. Never run it for both cities: that would create two
+    /// registries with conflicting ledgers.
     Recover(recover::Recover),
     /// Approve a recovery as the second operator, while `failover recover` waits.
     Approve(recover::Approve),
     /// Have the survivors of the last recovery sign its report again (operator).
     Report(report::Report),
-    /// Check the report of a recovery and who signed it; asks no node.
+    /// Verify a recovery report and its signatures; works offline.
     VerifyReport(report::VerifyReport),
-    /// Remove the data of a node that the cluster went on without (operator).
+    /// Erase the data of a node that a failover has superseded (operator).
     ///
-    /// The node's process stops. It may join again with `cluster admit`, with a new id and new certificates.
+    /// The node's process stops. It may join again with `cluster admit`, with a new id and new TLS
+    /// certificates.
     Wipe(recover::Wipe),
 }
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct Prefer {
-    /// City that the leader should stand in, such as wuhan.
+    /// Preferred city for the leader, such as wuhan.
     #[arg(long)]
     city: Option<String>,
-    /// Let the leader stand in any city.
+    /// Clear the preference, so that the leader may be in any city.
     #[arg(long)]
     anywhere: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct CityAndDocument {
-    /// City that is meant, as `cluster record` writes it, such as wuhan.
+    /// Name of the city as in `cluster record`, such as wuhan.
     #[arg(long)]
     city: String,
-    /// Reference of the decision, kept for auditors.
+    /// Reference number of the decision, stored for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -141,15 +144,15 @@ impl Prefer {
     }
 }
 
-/// Where the leader stands, beside where it should.
+/// Describes the leader's current city in relation to the preferred city.
 fn preferred(city: &str, leads_in: Option<&str>) -> String {
     match leads_in {
-        _ if city.is_empty() => "the leader may stand in any city".to_owned(),
-        Some(leads_in) if leads_in == city => format!("the leader stands in {city}, as preferred"),
+        _ if city.is_empty() => "the leader may be in any city".to_owned(),
+        Some(leads_in) if leads_in == city => format!("the leader is in {city}, as preferred"),
         other => format!(
-            "{city} is preferred, and the leader stands {}: it moves once a voter of {city} has \
-             kept up for five seconds; `cluster status` shows it",
-            other.map_or("nowhere at the moment".to_owned(), |other| format!("in {other}"))
+            "{city} is preferred, and the leader is {}: it moves once a voter of {city} has \
+             been caught up for five seconds; check with `cluster status`",
+            other.map_or("not yet elected".to_owned(), |other| format!("in {other}"))
         ),
     }
 }

@@ -1,4 +1,4 @@
-//! What is proven of a recovery: that nothing is lost, or which entries may be.
+//! Describes the proof of a recovery: either no entry was lost, or certain entries may be lost.
 
 use std::path::Path;
 
@@ -11,14 +11,15 @@ use serde_json::{Value, json};
 use super::recover::After;
 use crate::exit::Usage;
 
-/// Term, leader and index of the last entry of an archive, if it is of the cluster and the
-/// recovery epoch that the plan goes on from.
+/// Returns the term, leader and index of an archive's last entry. Fails unless the archive belongs
+/// to the cluster and the recovery epoch from which the plan recovers.
 pub(super) fn archived(folder: &Path, plan: &RecoveryPlan) -> Result<Option<(u64, u64, u64)>> {
     let end = end_of_archive(folder)?;
     let before = plan.recovery_epoch.saturating_sub(1);
     if (end.cluster_id.as_str(), end.recovery_epoch) != (plan.cluster_id.as_str(), before) {
         bail!(Usage(format!(
-            "{} is an archive of {} in recovery epoch {}, the survivors are of {} in {before}",
+            "{} is an archive of {} in recovery epoch {}, but the survivors belong to {} in \
+             epoch {before}",
             folder.display(),
             end.cluster_id,
             end.recovery_epoch,
@@ -28,7 +29,7 @@ pub(super) fn archived(folder: &Path, plan: &RecoveryPlan) -> Result<Option<(u64
     Ok(end.last.map(|last| (last.term, last.leader_node_id, last.index)))
 }
 
-/// Entries that were acknowledged and are gone: a number only where it is proven.
+/// Returns the number of acknowledged entries that were lost, or "unknown" if that is not proven.
 pub(super) fn rpo_entries(proof: &Proof, after: &After) -> Value {
     match proof.is_proven {
         true => after.missing_entries.into(),
@@ -36,18 +37,18 @@ pub(super) fn rpo_entries(proof: &Proof, after: &After) -> Value {
     }
 }
 
-/// For people; empty when nothing is.
+/// Describes the entries that may be lost. The text is empty if it is proven that none are lost.
 pub(super) fn may_be_lost(proof: &Proof) -> String {
     match (proof.is_proven, proof.acknowledged_through) {
         (true, _) => String::new(),
         (false, Some(last)) => {
-            format!("log entries {} to {last}, and what came after them", proof.kept_through + 1)
+            format!("log entries {} to {last}, and any later entries", proof.kept_through + 1)
         }
-        (false, None) => format!("what came after log entry {}", proof.kept_through),
+        (false, None) => format!("any entries after log entry {}", proof.kept_through),
     }
 }
 
-/// For programs.
+/// Returns the proof as JSON for the report.
 pub(super) fn told(proof: &Proof) -> Value {
     json!({
         "nothing_lost": proof.is_proven,
@@ -58,29 +59,29 @@ pub(super) fn told(proof: &Proof) -> Value {
     })
 }
 
-/// What a person must know before saying yes.
+/// Returns the risks of data loss that an operator must know before approving.
 pub(super) fn risks(proof: &Proof) -> Vec<String> {
     let mut risks = Vec::new();
     if !proof.lacking.is_empty() {
         risks.push(format!(
-            "{}: the log lacks what was acknowledged there, for the disk was put back from an \
-             older copy; it goes on with what the others have",
+            "{}: the log is missing acknowledged entries, because the disk was rolled back to \
+             an older copy; the recovery uses the log of the other survivors",
             proof.lacking.join(", ")
         ));
     }
     if !proof.is_proven && !proof.doubtful.is_empty() {
         risks.push(format!(
-            "nobody can tell whether the disk of {} was put back from an older copy: each was \
-             started after the lost city had gone, or runs an earlier version. If so, {} may be \
-             lost. An archive of the log may reach further: name it with --archive",
+            "it is unknown whether the disk of {} was rolled back to an older copy: each was \
+             started after the city was lost, or runs an older version. If so, {} may be lost. \
+             A log archive may contain later entries: name it with --archive",
             proof.doubtful.join(", "),
             may_be_lost(proof)
         ));
     }
     if let Some(last) = proof.acknowledged_through {
         risks.push(format!(
-            "log entries {} to {last} at least were acknowledged and are on no survivor: they \
-             would be gone, and their request ids taken as new",
+            "at least log entries {} to {last} were acknowledged and are on no survivor: they \
+             would be lost, and their request ids would be treated as new",
             proof.kept_through + 1
         ));
     }

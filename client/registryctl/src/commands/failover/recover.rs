@@ -1,4 +1,4 @@
-//! `failover recover`: the survivors go on without a lost city.
+//! `failover recover`: lets the surviving nodes continue without a lost city.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -18,46 +18,46 @@ use crate::commands::consent;
 use crate::exit::{self, Alarm, Coded, Usage};
 use crate::output::{self, Page, Record};
 
-/// Time for a second operator to approve.
+/// Timeout for the second operator's approval.
 const APPROVAL_TIMEOUT: Duration = Duration::from_secs(600);
-/// Time for the survivors to serve again.
+/// Timeout for the survivors to resume service.
 const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 const INTERVAL: Duration = Duration::from_millis(100);
-/// What a city sent before it died has arrived after this time.
+/// Time to wait for messages that the lost city sent before it failed.
 const ARRIVING: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct Recover {
-    /// City that is lost and given up, as `cluster record` writes it, such as shanghai.
+    /// The lost city, named as in `cluster record`, such as shanghai. It is abandoned permanently.
     #[arg(long, value_name = "CITY")]
     lost: String,
     /// Only print the plan, and change nothing.
     #[arg(long)]
     dry_run: bool,
-    /// File of the sealed override, for a city that has not the right to go on alone.
+    /// File of the sealed override. It is required if the surviving city is not the recovery city.
     #[arg(long, value_name = "FILE")]
     r#override: Option<PathBuf>,
-    /// Go on although writes that were acknowledged may be lost: --dry-run says from
-    /// which log entry on.
+    /// Recover even if acknowledged writes may be lost. --dry-run shows the affected log entries.
     #[arg(long)]
     accept_loss: bool,
-    /// Archive that `backup follow` made, to see whether it reaches further than what the survivors
-    /// hold.
+    /// Archive made by `backup follow`, to check whether it has entries that the survivors are
+    /// missing.
     #[arg(long, value_name = "DIR")]
     archive: Option<PathBuf>,
-    /// Identity of the second operator, DIR/USER, for rehearsals.
+    /// Identity of the second operator, DIR/USER, for drills.
     ///
-    /// Left out, and without the variable, that person approves with `failover approve` meanwhile.
+    /// Without this option and its environment variable, the second operator approves with
+    /// `failover approve` while this command waits.
     #[arg(long, env = "REGISTRY_CHECKER_IDENTITY", value_name = "DIR/USER")]
     checker_identity: Option<PathBuf>,
-    /// File to write the report of the recovery to, as JSON; `failover verify-report` checks it.
+    /// File for the recovery report, in JSON. Verify it with `failover verify-report`.
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Approve {
-    /// City that is lost, as the first operator named it.
+    /// The lost city, as the first operator named it.
     #[arg(long, value_name = "CITY")]
     lost: String,
     /// Hash of the plan, as the first operator's command prints it; its first 16 digits are enough.
@@ -66,14 +66,14 @@ pub(crate) struct Approve {
     /// Agree that the plan uses a sealed override.
     #[arg(long)]
     with_override: bool,
-    /// Agree that the plan may lose writes that were acknowledged.
+    /// Agree that the plan may lose acknowledged writes.
     #[arg(long)]
     accept_loss: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Wipe {
-    /// Name of the node, such as sh-1; --endpoints must have its address and no other.
+    /// Name of the node, such as sh-1. --endpoints must contain only its address.
     #[arg(long)]
     node: String,
 }
@@ -88,7 +88,7 @@ impl Recover {
         );
         let operator = global.operator()?;
         let sealed_file = self.r#override.as_deref().map(SealedFile::read).transpose()?;
-        // A plan is made without opening it.
+        // A dry run only needs to know that an override was given.
         let opened = sealed_file.as_ref().filter(|_| !self.dry_run);
         let sealed = opened.map(SealedFile::opened).transpose()?;
         let mut refused: Option<(RecoveryPlan, anyhow::Error)> = None;
@@ -107,7 +107,7 @@ impl Recover {
             }
             match refused.take() {
                 Some((before, error)) if before == plan => return Err(error),
-                Some(_) => output::note("the survivors hold more by now: this is another plan"),
+                Some(_) => output::note("the survivors have received more entries, so this is a new plan"),
                 None => {}
             }
             if consent::is_asked(global) {
@@ -115,7 +115,8 @@ impl Recover {
             }
             match self.begin(global, &operator, &survey, &plan, sealed.as_ref()).await {
                 Ok(approved_at) => break (survey, plan, proof, page, approved_at - began),
-                // What was on its way when the city died may have arrived since.
+                // Entries that were in flight when the city failed may have arrived since the
+                // survey.
                 Err(error) if is_refused(&error) => refused = Some((plan, error)),
                 Err(error) => return Err(error),
             }
@@ -141,13 +142,14 @@ impl Recover {
         let absent = survey.absent(&plan);
         let headline = match absent.is_empty() {
             true => format!(
-                "recovered: {} goes on without {}; a commit is durable in one city only until \
+                "recovered: {} continues without {}; a commit is durable in one city only until \
                  `failover return`",
                 after.city, self.lost
             ),
             false => format!(
-                "recovered: {} goes on without {}, and without {} until that is started and this \
-                 command run again; a commit is durable in one city only until `failover return`",
+                "recovered: {} continues without {}, and without {} until you start it and run \
+                 this command again; a commit is durable in one city only until `failover \
+                 return`",
                 after.city,
                 self.lost,
                 absent.join(", ")
@@ -156,7 +158,7 @@ impl Recover {
         Ok(page.with_headline(headline).one(record))
     }
 
-    /// The plan, and what is proven of it.
+    /// Returns the recovery plan, and the proof of whether it loses entries.
     fn plan(&self, survey: &Survey, with_override: bool) -> Result<(RecoveryPlan, Proof)> {
         let unfinished = survey.unfinished()?;
         let is_new = unfinished.is_none();
@@ -168,13 +170,14 @@ impl Recover {
         let archive = self.archive.as_deref();
         let archived = archive.map(|folder| proof::archived(folder, &plan)).transpose()?.flatten();
         let proof = survey.proof(&plan, archived);
-        // What survivors know of each other is judged by the plan.
+        // The plan already accounts for losses that the survivors know of. This handles the
+        // archive.
         if let (true, Some(last)) = (is_new, proof.acknowledged_through) {
             if !self.accept_loss {
                 bail!(
-                    "the archive reaches to log entry {last}, the survivors only to {}: restore from \
-                     it (`registryctl runbook restore-from-backup`), or accept the loss with \
-                     --accept-loss",
+                    "the archive ends at log entry {last}, but the survivors end at {}: restore \
+                     from it (`registryctl runbook restore-from-backup`), or accept the loss \
+                     with --accept-loss",
                     proof.kept_through
                 );
             }
@@ -183,8 +186,8 @@ impl Recover {
         Ok((plan, proof))
     }
 
-    /// Has the plan approved and the chosen survivor carry it out; when it was approved. If
-    /// the survivor refuses, nobody has changed anything.
+    /// Collects the approvals and has the chosen survivor execute the plan. Returns the time of the
+    /// approval. If the survivor refuses, nothing has been changed.
     async fn begin(
         &self,
         global: &Global,
@@ -246,14 +249,14 @@ impl Approve {
         };
         let seen = self.plan.to_ascii_lowercase();
         if self.accept_loss && !hex(&plan_sha256(&plan)).starts_with(&seen) {
-            // The first operator may have an archive that reaches further.
+            // The first operator may have used an archive that contains later entries.
             plan.with_possible_loss = true;
         }
         let sha256 = hex(&plan_sha256(&plan));
         if seen.len() < 16 || !sha256.starts_with(&seen) {
             bail!(Usage(format!(
-                "what this command finds makes another plan, {sha256}: compare both with \
-                 `failover recover --dry-run`"
+                "the survivors' current state results in a different plan, {sha256}: compare \
+                 both with `failover recover --dry-run`"
             )));
         }
         if consent::is_asked(global) {
@@ -261,8 +264,8 @@ impl Approve {
         }
         if let Some(alone) = approve(&operator, &survey, &plan).await? {
             bail!(Usage(format!(
-                "{alone} approved this plan before, and is one person: somebody else must, with an \
-                 identity of their own"
+                "{alone} has already approved this plan: a different person must give the \
+                 second approval, with their own identity"
             )));
         }
         Ok(Page::default()
@@ -278,21 +281,21 @@ impl Wipe {
         };
         let operator = global.operator()?;
         operator.wipe_node(endpoint, &self.node).await?;
-        let what = format!("{} to end", self.node);
+        let what = format!("{} to exit", self.node);
         let ended = awaited(global, &what, async || match operator.status(endpoint, 0).await {
-            // Whoever keeps it running has started it again, empty.
-            Ok(status) if status.bootstrapped => Err(format!("{} answers still", self.node)),
+            // An empty node at this address has been restarted by its service manager.
+            Ok(status) if status.bootstrapped => Err(format!("{} still responds", self.node)),
             Ok(_) | Err(_) => Ok(()),
         });
         if let Err(missing) = ended.await {
-            let text = format!("{missing}: it was asked to remove its data and has not ended");
-            let hint = "see its log, and stop it".to_owned();
+            let text = format!("{missing}: it was asked to remove its data and has not exited");
+            let hint = "check the node's log, and stop the node".to_owned();
             let alarm = Alarm { text: text.clone(), exit_code: exit::OTHER, hint };
             return Ok(Page::default().with_headline(text).with_alarm(alarm));
         }
         let headline = format!(
-            "{} serves no more, removes its data and ends; give it a new id and certificates \
-             before it joins again with `cluster admit`",
+            "{} has stopped serving, and removes its data and exits; give it a new id and TLS \
+             certificates before it joins again with `cluster admit`",
             self.node
         );
         Ok(Page::default().with_headline(headline))
@@ -329,13 +332,14 @@ async fn recover_at(
     carried_out.with_context(|| format!("node {}", survivor.node_name))
 }
 
-/// Whether a survivor did not agree to the plan.
+/// Returns whether the error means that a survivor rejected the plan.
 fn is_refused(error: &anyhow::Error) -> bool {
     let refusal = error.downcast_ref::<ClientError>();
     refusal.and_then(ClientError::reason) == Some("NOT_RECOVERED")
 }
 
-/// Approves the plan wherever it waits; the one person who did so, if there is only one.
+/// Approves the plan on every survivor that has yet to execute it. If only one person has approved
+/// it so far, returns that person's name.
 async fn approve(
     operator: &OperatorClient,
     survey: &Survey,
@@ -356,23 +360,23 @@ async fn approve(
 }
 
 fn endpoint(survey: &Survey, node_id: u64) -> Result<&str> {
-    survey.endpoint_of(node_id).with_context(|| format!("node {node_id} was not asked"))
+    survey.endpoint_of(node_id).with_context(|| format!("node {node_id} was not queried"))
 }
 
-/// The survivors as they serve again.
+/// The state of the survivors after they have resumed service.
 pub(super) struct After {
     pub(super) city: String,
     pub(super) leader_node_id: u64,
     pub(super) log_index: u64,
-    /// Log entries that a survivor held before and that are not there now.
+    /// The number of log entries that a survivor had before the recovery and that are now missing.
     pub(super) missing_entries: u64,
     pub(super) states_agree: bool,
     pub(super) digests: Vec<(String, String)>,
-    /// What each survivor signs.
+    /// The recovery report that each survivor signed.
     pub(super) reports: Vec<SignedDocument>,
 }
 
-/// Waits until the recovery is recorded and every survivor that answers has applied it.
+/// Waits until the recovery is recorded and every responding survivor has applied it.
 pub(super) async fn serving(
     operator: &OperatorClient,
     survey: &Survey,
@@ -394,10 +398,10 @@ pub(super) async fn serving(
     )
 }
 
-/// What the survivors are found to be.
+/// The result of one poll of the survivors.
 enum Looked {
     Serving(Box<After>),
-    /// They serve; their digests are to be compared there, where all remember one.
+    /// The survivors serve. Their digests must be compared at this log index in the next poll.
     At(u64),
     NotYet,
 }
@@ -442,7 +446,7 @@ async fn looked(
         reports.extend(operator.recovery_report(at, at_log_index).await?);
     }
     if reports.len() < count {
-        // One of them remembers no digest there any more.
+        // A survivor has already discarded its digest at this index.
         return Ok(Looked::At(0));
     }
     let log_index = statuses.iter().map(|of| of.last_log_index).max().unwrap_or(0);
@@ -486,11 +490,12 @@ fn given_up(plan: &RecoveryPlan) -> String {
     let survivors: Vec<&str> = plan.survivors.iter().map(|of| of.node_name.as_str()).collect();
     let survivors = survivors.join(", ");
     format!(
-        "{lost} is given up: {survivors} go on alone, and no node of {lost} ever joins them again"
+        "{lost} will be abandoned: {survivors} continue alone, and no node of {lost} can ever \
+         rejoin them"
     )
 }
 
-/// What a person must know before saying yes.
+/// Returns the risks of the plan that an operator must know before approving.
 fn risks(plan: &RecoveryPlan, survey: &Survey) -> Vec<String> {
     let lost = &plan.lost_city;
     let mut risks = Vec::new();
@@ -501,32 +506,32 @@ fn risks(plan: &RecoveryPlan, survey: &Survey) -> Vec<String> {
             false => (format!("its nodes and {left_out} together"), format!("on {left_out}")),
         };
         risks.push(format!(
-            "if {lost} in truth lives, {whose} can go on and acknowledge: every one of them must \
-             be stopped for good before this is carried out"
+            "if {lost} is in fact still running, {whose} can continue to acknowledge writes: \
+             stop all of them permanently before executing this plan"
         ));
         risks.push(format!(
-            "entries that were acknowledged may be {where_} only: they would be gone, nobody can \
-             say how many, and their request ids would be taken as new"
+            "acknowledged entries may exist {where_} only: an unknown number of them would be \
+             lost, and their request ids would be treated as new"
         ));
     } else {
         risks.push(format!(
-            "if {lost} in truth lives, its nodes can neither commit nor elect without these \
-             survivors; they must never be started again except to be wiped"
+            "if {lost} is in fact still running, its nodes can neither commit nor elect a \
+             leader without these survivors; they must never be started again except to be wiped"
         ));
     }
     let records = survey.survivors.iter().filter_map(|(_, reply)| reply.topology.as_ref());
     let has_right = records.into_iter().any(|record| record.recovery_city == *lost);
     if plan.with_override && has_right {
         risks.push(format!(
-            "{lost} holds the right to recover: if it recovered on its own, two ledgers would go \
-             on, each with its own truth about who owns what"
+            "{lost} holds the right to recover: if it also recovered, there would be two \
+             ledgers with conflicting holdings"
         ));
     }
     let absent = survey.absent(plan);
     if !absent.is_empty() {
         risks.push(format!(
-            "{} is of this recovery and does not answer: it is not to be wiped but started, and \
-             this command run again",
+            "{} is part of this recovery but does not respond: do not wipe it, but start it and \
+             run this command again",
             absent.join(", ")
         ));
     }

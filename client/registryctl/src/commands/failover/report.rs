@@ -1,4 +1,4 @@
-//! The report of a recovery: a file for people, with what every survivor signed.
+//! The recovery report: a readable JSON file that includes a signed statement from every survivor.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ use crate::exit::Usage;
 use crate::language::titled;
 use crate::output::{Page, Record};
 
-/// What the file says beside the signatures, and must say as they do.
+/// The keys that the file repeats outside the signed statements. Their values must match.
 const REPEATED: [&str; 4] =
     [titled("cluster_id"), titled("lost_city"), titled("recovery_epoch"), titled("plan_sha256")];
 
@@ -29,12 +29,12 @@ const REPEATED: [&str; 4] =
 pub(crate) struct VerifyReport {
     /// File that `failover recover --report` or `failover report` wrote.
     file: PathBuf,
-    /// PEM file of the nodes' peer authority, `tls.peer_ca` in their configuration.
+    /// PEM file of the peer CA, which is `tls.peer_ca` in the nodes' configuration.
     #[arg(long, value_name = "FILE")]
     peer_ca: PathBuf,
 }
 
-/// The report of the last recovery, from what its survivors sign now.
+/// Writes the report of the last recovery, with fresh signatures from its survivors.
 #[derive(Debug, Args)]
 pub(crate) struct Report {
     /// File to write, as JSON.
@@ -46,7 +46,7 @@ impl Report {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let operator = global.operator()?;
         let Some((survey, plan)) = operator.last_recovery().await? else {
-            bail!(Usage("no node that answers came through a recovery".to_owned()));
+            bail!(Usage("none of the responding nodes has been through a recovery".to_owned()));
         };
         let after = serving(&operator, &survey, &plan).await?;
         let proof = survey.proof(&plan, None);
@@ -66,7 +66,7 @@ impl Report {
     }
 }
 
-/// Writes the report.
+/// Writes the recovery report to `path`.
 pub(super) fn write(
     path: &Path,
     plan: &registry_client::proto::RecoveryPlan,
@@ -114,7 +114,7 @@ impl VerifyReport {
         let text = std::fs::read_to_string(&self.file)
             .with_context(|| format!("reading {}", self.file.display()))?;
         let report: Value = serde_json::from_str(&text).map_err(|error| {
-            Usage(format!("{} is no report of a recovery: {error}", self.file.display()))
+            Usage(format!("{} is not a valid recovery report: {error}", self.file.display()))
         })?;
         let documents = documents(&report)
             .ok_or_else(|| Usage(format!("{} holds no signed reports", self.file.display())))?;
@@ -131,11 +131,11 @@ impl VerifyReport {
         }
         let who = match &verified.not_signed[..] {
             [] => "every survivor".to_owned(),
-            absent => format!("every survivor but {}, which was away,", absent.join(", ")),
+            absent => format!("every survivor but {}, which was unreachable,", absent.join(", ")),
         };
         let headline = format!(
-            "{who} signed this plan and held the same state afterwards; what the file says beyond \
-             that is its writer's word"
+            "{who} signed this plan and held the same state afterwards; the rest of the file is \
+             not covered by the signatures"
         );
         Ok(Page::default().with_headline(headline).one(record))
     }

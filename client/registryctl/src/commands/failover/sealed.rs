@@ -1,5 +1,5 @@
-//! Sealed overrides: a secret on paper or a stick, whose hash the ledger of both
-//! cities has, and what nodes of both cities signed of that.
+//! Sealed overrides. An override is a secret that is stored offline. The ledger records its hash,
+//! and nodes of both cities sign a statement that confirms this.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -26,15 +26,15 @@ const SECRET_BYTES: usize = 32;
 
 #[derive(Debug, Args)]
 pub(crate) struct Override {
-    /// City that may use it, as `cluster record` writes it, such as shanghai.
+    /// City that may use the override, named as in `cluster record`, such as shanghai.
     #[arg(long)]
     city: String,
-    /// Reference of the decision, kept for auditors.
+    /// Reference number of the decision, stored for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     document: String,
-    /// File to make for the secret; keep it offline, in that city.
+    /// File to create for the secret. Store it offline, in that city.
     #[arg(long, value_name = "FILE", value_parser = crate::commands::files::plain_name)]
     out: PathBuf,
 }
@@ -47,16 +47,15 @@ pub(crate) struct Seal {
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyOverride {
-    /// File that `failover seal` has had signed.
+    /// Override file that was signed with `failover seal`.
     file: PathBuf,
-    /// PEM file of the nodes' peer authority, `tls.peer_ca` in their configuration.
+    /// PEM file of the peer CA, which is `tls.peer_ca` in the nodes' configuration.
     #[arg(long, value_name = "FILE")]
     peer_ca: PathBuf,
 }
 
 impl Override {
-    /// Makes the secret and proposes its hash: it is good once another operator has
-    /// approved that.
+    /// Creates the secret and proposes its hash, which another operator must then approve.
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let nodes = global.operator()?.statuses_of_all(0).await;
         let known = nodes.iter().filter_map(|node| node.status.as_ref().ok());
@@ -82,8 +81,8 @@ impl Override {
             control::propose_unless_open(global, Command::RecoveryOverride(order), &open).await?;
         let file = output::word(&self.out.display().to_string());
         let headline = format!(
-            "{file} is of no use yet: another operator approves the proposal, then `failover seal \
-             {file}` has nodes of both cities sign it"
+            "{file} is not usable yet: another operator must approve the proposal, then \
+             `failover seal {file}` has nodes of both cities sign it"
         );
         Ok(page.with_headline(headline))
     }
@@ -97,8 +96,8 @@ impl Override {
         Ok(secret.to_vec())
     }
 
-    /// The secret that an interrupted run of the same command left in the file. A file that
-    /// another user could have written or read is not trusted, and a signed file is finished.
+    /// Returns the secret that an interrupted run of the same command left in the file. A file that
+    /// another user could have written or read is not trusted, and a signed file is never reused.
     fn secret_of_earlier_run(&self, description: &Value) -> Option<Vec<u8>> {
         let file = std::fs::symlink_metadata(&self.out).ok()?;
         let own_uid = tempfile::tempfile().ok()?.metadata().ok()?.uid();
@@ -110,15 +109,15 @@ impl Override {
     }
 }
 
-/// A sealed override as it was written.
+/// The file of a sealed override, parsed but not yet validated.
 pub(super) struct SealedFile {
     path: PathBuf,
     content: Value,
 }
 
 impl Seal {
-    /// Has every node that answers sign that its ledger has the override: it must be in
-    /// every city that may lead.
+    /// Has every responding node sign that its ledger contains the override. At least one node of
+    /// each main city must sign.
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let mut sealed = SealedFile::read(&self.file)?;
         let secret_sha256: [u8; 32] = Sha256::digest(sealed.secret()?).into();
@@ -142,8 +141,9 @@ impl Seal {
         let silent: Vec<&str> = silent.map(|of| of.city.as_str()).collect();
         if !silent.is_empty() {
             bail!(
-                "no node of {} signed: the override must be approved by a second operator and be \
-                 of this recovery epoch, and a node of each city must answer; the file is as it was",
+                "no node of {} signed: the override must be approved by a second operator and \
+                 belong to this recovery epoch, and a node of each city must respond; the file \
+                 is unchanged",
                 silent.join(" and ")
             );
         }
@@ -166,7 +166,7 @@ impl VerifyOverride {
         let said = &verified.statement;
         let differs = |what: &str| OverrideError::Contradiction {
             place: 1,
-            why: format!("the file has another {what} than the nodes signed"),
+            why: format!("the {what} in the file differs from the one that the nodes signed"),
         };
         let own: [u8; 32] = Sha256::digest(&opened.secret).into();
         if own[..] != said.secret_sha256[..] {
@@ -208,11 +208,11 @@ impl SealedFile {
         let text = std::fs::read_to_string(path)
             .with_context(|| format!("reading the override {}", path.display()))?;
         let content = serde_json::from_str(&text)
-            .map_err(|error| Usage(format!("{} is no sealed override: {error}", path.display())))?;
+            .map_err(|error| Usage(format!("{} is not a valid sealed override: {error}", path.display())))?;
         Ok(Self { path: path.to_owned(), content })
     }
 
-    /// The secret, and what the nodes signed.
+    /// Returns the secret and the nodes' signed statements.
     pub(super) fn opened(&self) -> Result<SealedOverride> {
         let signed = self.content["signed"].as_array().map(Vec::as_slice).unwrap_or_default();
         let documents =
@@ -220,11 +220,11 @@ impl SealedFile {
         let statements: Option<Vec<SignedDocument>> = documents.collect();
         let path = self.path.display();
         let statements =
-            statements.ok_or_else(|| Usage(format!("{path} has signatures that are not whole")))?;
+            statements.ok_or_else(|| Usage(format!("{path} contains damaged signatures")))?;
         Ok(SealedOverride { secret: self.secret()?, statements })
     }
 
-    /// Replaces the file in one step.
+    /// Replaces the file atomically.
     fn write(&self) -> Result<()> {
         let text = serde_json::to_string_pretty(&self.content)?;
         output_file::replace(&self.path, text.as_bytes(), Audience::Owner)
@@ -234,7 +234,7 @@ impl SealedFile {
         let digits = self.content["secret"].as_str().unwrap_or_default();
         match unhex(digits).filter(|bytes| bytes.len() == SECRET_BYTES) {
             Some(bytes) => Ok(bytes),
-            None => bail!(Usage(format!("{} has no whole secret", self.path.display()))),
+            None => bail!(Usage(format!("the secret in {} is missing or damaged", self.path.display()))),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `failover switchover`: the leader moves to the other city on purpose.
+//! `failover switchover`: a planned move of the leader to the other city.
 
 use std::time::Duration;
 
@@ -14,20 +14,20 @@ use crate::exit::{self, Alarm};
 use crate::output::{Page, Record};
 
 const HINT: &str = "see `registryctl runbook switchover`";
-/// What passes by itself is waited for: an election, or a node that was late for once.
+/// Maximum time to wait for a transient condition to clear, such as an election or a lagging node.
 const PATIENCE: Duration = Duration::from_secs(10);
 const INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct Switchover {
-    /// City that is to lead, as `cluster record` writes it, such as wuhan.
+    /// City to move the leader to, named as in `cluster record`, such as wuhan.
     #[arg(long, value_name = "CITY")]
     to: String,
     /// Only check, and change nothing.
     #[arg(long)]
     dry_run: bool,
-    /// Leave the preferred city as it is: if that is another one, the leader goes back there by
-    /// itself.
+    /// Keep the current preferred city. If that is a different city, the leader returns there
+    /// automatically.
     #[arg(long)]
     for_now: bool,
 }
@@ -38,11 +38,11 @@ impl Switchover {
         let before = self.settled(&operator).await;
         let page = Page::default().many("preflight", check_lines(&before));
         if let Some(alarm) = failed_checks(&before, "the switchover was not begun", HINT) {
-            let headline = "not begun: the preflight found something".to_owned();
+            let headline = "not begun: a preflight check failed".to_owned();
             return Ok(page.with_headline(headline).with_alarm(alarm));
         }
         if self.dry_run {
-            return Ok(page.with_headline(format!("nothing stands against {} leading", self.to)));
+            return Ok(page.with_headline(format!("all checks passed: {} can lead", self.to)));
         }
         if !self.for_now {
             let request = PreferCityRequest { request_id: String::new(), city: self.to.clone() };
@@ -60,13 +60,13 @@ impl Switchover {
             .with("term", moved.term)
             .with("took_ms", moved.took_ms);
         let page = page.with_headline(headline).one(record).many("postcheck", check_lines(&after));
-        Ok(match failed_checks(&after, "the leader has moved, and then", HINT) {
+        Ok(match failed_checks(&after, "the leader has moved, but a check failed afterwards", HINT) {
             Some(alarm) => page.with_alarm(alarm),
             None => page,
         })
     }
 
-    /// What stands against the city leading, but for what is over in a moment.
+    /// Runs the preflight checks, and repeats them while all failures are transient.
     async fn settled(&self, operator: &OperatorClient) -> Vec<Check> {
         let may_pass = |checks: &Vec<Check>| {
             let mut failed = checks.iter().filter(|check| !check.passed).peekable();
@@ -83,7 +83,7 @@ impl Switchover {
     }
 }
 
-/// Looks again for as long as what it finds may pass by itself.
+/// Repeats `look` while `may_pass` considers its result transient, for at most `PATIENCE`.
 async fn while_passing<T>(mut look: impl AsyncFnMut() -> T, may_pass: impl Fn(&T) -> bool) -> T {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -95,7 +95,7 @@ async fn while_passing<T>(mut look: impl AsyncFnMut() -> T, may_pass: impl Fn(&T
     }
 }
 
-/// Asks every node and judges.
+/// Queries every node and runs the preflight checks for the planned action.
 pub(in crate::commands) async fn looked(
     operator: &OperatorClient,
     planned: Planned<'_>,
@@ -116,7 +116,7 @@ pub(in crate::commands) fn check_lines(checks: &[Check]) -> Vec<Record> {
     checks.iter().map(line).collect()
 }
 
-/// What did not pass, for people and as the exit code.
+/// Returns an alarm that lists the failed checks and sets the exit code, or `None` if all passed.
 pub(in crate::commands) fn failed_checks(
     checks: &[Check],
     told: &str,

@@ -23,7 +23,7 @@ const TEMPORARY_NAME_LIMIT: usize = 50;
 /// Entries of these folders, to which `/dev/stdout` leads, are open descriptors and not files.
 const DESCRIPTOR_FOLDERS: [&str; 2] = ["/proc", "/dev/fd"];
 
-/// Who may read a newly created file.
+/// The users that may read a newly created file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Audience {
     /// The owner only. This is right for everything that contains accounts, amounts or secrets.
@@ -41,7 +41,7 @@ impl Audience {
     }
 }
 
-/// What a path given by the user leads to.
+/// The kind of object that a path given by the user refers to.
 enum Destination {
     /// Nothing exists at this path, which has no link as its last component.
     Missing(PathBuf),
@@ -195,7 +195,7 @@ pub(crate) fn replace(path: &Path, bytes: &[u8], audience: Audience) -> Result<(
 }
 
 fn already_exists(path: &Path) -> Coded {
-    let text = format!("{} is there already", path.display());
+    let text = format!("{} already exists", path.display());
     Coded { reason: "FILE", text, hint: "choose another --out: nothing is ever overwritten" }
 }
 

@@ -1,4 +1,4 @@
-//! A file of persons and what they saved.
+//! Reads a file of persons and their emission reductions.
 
 use std::collections::HashMap;
 use std::io::Read;
@@ -12,16 +12,16 @@ const COLUMNS: &[Column] = &[
     Column::needed("quantity_grams", &["克数", "减排克数", "减排量克", "grams"], Holds::Grams),
 ];
 
-/// A person and what is saved; grams may be 0.
+/// One row of the file: a person and their reduction in grams, which may be 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Saved {
-    /// Of the file, the first being 1.
+    /// The line number in the file, starting at 1.
     pub(super) line: u64,
     pub(super) owner: OwnerId,
     pub(super) grams: i64,
 }
 
-/// Every row below the header, in order.
+/// Reads all rows below the header, in order.
 pub(super) fn read(input: impl Read) -> Result<Table<Saved>, Fault> {
     registry_tables::read(input, COLUMNS, saved)
 }
@@ -37,7 +37,7 @@ fn saved(row: &Row<'_>) -> Result<Saved, Fault> {
     Ok(Saved { line: row.line(), owner, grams })
 }
 
-/// A name made from the lines: the same for the same lines.
+/// Derives a name for the file from its rows. Files with the same rows get the same name.
 pub(super) fn name(lines: &[Saved]) -> String {
     let mut hasher = Sha256::new();
     for Saved { owner, grams, .. } in lines {
@@ -47,13 +47,13 @@ pub(super) fn name(lines: &[Saved]) -> String {
     hex(&hasher.finalize()[..8])
 }
 
-/// The first who stands in the file a second time, and the line of the first.
+/// Returns the first row that repeats a person, and the line on which that person first appears.
 pub(super) fn twice(lines: &[Saved]) -> Option<(Saved, u64)> {
     let mut seen = HashMap::with_capacity(lines.len());
     lines.iter().find_map(|saved| Some((*saved, seen.insert(saved.owner, saved.line)?)))
 }
 
-/// 32 hexadecimal digits.
+/// Parses a person's id, which has 32 hexadecimal digits.
 pub(super) fn owner(text: &str) -> Result<OwnerId, String> {
     let id = unhex(text).and_then(|bytes| bytes.try_into().ok());
     id.ok_or_else(|| "an owner_id has 32 hexadecimal digits".to_owned())
@@ -87,7 +87,7 @@ mod tests {
         }
     }
 
-    /// The name keeps the same file from being credited twice.
+    /// The name prevents the same file from being credited twice.
     #[test]
     fn a_file_has_one_name_in_every_form() {
         let rows = format!("{ID},1250\n{ID},0\n");

@@ -33,14 +33,14 @@ use super::target::Target;
 const SHIPPED_RULES: &str = include_str!("../../../../../../deploy/prometheus/registry.rules.yml");
 /// The subdirectory of the reports in which recordings are stored.
 const FOLDER: &str = "alerts";
-/// The time within which the nodes must show a situation. It bounds how much longer a drill
-/// keeps a fault, and is well below the timeout of the probes.
+/// Maximum time for the nodes' metrics to show a situation. It limits how long a drill prolongs a
+/// fault, and is well below the timeout of the probes.
 const SITUATION_TIMEOUT: Duration = Duration::from_secs(45);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A situation counts when this many consecutive scrapes show it.
 const STEADY_SCRAPES: usize = 3;
 
-/// Which rules are evaluated, and by which program.
+/// The alert rules to evaluate, and the program that evaluates them.
 #[derive(Clone, Debug)]
 pub(super) struct AlertOptions {
     rules: Arc<str>,
@@ -48,7 +48,7 @@ pub(super) struct AlertOptions {
     promtool: Option<PathBuf>,
 }
 
-/// What a report says about the alerts of one session.
+/// The results of the alert checks of one session, as included in the report.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct AlertReport {
     pub(super) evaluated: bool,
@@ -89,7 +89,7 @@ impl AlertOptions {
         Ok(Self { rules: rules.as_deref().unwrap_or(SHIPPED_RULES).into(), promtool })
     }
 
-    /// Stores the recording below `reports` and evaluates it. Adds what is wrong to `failures`.
+    /// Stores the recording below `reports` and evaluates it. Adds any problems to `failures`.
     pub(super) async fn evaluate(
         &self,
         recorder: Result<Recorder>,
@@ -162,7 +162,7 @@ impl AlertOptions {
 }
 
 impl AlertReport {
-    /// The sentence that tells a reader that the alerts were not evaluated, if they were not.
+    /// Returns a warning for the reader if the alerts were not evaluated.
     pub(super) fn warning(&self) -> Option<String> {
         let why = self.not_evaluated_because.as_ref()?;
         Some(format!("the alerts were not evaluated: {why}"))

@@ -32,7 +32,7 @@ pub(in crate::commands::drill) struct Expectation {
     pub(in crate::commands::drill) may_page: BTreeSet<&'static str>,
 }
 
-/// A test of the scrapes as they were recorded. An alert counts if it fires at any time.
+/// Builds a test from the scrapes as they were recorded. An alert counts if it fires at any time.
 pub(super) fn recording_test(scrapes: &[Scrape], expected: &Expectation) -> Value {
     let start_ms = scrapes.first().map_or(0, |scrape| scrape.at_ms);
     let all: BTreeSet<(&String, &String)> = scrapes
@@ -54,8 +54,8 @@ pub(super) fn recording_test(scrapes: &[Scrape], expected: &Expectation) -> Valu
     test_file(expected, [&interval, &interval], &inputs.collect(), &checks)
 }
 
-/// A test of what fires when a situation lasts for hours. Gauges keep their values of `last`,
-/// and counters continue to grow as they did between `first` and `last`.
+/// Builds a test of the alerts that fire when a situation lasts for hours. Gauges keep their values
+/// in `last`, and counters continue to grow as they did between `first` and `last`.
 pub(super) fn extended_test(first: &Scrape, last: &Scrape, expected: &Expectation) -> Value {
     let minutes = (last.at_ms - first.at_ms).max(1) as f64 / 60_000.0;
     let all = last.nodes.iter().flat_map(|(node, of)| of.0.keys().map(move |name| (node, name)));
@@ -73,7 +73,8 @@ fn is_counter(series: &str) -> bool {
     ["_total", "_count", "_sum", "_bucket"].iter().any(|end| metric_name(series).ends_with(end))
 }
 
-/// The clock of `promtool` starts at 0, so timestamps are made relative to `start_ms`.
+/// Returns the value of a node's series. The clock of `promtool` starts at 0, so timestamps are
+/// made relative to `start_ms`.
 fn value(scrape: &Scrape, node: &str, series: &str, start_ms: i64) -> Option<f64> {
     let value = *scrape.nodes.get(node)?.0.get(series)?;
     let is_timestamp = metric_name(series).ends_with("_timestamp_seconds");
@@ -88,7 +89,8 @@ fn input(node: &str, series: &str, values: &str) -> Value {
     json!({ "series": series, "values": values })
 }
 
-/// `range` turns a selector of alerts into an expression for the period that is judged.
+/// Builds the `PromQL` checks for the expected alerts. `range` turns a selector of alerts into an
+/// expression that covers the period under test.
 fn checks(expected: &Expectation, end: &str, range: impl Fn(&str) -> String) -> Vec<Value> {
     let any_of = |names: &BTreeSet<&str>| Vec::from_iter(names.iter().copied()).join("|");
     let check = |matchers: String, firing: &BTreeSet<&str>| {
@@ -151,7 +153,8 @@ mod tests {
         Scrape { at_ms, nodes: nodes.collect() }
     }
 
-    /// The complaint of the real `promtool` about a test of the shipped rules, if it has one.
+    /// Runs the real `promtool` on a test of the shipped rules. Returns its output if the test
+    /// fails.
     async fn complaint(test: &Value) -> Option<String> {
         let setup = concat!(env!("CARGO_MANIFEST_DIR"), "/../../.ci/setup-promtool");
         let found = Command::new(setup).output().await.expect("the script runs");

@@ -29,7 +29,7 @@ pub(super) struct NodeMetrics(pub(super) BTreeMap<String, f64>);
 #[derive(Clone, Debug)]
 pub(super) struct Scrape {
     pub(super) at_ms: i64,
-    /// By node name.
+    /// The metrics of each node, by node name.
     pub(super) nodes: BTreeMap<String, NodeMetrics>,
 }
 
@@ -86,7 +86,7 @@ async fn fetch(address: &str) -> Result<String> {
     tokio::time::timeout(SCRAPE_TIMEOUT, exchange).await?
 }
 
-/// The name of a series without its labels.
+/// Returns the name of a series without its labels.
 pub(super) fn metric_name(series: &str) -> &str {
     series.split_once('{').map_or(series, |(name, _)| name)
 }

@@ -105,7 +105,7 @@ impl Situation {
         ..Self::SERVING
     };
 
-    /// Whether the nodes' own alarms show this situation. The alert rules play no part here.
+    /// Returns whether the nodes' own alarms show this situation. The alert rules are not used.
     pub(super) fn is_shown_by(&self, scrape: &Scrape) -> bool {
         let are_raised = |codes: &[&str], serving: bool| {
             let nodes = || scrape.nodes.values().filter(|node| node.is_serving() == serving);
@@ -116,7 +116,7 @@ impl Situation {
             && are_raised(self.alarms_of_other_nodes, false)
     }
 
-    /// Whether no node raises an alarm of this situation any more.
+    /// Returns whether all alarms of this situation have ended on every node.
     pub(super) fn is_over_in(&self, scrape: &Scrape) -> bool {
         let mut codes = self.alarms_of_serving_nodes.iter().chain(self.alarms_of_other_nodes);
         codes.all(|code| !scrape.nodes.values().any(|node| node.has_alarm(code)))
