@@ -1,4 +1,4 @@
-//! Accounts and their free positions.
+//! Decodes commands for accounts and their free positions.
 
 use registry_ledger::{
     Command, OPENING_ACCOUNTS_LIMIT, OpeningBooks, OpeningHolding, Quantity, Rejection, amount,

@@ -1,14 +1,18 @@
-//! What a request says in its one form, so that a repeat is known by its values and not
-//! by how they are written.
+//! Computes the canonical form of a request, so that a retry is recognised by its values and not by
+//! their encoding or formatting.
 //!
-//! There is one rule per type of field, found by the field's name in the protos: it holds
-//! for every command that there is. The hash of this form is kept with the answers, so
-//! all programs must make the same of the same request: what a rule says of a field that
-//! was ever in a log changes with a version of the ledger's rules only.
+//! Each type of field has one rule, selected by the field's name in the protos, so the rules cover
+//! every command. The hash of the canonical form is stored with the response. Every release must
+//! therefore produce the same form for the same request: the rule for a field that has ever been in
+//! a log may change only with a new rules version.
 //!
-//! The form has its fields in the order of their numbers and none that has its default; amounts
-//! and prices with two decimals and no zeros in front; no span that is meant when none is given;
-//! holidays ascending, each once; a bank's reference as it is compared.
+//! In the canonical form:
+//!
+//! - Fields are in field-number order, and fields with their default value are omitted.
+//! - Amounts and prices have two decimals and no leading zeros.
+//! - A duration that equals its documented default is omitted.
+//! - Holidays are in ascending order, without duplicates.
+//! - Bank references are normalised.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -26,19 +30,20 @@ use super::{fields, inclusive, parameter, repo, settlement, wire};
 /// How values of a field are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Compared {
-    /// As they are.
+    /// Compared unchanged.
     Plain,
-    /// As amounts: 1000, 1000.0 and 01000.00 are one.
+    /// Compared as amounts: 1000, 1000.0 and 01000.00 are equal.
     Yuan,
-    /// As banks' references of payments.
+    /// Compared as normalised bank payment references.
     BankReference,
-    /// As numbers, of which this one is meant when the field is left out.
+    /// Compared as numbers. An omitted field equals this default.
     Default(i64),
-    /// As a set: neither order nor repetition means anything.
+    /// Compared as a set: order and duplicates are ignored.
     Set,
-    /// As a parameter's change, whose name says how its value is read.
+    /// Compared as a parameter change. The parameter's name determines how its value is parsed.
     Parameter,
-    /// As a message whose fields have rules of their own, by its place in the list.
+    /// Compared field by field as a nested message. Holds the message's index in
+    /// `Messages::fields`.
     Message(usize),
 }
 
@@ -47,15 +52,15 @@ const ENCODED: [(&str, &str); 2] = [
     ("registry.v1.ProposeRequest.content", "registry.v1.ControlledCommand"),
     ("registry.v1.SubmitTradesRequest.chunk", CHUNK),
 ];
-/// Lists of which the ledger makes a set.
+/// Repeated fields that the ledger treats as sets.
 const SETS: [&str; 1] = ["registry.v1.SetHolidaysRequest.dates"];
 const CHUNK: &str = "registry.v1.TradeChunk";
-/// Has every command as a field.
+/// The message that has one field for each command.
 const COMMANDS: &str = "storage.v1.LogCommand";
-/// Where a node adds something to a command, it is beside this field.
+/// The field that holds the client's request in a command to which the node adds data.
 const ASKED: &str = "request";
 
-/// What a field means that is left out, by its name.
+/// Returns the value that applies when the named field is omitted.
 fn default_of(field: &str) -> Option<i64> {
     match field {
         "time_to_live_ms" => Some(fields::DEFAULT_TIME_TO_LIVE_MS),
@@ -66,17 +71,17 @@ fn default_of(field: &str) -> Option<i64> {
     }
 }
 
-/// Every message of the protos.
+/// The comparison rules of every message in the protos.
 struct Messages {
-    /// Of each message its fields, each in the place of its number.
+    /// For each message, the rules of its fields, indexed by field number.
     fields: Vec<Vec<Compared>>,
-    /// What a client sent for each command, in the place of the command's number.
+    /// For each command number, the index of the request message that the client sends.
     commands: Vec<Option<usize>>,
     chunk: usize,
 }
 
 static MESSAGES: LazyLock<Messages> = LazyLock::new(|| {
-    // Written by the same build; a test reads it, too.
+    // The descriptors come from the same build, and a test checks that they decode.
     let protos = FileDescriptorSet::decode(registry_proto::DESCRIPTORS).unwrap_or_default();
     Messages::of(&protos)
 });
@@ -109,8 +114,8 @@ impl Messages {
         }
     }
 
-    /// The canonical form of a message that is encoded in the order of its fields,
-    /// without defaults; none when that is how it is written.
+    /// Returns the canonical form of a message, or `None` if `bytes` is already canonical. The
+    /// input must have its fields in field-number order and omit defaults.
     fn canonical(&self, message: usize, bytes: &[u8]) -> Option<Vec<u8>> {
         let fields = self.fields.get(message).map_or(&[][..], Vec::as_slice);
         let mut written: Option<Vec<u8>> = None;
@@ -172,7 +177,7 @@ impl Messages {
     }
 }
 
-/// Values by the numbers of the fields that have them.
+/// Builds a table of one value per field, indexed by field number. Gaps hold `none`.
 fn by_number<T: Clone>(
     fields: &[FieldDescriptorProto],
     none: T,
@@ -212,22 +217,22 @@ fn compared(
     }
 }
 
-/// The canonical form of a command's message as this program encodes it, by the command's
-/// number in the log; none when that is how it is written.
+/// Returns the canonical form of a command's message, or `None` if it is already canonical.
+///
+/// `tag` is the command's number in the log. `message` must have been encoded by this binary.
 pub(crate) fn command(tag: u32, message: &[u8]) -> Option<Vec<u8>> {
     let place = usize::try_from(tag).ok()?;
     MESSAGES.canonical((*MESSAGES.commands.get(place)?)?, message)
 }
 
-/// The canonical form of an encoded `TradeChunk`, however it is encoded.
+/// Returns the canonical form of a `TradeChunk` in any valid encoding.
 pub(crate) fn chunk(bytes: &[u8]) -> Option<Vec<u8>> {
     let in_order = TradeChunk::decode(bytes).ok()?.encode_to_vec();
     let canonical = MESSAGES.canonical(MESSAGES.chunk, &in_order);
     Some(canonical.unwrap_or(in_order))
 }
 
-/// Whether an amount or a price is written as the registry writes it: two decimals, and
-/// no zero in front that could be left out.
+/// Returns whether an amount or price has exactly two decimals and no redundant leading zero.
 #[inline]
 pub(crate) fn is_canonical_yuan(text: &str) -> bool {
     let [whole @ .., b'.', tens, ones] = text.as_bytes() else { return false };
@@ -239,7 +244,7 @@ pub(crate) fn is_canonical_yuan(text: &str) -> bool {
     short && whole.iter().chain([tens, ones]).all(u8::is_ascii_digit)
 }
 
-/// The same amount as the registry writes it; none for what is no amount, or is so.
+/// Returns the canonical form of an amount, or `None` if it is invalid or already canonical.
 fn yuan(text: &str) -> Option<String> {
     if is_canonical_yuan(text) {
         return None;

@@ -1,4 +1,4 @@
-//! Carry-over by application.
+//! Decodes carry-over applications, limits and processing orders.
 
 use registry_ledger::{
     CARRY_OVERS_PER_ORDER, CarryOverCommand, CarryOverFigures, Command, Quantity, Rejection, Sector,

@@ -1,4 +1,4 @@
-//! Settlement banks and the money at them.
+//! Decodes commands for settlement banks and cash.
 
 use registry_ledger::{
     BankId, BankReference, Command, Fen, Reason, Rejection, TradeNumber, amount,
@@ -133,7 +133,7 @@ pub(crate) fn report_balance(message: &ReportBalanceRequest) -> Result<Command, 
     Ok(Command::ReportBalance { bank, as_of, balance })
 }
 
-/// The booking under the bank's own reference of the payment, if that is given.
+/// Wraps the booking with the bank's payment reference, if the request has one.
 fn of_payment(reference: &str, booking: Command) -> Result<Command, Rejection> {
     if reference.is_empty() {
         return Ok(booking);
@@ -142,7 +142,7 @@ fn of_payment(reference: &str, booking: Command) -> Result<Command, Rejection> {
     Ok(Command::Payment { reference, booking: Box::new(booking) })
 }
 
-/// Money that moves: more than nothing.
+/// Parses `amount_yuan`, which must be greater than zero.
 pub(super) fn positive(text: &str) -> Result<Fen, Rejection> {
     const FIELD: &str = "amount_yuan";
     let amount = amount::parse_yuan(text, FIELD)?;

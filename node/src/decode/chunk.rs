@@ -1,9 +1,9 @@
-//! Reads a chunk straight from its bytes.
+//! Decodes a trade chunk directly from its bytes.
 //!
-//! The generated code would make two strings and a message per trade only to
-//! throw them away; here a trade's texts stay where they lie. What the bytes
-//! mean is the same, and a test compares the two readers on random messages.
-//! (Unknown groups may nest one level deeper here than there.)
+//! The generated code would allocate two strings and a message per trade, only to discard them.
+//! This decoder borrows the strings from the input instead. Both decoders give the same result,
+//! which a test checks on random messages. (This one accepts unknown groups nested one level
+//! deeper.)
 
 use registry_ledger::{Chunk, Date, Reason, Rejection, TRADES_PER_CHUNK_LIMIT, Trade};
 
@@ -11,8 +11,8 @@ use super::fields;
 use super::trade::{self, CanonicalTrades, TradeFields};
 use super::wire::{delimited, next_key, number, plain_bytes, plain_number, plain_text, skip, text};
 
-/// A chunk from the bytes that the exchange sent and the log keeps, and whether they
-/// are known to be the canonical form of what they say.
+/// Decodes a chunk from the bytes that the exchange sent and the log stores. Also returns whether
+/// the bytes are known to be in canonical form.
 pub(crate) fn chunk(bytes: &[u8]) -> Result<(Chunk, bool), Rejection> {
     match canonical_chunk(bytes) {
         Some(chunk) => Ok((chunk, true)),
@@ -20,9 +20,10 @@ pub(crate) fn chunk(bytes: &[u8]) -> Result<(Chunk, bool), Rejection> {
     }
 }
 
-/// The quick way; none for most bytes that are not the canonical form, and all that are refused.
+/// Decodes on the fast path. Returns `None` for every invalid chunk and for most non-canonical
+/// encodings.
 fn canonical_chunk(mut bytes: &[u8]) -> Option<Chunk> {
-    /// No trade with all of its fields is shorter.
+    /// Minimum encoded size of a trade that has all its fields.
     const TRADE_BYTES: usize = 30;
     let bytes = &mut bytes;
     let date = Date::parse(plain_text(1, bytes)?)?;
@@ -69,13 +70,13 @@ fn any_chunk(bytes: &[u8]) -> Result<Chunk, Rejection> {
     Ok(Chunk { date, number: chunk.chunk_number, trades })
 }
 
-/// A `TradeChunk` whose texts lie in the message.
+/// A `TradeChunk` whose strings are borrowed from the encoded message.
 #[derive(Debug, Default, PartialEq)]
 struct RawChunk<'a> {
     date: &'a str,
     chunk_number: u32,
     trade_count: usize,
-    /// As many as a chunk may have.
+    /// The first `TRADES_PER_CHUNK_LIMIT` trades. Further trades are only counted.
     trades: Vec<TradeFields<'a>>,
 }
 
@@ -101,7 +102,7 @@ impl<'a> RawChunk<'a> {
     }
 }
 
-/// Numbers are cut to the field's width, as Protocol Buffers prescribe.
+/// Reads one trade. Numbers are truncated to the field's width, as Protocol Buffers require.
 fn read_trade(mut bytes: &[u8]) -> Result<TradeFields<'_>, String> {
     let mut trade = TradeFields::default();
     while let Some((tag, wire_type)) = next_key(&mut bytes)? {
@@ -131,7 +132,7 @@ mod tests {
     use super::*;
     use crate::decode::canonical;
 
-    /// Says whether it was read the quick way too.
+    /// Asserts that all decoders agree, and returns whether the fast path accepted the bytes.
     fn same(bytes: &[u8]) -> bool {
         let generated = registry::TradeChunk::decode(bytes);
         let own = RawChunk::read(bytes);
@@ -245,7 +246,7 @@ mod tests {
             let mut random = Random(seed);
             let mut bytes = random_chunk(&mut random).encode_to_vec();
             same(&bytes);
-            // Fields twice, of unknown numbers, and messages behind one another.
+            // Add repeated fields, unknown field numbers and a concatenated second message.
             bytes.extend(random_chunk(&mut random).encode_to_vec());
             bytes.extend([0x98, 0x06, 0x01, 0xa2, 0x06, 0x02, 0xff, 0x00]);
             same(&bytes);

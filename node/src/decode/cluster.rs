@@ -1,4 +1,4 @@
-//! What operators, officers and leaders ask of the cluster's own record.
+//! Decodes the cluster topology commands of operators, registry officers and the leader.
 
 use registry_ledger::{
     ClusterCommand, Command, Genesis as Founding, Member, NodeDescription, Recovery, Rejection,
@@ -22,12 +22,12 @@ fn node_id(id: u64, field: &str) -> Result<u64, Rejection> {
     if id == 0 { fields::missing(field) } else { Ok(id) }
 }
 
-/// Name of a city that should exist.
+/// Validates the form of a city name. The ledger checks that the city exists.
 fn city(name: &str, field: &str) -> Result<String, Rejection> {
     fields::text(name, field, fields::LINE_BYTES)
 }
 
-/// The first command of a cluster.
+/// Decodes the first command of a cluster.
 pub(crate) fn genesis(genesis: &Genesis) -> Decoded {
     let mut cities = Vec::with_capacity(genesis.cities.len());
     for city in &genesis.cities {

@@ -1,4 +1,4 @@
-//! Yearly compliance: what is asked directly, and what needs a checker.
+//! Decodes annual compliance commands, both direct and maker-checker.
 
 use registry_ledger::{
     AllocationKind, Command, ComplianceCommand, InstrumentCode, OffsetCommand, Quantity, Reason,
@@ -192,7 +192,7 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
     };
     let part = match (order.instrument.as_str(), order.quantity_tco2e) {
         ("", 0) => None,
-        // So much of what?
+        // A quantity needs an instrument.
         ("", _) => return fields::missing("instrument"),
         (code, tonnes) => {
             Some((fields::instrument(code, "instrument")?, fields::quantity(tonnes, QUANTITY)?))
@@ -213,7 +213,7 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
     }))
 }
 
-/// A firm may have emitted nothing.
+/// Validates verified emissions. Zero is allowed, because a firm may have emitted nothing.
 fn verified(tonnes: i64) -> Result<Quantity, Rejection> {
     const FIELD: &str = "verified_tco2e";
     if tonnes < 0 {

@@ -1,4 +1,4 @@
-//! Decodes corrections and the orders of two officers.
+//! Decodes corrections, and orders that need two registry officers.
 
 use registry_ledger::{
     Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Quantity, Reason,
@@ -46,7 +46,7 @@ pub(crate) fn reversal(message: &proto::Reversal) -> Decoded {
     Ok(Command::Controls(ControlsCommand::Reverse { event, original, document }))
 }
 
-/// The event that a reversal names, and what the reversal says that event posted.
+/// Returns the number of the event to reverse, and the posting that the reversal claims it made.
 pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), Rejection> {
     let event = fields::number(message.event, "event")?;
     let account = fields::account(message.account_id, "account_id")?;

@@ -1,4 +1,4 @@
-//! One function per kind of field, each naming the field when it refuses.
+//! Validates request fields, with one function per kind of field. Every rejection names the field.
 
 use registry_ledger::{
     AccountId, AccountKind, BankId, ComplianceYear, Date, FreePosition, InstrumentCode,
@@ -6,16 +6,16 @@ use registry_ledger::{
 };
 use registry_proto::registry;
 
-/// Longest name, document reference or reason, in bytes.
+/// Maximum length of a name, document reference or reason, in bytes.
 pub(crate) const LINE_BYTES: usize = 200;
-/// Longest objection or resolution, in bytes.
+/// Maximum length of an objection or resolution, in bytes.
 pub(crate) const LETTER_BYTES: usize = 1_000;
-/// A day.
+/// Default time to live of a proposal or offer: one day.
 pub(crate) const DEFAULT_TIME_TO_LIVE_MS: i64 = 86_400_000;
-/// Longest request id.
+/// Maximum length of a request id, in bytes.
 pub(crate) const REQUEST_ID_BYTES: usize = 64;
 
-/// 1 to 64 characters of `[A-Za-z0-9._:-]`.
+/// Validates a request id: 1 to 64 characters from `[A-Za-z0-9._:-]`.
 pub(crate) fn request_id(id: &str) -> Result<String, Rejection> {
     const FIELD: &str = "request_id";
     if id.is_empty() {
@@ -31,7 +31,7 @@ pub(crate) fn request_id(id: &str) -> Result<String, Rejection> {
     Ok(id.to_owned())
 }
 
-/// `YYYY-MM-DD`.
+/// Parses a required `YYYY-MM-DD` date.
 pub(crate) fn date(text: &str, field: &str) -> Result<Date, Rejection> {
     if text.is_empty() {
         return missing(field);
@@ -42,12 +42,12 @@ pub(crate) fn date(text: &str, field: &str) -> Result<Date, Rejection> {
     })
 }
 
-/// The same where an empty text names none.
+/// Parses an optional `YYYY-MM-DD` date. An empty string gives `None`.
 pub(crate) fn any_date(text: &str, field: &str) -> Result<Option<Date>, Rejection> {
     (!text.is_empty()).then(|| date(text, field)).transpose()
 }
 
-/// The code of an instrument that should exist.
+/// Parses an instrument code. The ledger checks that the instrument is registered.
 pub(crate) fn instrument(code: &str, field: &str) -> Result<InstrumentCode, Rejection> {
     if code.is_empty() {
         return missing(field);
@@ -58,7 +58,7 @@ pub(crate) fn instrument(code: &str, field: &str) -> Result<InstrumentCode, Reje
     })
 }
 
-/// An account number that may exist.
+/// Validates the range of an account number. The ledger checks that the account exists.
 pub(crate) fn account(id: u64, field: &str) -> Result<AccountId, Rejection> {
     if id == 0 {
         return missing(field);
@@ -68,12 +68,12 @@ pub(crate) fn account(id: u64, field: &str) -> Result<AccountId, Rejection> {
     })
 }
 
-/// The same where 0 names none.
+/// Validates an optional account number. Zero gives `None`.
 pub(crate) fn any_account(id: u64, field: &str) -> Result<Option<AccountId>, Rejection> {
     (id != 0).then(|| account(id, field)).transpose()
 }
 
-/// A bank id that may exist.
+/// Validates the range of a bank id. The ledger checks that the bank exists.
 pub(crate) fn bank(id: u32, field: &str) -> Result<BankId, Rejection> {
     if id == 0 {
         return missing(field);
@@ -83,7 +83,7 @@ pub(crate) fn bank(id: u32, field: &str) -> Result<BankId, Rejection> {
     })
 }
 
-/// A province's administrative division code.
+/// Validates a province's administrative division code.
 pub(crate) fn province(code: u32, field: &str) -> Result<ProvinceCode, Rejection> {
     if code == 0 {
         return missing(field);
@@ -94,7 +94,7 @@ pub(crate) fn province(code: u32, field: &str) -> Result<ProvinceCode, Rejection
     })
 }
 
-/// A year of obligations.
+/// Validates a compliance year.
 pub(crate) fn year(year: u32, field: &str) -> Result<ComplianceYear, Rejection> {
     if year == 0 {
         return missing(field);
@@ -105,7 +105,7 @@ pub(crate) fn year(year: u32, field: &str) -> Result<ComplianceYear, Rejection> 
     })
 }
 
-/// Whole tonnes, more than zero.
+/// Validates a quantity in whole tonnes, which must be greater than zero.
 pub(crate) fn quantity(tonnes: i64, field: &str) -> Result<Quantity, Rejection> {
     if tonnes <= 0 {
         return not_positive(field, tonnes);
@@ -113,7 +113,8 @@ pub(crate) fn quantity(tonnes: i64, field: &str) -> Result<Quantity, Rejection> 
     Ok(Quantity(tonnes))
 }
 
-/// Text of 1 to `limit` bytes; line ends only where `limit` allows a letter.
+/// Validates text of 1 to `limit` bytes. Newlines and tabs are allowed only if `limit` is
+/// `LETTER_BYTES`.
 pub(crate) fn text(text: &str, field: &str, limit: usize) -> Result<String, Rejection> {
     if text.trim().is_empty() {
         return missing(field);
@@ -129,28 +130,28 @@ pub(crate) fn text(text: &str, field: &str, limit: usize) -> Result<String, Reje
     Ok(text.to_owned())
 }
 
-/// One line of text: a name, a reference, a reason.
+/// Validates one line of text, such as a name, a reference or a reason.
 pub(crate) fn line(text: &str, field: &str) -> Result<String, Rejection> {
     self::text(text, field, LINE_BYTES)
 }
 
-/// A number that counts from 1.
+/// Validates a number that starts at 1. Zero means that the field is missing.
 pub(crate) fn number(number: u64, field: &str) -> Result<u64, Rejection> {
     if number == 0 { missing(field) } else { Ok(number) }
 }
 
-/// How long something may be answered, ms: a day when the request leaves it open.
+/// Returns the requested time to live in milliseconds, or one day if the request omits it.
 pub(crate) fn time_to_live_ms(asked_ms: i64) -> i64 {
     if asked_ms == 0 { DEFAULT_TIME_TO_LIVE_MS } else { asked_ms }
 }
 
-/// Random id of a data folder.
+/// Validates a storage id, the random 16-byte id of a data folder.
 pub(crate) fn storage_id(bytes: &[u8], field: &str) -> Result<[u8; 16], Rejection> {
     let malformed = |_| Rejection::new(Reason::Malformed, field, "a storage id has 16 bytes");
     bytes.try_into().map_err(malformed)
 }
 
-/// Exactly 32 bytes.
+/// Validates a SHA-256 hash, which must have exactly 32 bytes.
 pub(crate) fn sha256(bytes: &[u8], field: &str) -> Result<[u8; 32], Rejection> {
     if bytes.is_empty() {
         return missing(field);
@@ -161,7 +162,7 @@ pub(crate) fn sha256(bytes: &[u8], field: &str) -> Result<[u8; 32], Rejection> {
     })
 }
 
-/// Kind of an account's holder.
+/// Decodes the kind of an account holder.
 pub(crate) fn account_kind(kind: i32, field: &str) -> Result<AccountKind, Rejection> {
     match registry::AccountKind::try_from(kind) {
         Ok(registry::AccountKind::Emitter) => Ok(AccountKind::Emitter),
@@ -173,7 +174,7 @@ pub(crate) fn account_kind(kind: i32, field: &str) -> Result<AccountKind, Reject
     }
 }
 
-/// One of the two free positions.
+/// Decodes one of the two free positions, registered or trading.
 pub(crate) fn position(position: i32, field: &str) -> Result<FreePosition, Rejection> {
     match registry::Position::try_from(position) {
         Ok(registry::Position::Registered) => Ok(FreePosition::Registered),
@@ -183,18 +184,18 @@ pub(crate) fn position(position: i32, field: &str) -> Result<FreePosition, Rejec
     }
 }
 
-/// Refuses an absent or empty field.
+/// Rejects an absent or empty field.
 pub(crate) fn missing<T>(field: &str) -> Result<T, Rejection> {
     Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is missing")))
 }
 
-/// Refuses zero or less.
+/// Rejects a value of zero or less.
 pub(crate) fn not_positive<T>(field: &str, value: i64) -> Result<T, Rejection> {
     let message = format!("{field} = {value}: must be greater than 0");
     Err(Rejection::new(Reason::NotPositive, field, message))
 }
 
-/// Refuses more than `limit` of something.
+/// Rejects a field whose length exceeds `limit`.
 pub(crate) fn too_long<T>(
     field: &str,
     length: usize,
@@ -205,19 +206,21 @@ pub(crate) fn too_long<T>(
     Err(Rejection::new(Reason::TooLong, field, message))
 }
 
-/// Refuses a number that is no value of the field's enum.
+/// Rejects a number that is not a value of the field's enum.
 pub(crate) fn unknown_value<T>(field: &str, value: i32) -> Result<T, Rejection> {
     let message = format!("{field} = {value}: this version knows no such value");
     Err(Rejection::new(Reason::Malformed, field, message))
 }
 
-/// Puts the path of the enclosing message before the field.
+/// Prefixes the rejection's field with the path of the enclosing message.
 pub(crate) fn inside(path: &str, rejection: Rejection) -> Rejection {
     Rejection { field: format!("{path}.{}", rejection.field), ..rejection }
 }
 
-/// The command inside an order, whose field is `name`. A request id there would promise what
-/// nothing enforces: the same id sent directly would book again.
+/// Validates the command nested in an order's field `name`.
+///
+/// The nested command must have no request id. Such an id would not be deduplicated, so the same id
+/// sent directly would book the command again.
 pub(crate) fn ordered<C>(
     name: &str,
     request_id: &str,

@@ -1,4 +1,4 @@
-//! Decodes the orders of courts about freezes.
+//! Decodes court orders that impose, renew, lift or execute freezes.
 
 use registry_ledger::{Command, FreezeCommand, FreezeId, FreezeTarget, FreezeTerms, Rejection};
 use registry_proto::registry as proto;

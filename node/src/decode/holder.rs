@@ -1,4 +1,4 @@
-//! An account's restrictions, limits and end, and what maker and checker order for it.
+//! Decodes account restrictions, limits and closure, and a firm's own maker-checker orders.
 
 use registry_ledger::{
     Allowance, Authority, Command, HolderCommand, Quantity, Reason, Rejection, Restricted, amount,
@@ -71,7 +71,8 @@ pub(crate) fn closure(message: &AccountClosure) -> Decoded {
     }))
 }
 
-/// Whether it is about this account the ledger says: some name a pledge alone.
+/// Decodes a firm's order. The ledger checks that the command concerns the given account, because
+/// some commands name only a pledge.
 pub(crate) fn order(message: &FirmOrder) -> Decoded {
     let account = fields::account(message.account_id, "account_id")?;
     let Some(order) = &message.order else { return fields::missing("order") };

@@ -1,4 +1,5 @@
-//! The inclusive-platform instrument: persons, credits, vouchers.
+//! Decodes commands of inclusive (personal carbon credit) platforms: accounts, credits and
+//! vouchers.
 
 use registry_ledger::{
     Command, CreditBatch, CreditLine, Grams, INCLUSIVE_LINES_LIMIT, InclusiveCommand, OwnerId,
@@ -11,7 +12,7 @@ use registry_proto::registry::{
 
 use super::fields;
 
-/// 90 days, when the request leaves the time open.
+/// Default validity of a voucher: 90 days.
 pub(crate) const DEFAULT_VALID_FOR_MS: i64 = 90 * 86_400_000;
 
 pub(crate) fn quota(message: &InclusiveQuota) -> Result<Command, Rejection> {
@@ -82,7 +83,7 @@ pub(crate) fn redeem_voucher(message: &RedeemVoucherRequest) -> Result<Command, 
     }))
 }
 
-/// The name of a platform as certificates have it.
+/// Validates a platform name, which has the same form as in the platform's TLS certificate.
 pub(crate) fn platform(name: &str) -> Result<String, Rejection> {
     const FIELD: &str = "platform";
     let name = fields::text(name, FIELD, fields::LINE_BYTES)?;
@@ -96,7 +97,7 @@ pub(crate) fn platform(name: &str) -> Result<String, Rejection> {
     Ok(name)
 }
 
-/// A person as the platform knows it.
+/// Validates the 16-byte id by which a platform identifies a person.
 pub(crate) fn owner(id: &[u8]) -> Result<OwnerId, Rejection> {
     const FIELD: &str = "owner_id";
     if id.is_empty() {

@@ -1,4 +1,4 @@
-//! Instruments and their issuance.
+//! Decodes instrument registration and issuance.
 
 use registry_ledger::{Command, InstrumentCode, Reason, Rejection, amount};
 use registry_proto::registry::{Issuance, RegisterInstrumentRequest};
@@ -11,7 +11,7 @@ pub(crate) fn register(message: &RegisterInstrumentRequest) -> Result<Command, R
     if message.instrument.is_empty() {
         return fields::missing(INSTRUMENT);
     }
-    // Not "no such instrument": this request would make it.
+    // The reason is `Malformed`, not an unknown instrument, because this request creates it.
     let instrument = InstrumentCode::parse(&message.instrument).ok_or_else(|| {
         let message = "instrument must be CEA- and a vintage year of 2019 to 2099, or CCER";
         Rejection::new(Reason::Malformed, INSTRUMENT, message)

@@ -1,4 +1,4 @@
-//! Locks for a clearing house.
+//! Decodes commands that lock allowances for a clearing house.
 
 use registry_ledger::{Command, LockCommand, Rejection};
 use registry_proto::registry::{

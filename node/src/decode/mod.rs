@@ -1,5 +1,5 @@
-//! Proto to ledger: the fields of a message become a typed command, or a rejection that
-//! names the field. Which message is decoded by what `operations` says.
+//! Converts proto messages to typed ledger commands, or to a rejection that names the invalid
+//! field. The `operations` table maps each message to its decoder.
 
 pub(crate) mod account;
 pub(crate) mod canonical;
@@ -29,10 +29,10 @@ use registry_ledger::{Rejection, Trade};
 
 pub(crate) use trade::{CanonicalTrades, ChunkHead};
 
-/// The trades of a chunk.
+/// Decodes the trades of an encoded chunk.
 ///
 /// # Errors
-/// A rejection that names the field.
+/// Returns a rejection that names the invalid field.
 pub(crate) fn chunk_trades(bytes: &[u8]) -> Result<Vec<Trade>, Rejection> {
     chunk::chunk(bytes).map(|(chunk, _)| chunk.trades)
 }

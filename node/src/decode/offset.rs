@@ -1,4 +1,4 @@
-//! Offsets: what the bridge brings, and what a firm gives back.
+//! Decodes offset (CCER) commands: items and responses from the bridge, and releases by firms.
 
 use registry_ledger::{Command, OffsetCommand, OffsetItem, Rejection};
 use registry_proto::registry::{

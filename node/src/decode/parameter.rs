@@ -1,4 +1,4 @@
-//! A parameter's new value.
+//! Decodes parameter changes.
 
 use prost::Message as _;
 use registry_ledger::{Command, ParameterName, Reason, Rejection, Scope, Setting};
@@ -33,14 +33,14 @@ pub(crate) fn change(message: &ParameterChange) -> Result<Command, Rejection> {
     Ok(Command::SetParameter { setting, valid_from, document })
 }
 
-/// An encoded change with its value as the ledger keeps it.
+/// Re-encodes a parameter change with its value in the form that the ledger stores.
 pub(super) fn canonical(encoded: &[u8]) -> Option<Vec<u8>> {
     let change = ParameterChange::decode(encoded).ok()?;
     let value = named(change.name)?.value_of(&change.value)?.to_string();
     Some(ParameterChange { value, ..change }.encode_to_vec())
 }
 
-/// The wire has the ledger's numbers.
+/// Looks up a parameter by its proto enum value, which equals the ledger's discriminant.
 fn named(number: i32) -> Option<ParameterName> {
     ParameterName::ALL.iter().copied().find(|name| *name as i32 == number)
 }

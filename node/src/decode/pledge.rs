@@ -1,4 +1,4 @@
-//! Pledges.
+//! Decodes pledge commands.
 
 use registry_ledger::{
     Command, PledgeCommand, PledgeId, PledgeOffer, PledgeTerms, Reason, Rejection,
@@ -172,7 +172,8 @@ pub(crate) fn set_usable_until(message: &proto::SetUsableUntilRequest) -> Decode
     Ok(Command::SetUsableUntil { instrument, usable_until })
 }
 
-/// A pledge and the version that the caller has seen; versions begin at 1.
+/// Validates a pledge id and the version of the pledge that the caller last read. Versions start
+/// at 1.
 fn seen(id: u64, version: u32) -> Result<(PledgeId, u32), Rejection> {
     let id = pledge_id(id)?;
     if version == 0 {

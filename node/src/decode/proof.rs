@@ -1,4 +1,4 @@
-//! Requests about policies, certificates and signing keys.
+//! Decodes requests for signing policies, proof certificates and signing keys.
 
 use registry_ledger::amount::parse_yuan;
 use registry_ledger::{
@@ -14,7 +14,7 @@ use super::fields;
 type Decoded = Result<Command, Rejection>;
 
 const ACCOUNT: &str = "account_id";
-/// Of whom the ledger takes a signature.
+/// Roles that can register a signing key.
 const HOLDERS: [&str; 5] = ["registry", "exchange", "bank", "firm", "operator"];
 
 fn certify(about: ToCertify) -> Command {
@@ -89,7 +89,7 @@ pub(crate) fn public_key(text: &str, field: &str) -> Result<[u8; 32], Rejection>
     let key: PublicKey = text
         .parse()
         .map_err(|why| Rejection::new(Reason::Malformed, field, format!("{field}: {why}")))?;
-    // A repeated request is known by its text.
+    // A retry is recognised by its text, so each key must have only one spelling.
     if key.to_string() != text {
         let message = format!("{field} must be in lower case, without blanks");
         return Err(Rejection::new(Reason::Malformed, field, message));

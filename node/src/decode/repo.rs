@@ -1,4 +1,4 @@
-//! Repos: contracts and what the parties answer.
+//! Decodes repo commands: propose, accept, decline and return.
 
 use registry_ledger::{
     AccountId, Command, Quantity, Reason, Rejection, RepoCommand, RepoId, RepoTerms, amount,
@@ -9,7 +9,7 @@ use registry_proto::registry::{
 
 use super::fields;
 
-/// The whole return date, when the contract leaves the grace open.
+/// Default grace period: one day, which covers the whole return date.
 pub(crate) const DEFAULT_GRACE_MS: i64 = 86_400_000;
 
 pub(crate) fn propose(message: &ProposeRepoRequest) -> Result<Command, Rejection> {

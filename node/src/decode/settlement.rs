@@ -1,4 +1,4 @@
-//! The steps of a settlement day.
+//! Decodes the steps of a settlement day.
 
 use registry_ledger::{
     Command, DELIVERY_STEP_LIMIT, Date, Fen, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, Manifest, Quantity,
@@ -14,7 +14,7 @@ use registry_proto::storage::DeliverTrades;
 use super::wire::{plain_bytes, plain_text};
 use super::{CanonicalTrades, fields, trade};
 
-/// Two hours, when the request leaves the window open.
+/// Default top-up window: two hours.
 pub(crate) const DEFAULT_TOPUP_WINDOW_MS: i64 = 7_200_000;
 
 pub(crate) fn set_holidays(message: &SetHolidaysRequest) -> Result<Command, Rejection> {
@@ -44,7 +44,7 @@ pub(crate) fn open_day(message: &OpenDayRequest) -> Result<Command, Rejection> {
 }
 
 pub(crate) fn manifest(message: &SubmitManifestRequest) -> Result<Command, Rejection> {
-    // A day may have no trade at all, so zero is fine; less is not.
+    // A day may have no trades, so zero is valid. Negative totals are not.
     let amount: Fen = amount::parse_yuan(&message.amount_yuan, "amount_yuan")?;
     for (field, value) in [("quantity_tco2e", message.quantity_tco2e), ("amount_yuan", amount.0)] {
         if value < 0 {
@@ -63,7 +63,7 @@ pub(crate) fn manifest(message: &SubmitManifestRequest) -> Result<Command, Rejec
     })
 }
 
-/// Commands that name a day and nothing else.
+/// Defines decoders for commands whose only field is a date.
 macro_rules! of_day {
     ($($name:ident: $message:ident => $command:ident;)+) => {$(
         pub(crate) fn $name(message: &$message) -> Result<Command, Rejection> {
@@ -187,8 +187,8 @@ pub(crate) fn settle_trade(message: &SettleTradeRequest) -> Result<Command, Reje
     })
 }
 
-/// Request id, day and trade of an encoded `SettleTradeRequest`, if it is in its canonical
-/// form and [`settle_trade`] takes it.
+/// Returns the request id, date and trade of an encoded `SettleTradeRequest`, if it is in canonical
+/// form and [`settle_trade`] would accept it.
 pub(crate) fn canonical_settle_trade<'a>(
     mut request: &'a [u8],
     trades: &mut CanonicalTrades<'a>,

@@ -1,4 +1,4 @@
-//! One trade.
+//! Decodes a single trade.
 
 use registry_ledger::{
     AccountId, BankId, InstrumentCode, LedgerTime, Price, Quantity, Rejection, Trade, TradeKind,
@@ -9,7 +9,7 @@ use registry_proto::registry;
 use super::fields;
 use super::wire::{plain_bytes, plain_number};
 
-/// What a chunk says of itself, read without its trades.
+/// The date and number of a chunk, decoded without its trades.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct ChunkHead {
     #[prost(string, tag = "1")]
@@ -18,7 +18,7 @@ pub(crate) struct ChunkHead {
     pub(crate) chunk_number: u32,
 }
 
-/// A trade as a client sent it, its texts wherever they lie.
+/// The unvalidated fields of a trade, with strings borrowed from the request.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct TradeFields<'a> {
     pub(super) trade_number: u64,
@@ -50,7 +50,7 @@ impl<'a> From<&'a registry::Trade> for TradeFields<'a> {
     }
 }
 
-/// One trade; fields are named without the path to it.
+/// Validates one trade. A rejection names the field without the path of the enclosing message.
 pub(crate) fn trade(message: &TradeFields<'_>) -> Result<Trade, Rejection> {
     const PRICE: &str = "price_yuan";
     if message.trade_number == 0 {
@@ -74,20 +74,21 @@ pub(crate) fn trade(message: &TradeFields<'_>) -> Result<Trade, Rejection> {
     })
 }
 
-/// Reads trades in their canonical form, which nearly every client sends: what [`trade`] makes
-/// of them, without a stop in between.
+/// Fast decoder for trades in canonical form, which nearly every client sends. It gives the same
+/// result as [`trade`], without building `TradeFields` first.
 #[derive(Default)]
 pub(crate) struct CanonicalTrades<'a> {
-    /// Of the trade before, as it was written: the next one mostly has the same.
+    /// The previous trade's instrument, encoded and parsed. The next trade usually has the same
+    /// one.
     instrument: Option<(&'a [u8], InstrumentCode)>,
 }
 
 impl<'a> CanonicalTrades<'a> {
-    /// None for an encoded trade in any other form, and for one that is refused.
+    /// Returns `None` if the trade is invalid or not in canonical form.
     #[inline]
     pub(super) fn read(&mut self, mut bytes: &'a [u8]) -> Option<Trade> {
         let bytes = &mut bytes;
-        // A plain number is above 0.
+        // `plain_number` never returns 0, so no check for missing fields is needed.
         let account = |id| u32::try_from(id).ok().map(AccountId);
         let bank = |id| u16::try_from(id).ok().map(BankId);
         let trade = Trade {
@@ -115,7 +116,8 @@ impl<'a> CanonicalTrades<'a> {
     }
 }
 
-/// A price above 0 with two decimals and no zero in front, if it is too short to overflow.
+/// Parses a positive price with two decimals and no redundant leading zero. Returns `None` for any
+/// other text, or one that is long enough to overflow.
 #[inline]
 fn canonical_price(written: &[u8]) -> Option<Price> {
     const MOST_DIGITS: usize = 12;

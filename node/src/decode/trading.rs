@@ -1,4 +1,5 @@
-//! What the exchange has published: an auction's notice, a previous close, earlier totals.
+//! Decodes data that the exchange has published: auction notices, previous closing prices and
+//! historical totals.
 
 use registry_ledger::{
     AuctionNotice, AuctionSide, Command, EarlierTotals, Hours, Quantity, Reason, Rejection, Volume,

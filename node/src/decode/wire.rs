@@ -1,4 +1,4 @@
-//! The fields of an encoded message, one after the other, where they lie.
+//! Reads the fields of an encoded protobuf message in order, without copying.
 
 use std::fmt::Display;
 
@@ -8,7 +8,7 @@ use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_f
 pub(crate) fn next_key(bytes: &mut &[u8]) -> Result<Option<(u32, WireType)>, String> {
     match **bytes {
         [] => Ok(None),
-        // Fields 1 to 15 have their number and type in one byte.
+        // Fields 1 to 15 encode their number and wire type in one byte.
         [key, ref rest @ ..] if key < 0x80 && key >> 3 > 0 && matches!(key & 7, 0 | 2) => {
             *bytes = rest;
             let wire_type = if key & 7 == 0 { WireType::Varint } else { WireType::LengthDelimited };
@@ -67,8 +67,8 @@ fn shown(error: impl Display) -> String {
     error.to_string()
 }
 
-/// The number of the field that comes next, if it stands there as encoders write it:
-/// not 0, which is left out, and as short as it can be.
+/// Reads the next field as a number, if it has the given tag and is encoded as encoders write it:
+/// in the fewest bytes, and not 0, which they omit.
 #[inline(always)]
 pub(crate) fn plain_number(tag: u8, bytes: &mut &[u8]) -> Option<u64> {
     const VARINT: u8 = 0;
@@ -77,20 +77,21 @@ pub(crate) fn plain_number(tag: u8, bytes: &mut &[u8]) -> Option<u64> {
     Some(number)
 }
 
-/// The same of text.
+/// Reads the next field as a non-empty string, if it has the given tag and a minimal encoding.
 #[inline]
 pub(crate) fn plain_text<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a str> {
     std::str::from_utf8(plain_bytes(tag, bytes)?).ok()
 }
 
-/// The same of bytes or a message, with something in it.
+/// Reads the next field as non-empty bytes or a message, if it has the given tag and a minimal
+/// encoding.
 #[inline(always)]
 pub(crate) fn plain_bytes<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     const DELIMITED: u8 = 2;
     plain_bytes_behind(&[tag << 3 | DELIMITED], bytes)
 }
 
-/// The same of a field that begins with these bytes: fields above 15 have two.
+/// Works like `plain_bytes`, but takes the field's encoded key. Fields above 15 have two-byte keys.
 #[inline(always)]
 pub(crate) fn plain_bytes_behind<'a, const N: usize>(
     key: &[u8; N],
@@ -102,19 +103,20 @@ pub(crate) fn plain_bytes_behind<'a, const N: usize>(
     Some(taken)
 }
 
-/// Without the call that comparing slices is.
+/// Strips `key` from the front of `bytes`. Comparing arrays avoids the function call that comparing
+/// slices needs.
 #[inline(always)]
 fn behind<'a, const N: usize>(key: &[u8; N], bytes: &'a [u8]) -> Option<&'a [u8]> {
     let (first, rest) = bytes.split_first_chunk()?;
     (first == key).then_some(rest)
 }
 
-/// A number above 0 and below 2^63 off the front, in the fewest bytes. Where it stands in each
-/// caller, the processor learns how long each field is.
+/// Reads a minimally encoded varint above 0 and below 2^63. It is inlined so that the processor's
+/// branch predictor learns each field's length separately.
 #[inline(always)]
 fn shortest(bytes: &[u8]) -> Option<(u64, &[u8])> {
     const MOST: usize = 9;
-    // Most of them.
+    // Most numbers fit in one byte.
     if let [number @ 1..0x80, rest @ ..] = bytes {
         return Some(((*number).into(), rest));
     }

@@ -1,5 +1,7 @@
-//! Which role may call which RPC: operations say it in their rows, everything else here.
-//! What is in neither is denied. `docs/reference/access.md` shows the whole table to readers.
+//! Defines which role may call which RPC.
+//!
+//! Writes declare their roles in the table of operations, and all other calls are listed here. A
+//! call that is in neither list is denied. `docs/reference/access.md` shows the complete table.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -29,7 +31,7 @@ const JOURNAL_READERS: &[(Role, Scope)] =
 const DAY_READERS: &[(Role, Scope)] = &[REGISTRY, EXCHANGE, AUDITOR];
 const STAFF: &[(Role, Scope)] = &[REGISTRY, EXCHANGE, OPERATOR, AUDITOR];
 
-/// Reads, streams, and what operators do to a cluster.
+/// Access rules for reads, streams and operators' cluster administration.
 const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.AccountService/GetAccount", &[REGISTRY, AUDITOR, FIRM_OWN]),
     client("registry.v1.AccountService/ListAccounts", &[REGISTRY, AUDITOR]),
@@ -150,7 +152,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.BackupService/FollowLog", &[OPERATOR]),
     client("grpc.health.v1.Health/Check", EVERY_ROLE),
     client("grpc.health.v1.Health/Watch", EVERY_ROLE),
-    // What the protos say, which anybody may read.
+    // Reflection exposes only the protos, which are public.
     client("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", EVERY_ROLE),
     client("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", EVERY_ROLE),
     peer("peer.v1.RaftService/StreamAppend"),
@@ -169,28 +171,29 @@ const OTHER_CALLS: &[Rule] = &[
     peer("peer.v1.RaftService/GetRevocationLists"),
 ];
 
-/// Every RPC that is served.
+/// The access rule of every RPC that the node serves.
 pub(crate) static RULES: LazyLock<Vec<Rule>> =
     LazyLock::new(|| [table::CALLS, OTHER_CALLS].concat());
 
-/// Their places in the list.
+/// The index in `RULES` of each RPC, by port and name.
 static PLACES: LazyLock<HashMap<(Port, &str), usize>> = LazyLock::new(|| {
     let rules = RULES.iter().enumerate();
     rules.map(|(place, rule)| ((rule.port, rule.rpc), place)).collect()
 });
 
-/// The RPC's place in the table, and its row.
+/// Returns the RPC's index in the access table, and its rule.
 pub(crate) fn row(port: Port, rpc: &str) -> Option<(usize, &'static Rule)> {
     let place = *PLACES.get(&(port, rpc))?;
     Some((place, &RULES[place]))
 }
 
-/// Every RPC of the client port, which come first in the table.
+/// Returns the RPCs of the client port, which come first in the table.
 pub(crate) fn client_methods() -> impl Iterator<Item = &'static str> {
     RULES.iter().take_while(|rule| rule.port == Port::Client).map(|rule| rule.rpc)
 }
 
-/// The row's RPC and how far `role` may use it on `port`; `None` denies.
+/// Returns the RPC's name and the scope in which `role` may use it on `port`, or `None` if the call
+/// is denied.
 #[cfg(test)]
 pub(crate) fn find(port: Port, rpc: &str, role: Role) -> Option<(&'static str, Scope)> {
     let (_, rule) = row(port, rpc)?;

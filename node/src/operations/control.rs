@@ -1,4 +1,4 @@
-//! Commands under maker-checker, and what maker and checker send.
+//! Decodes maker-checker requests and the commands that they contain.
 
 use prost::Message as _;
 use registry_ledger::{Approval, Command, PROPOSAL_BYTES_LIMIT, ProposalId, Reason, Rejection};
@@ -16,13 +16,13 @@ pub(super) fn propose(message: &ProposeRequest) -> Result<Command, Rejection> {
     if message.content.len() > PROPOSAL_BYTES_LIMIT {
         return fields::too_long("content", message.content.len(), PROPOSAL_BYTES_LIMIT, "bytes");
     }
-    // What does not even decode is not worth a checker's time.
+    // Reject content that does not decode before a checker spends time on it.
     controlled(&message.content)?;
     let time_to_live_ms = fields::time_to_live_ms(message.time_to_live_ms);
     Ok(Command::Propose { content: message.content.to_vec(), time_to_live_ms })
 }
 
-/// The approval, its content decoded as every node does it.
+/// Decodes an approval together with the approved content, in the same way on every node.
 pub(super) fn approve(message: &Approve) -> Result<Command, Rejection> {
     let request = message.request.clone().unwrap_or_default();
     let proposal = proposal(request.proposal_id)?;
@@ -49,7 +49,7 @@ fn proposal(id: u64) -> Result<ProposalId, Rejection> {
     if id == 0 { fields::missing("proposal_id") } else { Ok(ProposalId(id)) }
 }
 
-/// The command that some content is.
+/// Decodes a proposal's content into a ledger command.
 fn controlled(content: &[u8]) -> Result<Command, Rejection> {
     const FIELD: &str = "content";
     if content.is_empty() {
@@ -59,14 +59,14 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
         let message = format!("the content is no ControlledCommand: {error}");
         Rejection::new(Reason::Malformed, FIELD, message)
     })?;
-    // What is hashed and approved must be what the checker is shown.
+    // The bytes that are hashed and approved must contain nothing that the checker is not shown.
     if decoded.encode_to_vec() != content {
         let message = "the content has fields that this version does not know, or is not in the order of field numbers without defaults";
         return Err(Rejection::new(Reason::Malformed, FIELD, message));
     }
     match &decoded.command {
         Some(content) => table::decode_content(content),
-        // An unknown kind decodes to none.
+        // An unknown command decodes as `None`.
         None => Err(Rejection::new(
             Reason::Malformed,
             FIELD,
@@ -75,15 +75,15 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
     }
 }
 
-/// What some content asks for, if this version knows it.
+/// Returns the command in a proposal's content, if this release knows it.
 pub(crate) fn content(bytes: &[u8]) -> Option<Content> {
     ControlledCommand::decode(bytes).ok()?.command
 }
 
-/// Whose matter some content is.
+/// Describes which callers may propose or decide a proposal.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Matter {
-    /// Who may propose it beside officers.
+    /// The party that may propose it, in addition to registry officers.
     pub(crate) party: Option<Party>,
     pub(crate) is_of_operators: bool,
 }
@@ -101,7 +101,7 @@ impl Matter {
     }
 }
 
-/// A leader proposes it when something has had its time.
+/// Decodes the command that the leader proposes when a deadline has passed.
 #[expect(clippy::unnecessary_wraps, reason = "as every decoder")]
 pub(super) fn expire_due(_: &ExpireDue) -> Result<Command, Rejection> {
     Ok(Command::ExpireDue)

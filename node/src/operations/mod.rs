@@ -1,9 +1,11 @@
-//! Everything that changes the registry: `table` has a row for each operation, which says
-//! what decodes it, who may call it, whose matter it is and which rules bring it.
+//! Defines every operation that changes the registry.
 //!
-//! A service decodes before it proposes, so that what is malformed never reaches the log;
-//! every node decodes the same bytes again when it applies them. Only the bytes decide: no
-//! clock, no state, no configuration.
+//! `table` has one row per operation. The row names the decoder, the roles that may call it, the
+//! party that it concerns and the rules version that introduced it.
+//!
+//! A service decodes a command before proposing it, so malformed commands never reach the log.
+//! Every node decodes the same bytes again when it applies them. The result depends only on the
+//! bytes, never on the clock, the state or the configuration.
 
 pub(crate) mod access;
 mod control;
@@ -23,10 +25,10 @@ use crate::decode::{chunk, fields, settlement};
 pub(crate) use control::{Matter, content};
 pub(crate) use table::{account_named, caller, takes_long};
 
-/// A command of a log entry as the ledger takes it.
+/// Converts one command of a log entry into the ledger's `Entry`.
 ///
 /// # Errors
-/// As [`decode_command`].
+/// Fails like [`decode_command`].
 pub(crate) fn log_entry(
     term: u64,
     log_index: u64,
@@ -38,7 +40,7 @@ pub(crate) fn log_entry(
         term,
         log_index,
         proposed_at: LedgerTime(batch.proposed_at_ms),
-        // None in the log of earlier programs.
+        // Log entries written by older releases have no salt.
         salt: (&batch.salt[..]).try_into().unwrap_or_default(),
         actor: command.actor.clone(),
         request,
@@ -46,11 +48,11 @@ pub(crate) fn log_entry(
     })
 }
 
-/// The ledger's command in a log command, with the client's request if it was one.
+/// Decodes a log command into the ledger's command, with the client's request if a client sent it.
 ///
 /// # Errors
-/// A rejection of the field at fault, of the kind that answers INVALID_ARGUMENT,
-/// or NOT_FOUND for an id that cannot exist.
+/// Returns a rejection that names the invalid field. It maps to `INVALID_ARGUMENT`, or to
+/// `NOT_FOUND` for an id that cannot exist.
 pub(crate) fn decode_command(
     command: &LogCommand,
 ) -> Result<(Option<Request>, Command), Rejection> {
@@ -68,11 +70,11 @@ fn wire_of(command: &LogCommand) -> Result<&Wire, Rejection> {
     command.command.as_ref().ok_or_else(empty)
 }
 
-/// The same before it is proposed, when no fingerprint is needed yet: that of trades would cost
-/// as much as all their checks.
+/// Decodes a command before it is proposed. For trades it skips the fingerprint, which is not
+/// needed yet and would cost as much as all other checks together.
 ///
 /// # Errors
-/// As [`decode_command`].
+/// Fails like [`decode_command`].
 pub(crate) fn check_command(command: &LogCommand) -> Result<Command, Rejection> {
     let wire = wire_of(command)?;
     if let Some(signature) = &command.signature {

@@ -1,4 +1,4 @@
-//! A client's request: its id and a hash of its content.
+//! Builds the ledger's record of a client request: its id and a hash of its content.
 
 use prost::Message;
 use registry_ledger::{Command, Rejection, Request};
@@ -11,7 +11,8 @@ use crate::decode::{canonical, chunk, cluster, fields, proof, settlement};
 
 type Asked = Result<(Request, Command), Rejection>;
 
-/// The request that a message is.
+/// Validates the request id and computes the message's fingerprints, as written and in canonical
+/// form.
 pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Request, Rejection> {
     let id = fields::request_id(id)?;
     let content = message.encode_to_vec();
@@ -20,18 +21,20 @@ pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Requ
     Ok(Request { canonical, ..Request::new(id, fingerprint(tag, &content)) })
 }
 
-/// What a remembered answer knows its request by: the command's tag, which is its field in
-/// `storage.v1.LogCommand`, and the request as Protocol Buffers encode it. Since version 5 of
-/// the rules the canonical form counts; answers from before are found by the written one.
+/// Computes the hash that matches a retry to its stored response.
 ///
-/// The tag keeps apart commands whose messages have the same type, such as clearing a day
-/// and making it final.
+/// It covers the command's tag (its field number in `storage.v1.LogCommand`) and the protobuf
+/// encoding of the request. From rules version 5 the canonical form is hashed. Older responses are
+/// found by the hash of the request as written.
+///
+/// The tag distinguishes commands that share a message type, such as clearing a day and finalizing
+/// it.
 pub(super) fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {
     Sha256::new().chain_update(tag.to_be_bytes()).chain_update(content).finalize().into()
 }
 
-/// The chunk's own bytes are the content; they can be large, so they are hashed where they
-/// lie.
+/// Decodes a chunk of trades. The fingerprint covers the chunk's own bytes, which can be large and
+/// are hashed without copying.
 pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> Asked {
     let id = fields::request_id(&message.request_id)?;
     let (chunk, is_canonical) = chunk::chunk(&message.chunk)?;
@@ -41,8 +44,8 @@ pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> Asked {
     Ok((Request { canonical, ..Request::new(id, fingerprint) }, Command::SubmitTrades(chunk)))
 }
 
-/// A trade that is settled by itself, the request of which there are most: only its price
-/// can be written in more than one way.
+/// Decodes a single trade, the most frequent request. Only its price can be written in several
+/// ways, so the canonical form is computed only if the price is not canonical.
 pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> Asked {
     let price = message.trade.as_ref().map(|trade| trade.price_yuan.as_str());
     let request = match price.is_none_or(canonical::is_canonical_yuan) {
@@ -55,19 +58,21 @@ pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> Asked {
     Ok((request, settlement::settle_trade(message)?))
 }
 
-/// The content was added by a node and is no part of what was asked.
+/// Decodes an approval. The node added the proposal's content, so the fingerprint excludes it.
 pub(super) fn approval(tag: u32, message: &Approve) -> Asked {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, control::approve(message)?))
 }
 
-/// The data folder's id was added by a node and is no part of what was asked.
+/// Decodes the admission of a node. The leader added the storage id, so the fingerprint excludes
+/// it.
 pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> Asked {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, cluster::add_learner(message)?))
 }
 
-/// So were the figures.
+/// Decodes a request to certify a statement. The leader added the figures, so the fingerprint
+/// excludes them.
 pub(super) fn statement(tag: u32, message: &CertifyStatement) -> Asked {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, proof::statement(message)?))

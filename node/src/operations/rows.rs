@@ -1,28 +1,35 @@
-//! What a row of the table of operations becomes.
+//! The macros that expand the table of operations into code.
 
-/// An operation, as its row has it.
+/// The tag and rules version of one operation in the table.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Operation {
-    /// Its number in `LogCommand`, or in `ControlledCommand`.
+    /// The operation's field number in `LogCommand` or `ControlledCommand`.
     pub(crate) tag: u32,
-    /// The version of the rules that brings it.
+    /// The rules version that introduced the operation.
     pub(crate) since: u32,
 }
 
-/// Makes of each row, under its service,
+/// Expands the table of operations. Rows are grouped by service and have this form:
 ///
 /// ```text
 /// tag Name [as Rpc]: decoder, by [who], [of whom |message| id,] [takes long,] [since version,];
 /// ```
 ///
-/// what decodes the command, who may call it, whose matter it is, and the list that tests
-/// walk. The tag is the command's in `LogCommand`, `Name` there and in the service, unless
-/// the RPC has a name of its own. `of` names whose matter it is, an account's, a bank's,
-/// a clearing house's, a province's or a platform's: without it the operation is about nobody in
-/// particular. An operation `takes long` if its work grows with the accounts of the market, the
-/// trades of the day, or what one command may hold. `since` is the version of the rules that
-/// brings it; what the first release had goes without. `with request`: the decoder reads the
-/// client's request as well. What a leader proposes itself stands in front, and nobody may call it.
+/// The macro generates the decoding, the access rules, the ownership checks and the list that tests
+/// iterate over.
+///
+/// - `tag` and `Name` are the command's number and name in `LogCommand`. The RPC has the same name,
+///   unless `as Rpc` gives another.
+/// - `by` lists the roles that may call it.
+/// - `of` names the account, bank, clearing house, province or platform that the operation
+///   concerns. Without it, the operation concerns no particular party.
+/// - `with request` means that the decoder also builds the client's `Request`.
+/// - `takes long` marks work that grows with the number of accounts, the day's trades or the size
+///   of the command.
+/// - `since` is the rules version that introduced it. Operations of the first release omit it.
+///
+/// The `by_leader` block comes first. It lists the commands that the leader proposes itself, which
+/// no client may call.
 macro_rules! operations {
     (
         by_leader {$(
@@ -38,18 +45,19 @@ macro_rules! operations {
             $(, since $since:literal)?;
         )+})+
     ) => {
-        /// Every command that a log entry can have.
+        /// Every command that a log entry can contain.
         pub(crate) const OPERATIONS: &[Operation] = &[
             $(Operation { tag: $own_tag, since: since!($($own_since)?) },)+
             $($(Operation { tag: $tag, since: since!($($since)?) },)+)+
         ];
 
-        /// Who may call them.
+        /// The access rule of each operation that clients can call.
         pub(super) const CALLS: &[Rule] = &[
             $($(client(rpc!($service $name $($rpc)?), $allowed),)+)+
         ];
 
-        /// The command, with the client's request unless a leader proposes it itself.
+        /// Decodes a command. Also returns the client's request, unless the leader proposed the
+        /// command itself.
         pub(super) fn decode(wire: &Wire) -> Result<(Option<Request>, Command), Rejection> {
             Ok(match wire {
                 $(Wire::$own_name(message) => (None, $own_decoder(message)?),)+
@@ -60,7 +68,7 @@ macro_rules! operations {
             })
         }
 
-        /// The command's number in `LogCommand`.
+        /// Returns the command's field number in `LogCommand`.
         pub(super) fn tag(wire: &Wire) -> u32 {
             match wire {
                 $(Wire::$own_name(_) => $own_tag,)+
@@ -68,7 +76,8 @@ macro_rules! operations {
             }
         }
 
-        /// Who calls, if the command is the caller's to give.
+        /// Returns the caller, after checking that it may act for the party that the command
+        /// concerns.
         pub(crate) fn caller(wire: &Wire, call: &Extensions) -> Result<Caller, AccessError> {
             match wire {
                 $($($(Wire::$name($message) => caller_of!($whom, call, $id),)?)+)+
@@ -76,7 +85,8 @@ macro_rules! operations {
             }
         }
 
-        /// Whether other tasks must not wait behind it on this thread.
+        /// Returns whether the command can take so much time that it must not block other tasks on
+        /// this thread.
         pub(crate) fn takes_long(wire: &Wire) -> bool {
             $($(if let Wire::$own_name(_) = wire {
                 return stringify!($own_long) == "long";
@@ -89,16 +99,16 @@ macro_rules! operations {
     };
 }
 
-/// The same of commands under maker-checker, from their rows
+/// Expands the table of maker-checker commands. Rows have this form:
 ///
 /// ```text
 /// tag Name: decoder [, by operators] [, of whom |message| id]
 ///     [, about account |message| id] [, since version];
 /// ```
 ///
-/// Two registry officers decide unless two operators do. `of` lets that province, that firm
-/// or the exchange propose it, and the firm decide too; `about account` shows it to officers and
-/// auditors who look at the account.
+/// Two registry officers decide a command, or two operators if the row says `by operators`. `of`
+/// also lets the named province, firm or exchange propose it, and lets a firm decide it too. `about
+/// account` shows the proposal to officers and auditors in that account's overview.
 macro_rules! controlled {
     ($(
         $tag:literal $name:ident: $decoder:expr
@@ -107,7 +117,7 @@ macro_rules! controlled {
         $(, about account |$about:ident| $account:expr)?
         $(, since $since:literal)?;
     )+) => {
-        /// Every command that takes effect by an approval alone.
+        /// Every command that takes effect only through an approval.
         pub(crate) const CONTROLLED: &[Operation] = &[
             $(Operation { tag: $tag, since: since!($($since)?) },)+
         ];
@@ -118,8 +128,8 @@ macro_rules! controlled {
             }
         }
 
-        /// Whether it is a matter of operators: who votes, who may recover. Which rules are
-        /// in force is one of registry officers.
+        /// Returns whether operators decide the command, as they do for voters and recovery rights.
+        /// Registry officers decide which rules version is in force.
         pub(super) fn is_of_operators(content: &Content) -> bool {
             $($(if let Content::$name(_) = content {
                 return stringify!($operators) == "operators";
@@ -127,7 +137,8 @@ macro_rules! controlled {
             false
         }
 
-        /// Who may propose it beside officers, because it is their own matter.
+        /// Returns the party that may propose the command as its own business, in addition to
+        /// registry officers.
         pub(super) fn party(content: &Content) -> Option<Party> {
             match content {
                 $($(Content::$name($message) => party!($whom, $id),)?)+
@@ -135,7 +146,7 @@ macro_rules! controlled {
             }
         }
 
-        /// The account that it is about, where it names one.
+        /// Returns the account that the command concerns, if it names one.
         pub(crate) fn account_named(content: &Content) -> Option<u64> {
             match content {
                 $($(Content::$name($about) => Some($account),)?)+

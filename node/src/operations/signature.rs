@@ -1,5 +1,5 @@
-//! A participant's signature of a command. Every node checks it when it applies the command, so
-//! a leader that was taken over cannot forge what a role must sign.
+//! Checks a participant's signature on a command. Every node checks it when applying the command,
+//! so a compromised leader cannot forge a command that a role must sign.
 
 use prost::Message as _;
 use registry_ledger::{Reason, Rejection, Request, Signed};
@@ -11,7 +11,7 @@ use super::table;
 
 const FIELD: &str = "signature";
 
-/// Key and signature, with the request's bytes as its event keeps them.
+/// Returns the key and signature, and the request's bytes as the event stores them.
 pub(super) fn read(
     wire: &Wire,
     signature: &Signature,
@@ -30,7 +30,7 @@ pub(super) fn read(
     Ok((read.ok_or_else(|| malformed("a key with its signature has 96 bytes"))?, request))
 }
 
-/// The request with what the ledger needs to know of its signature.
+/// Verifies the signature and attaches the result to the request for the ledger.
 pub(super) fn add(
     wire: &Wire,
     signature: &Signature,

@@ -1,11 +1,11 @@
-//! Since which version of the rules a command, and a field of one, may be in the log.
+//! Tracks the rules version from which each command and field may appear in the log.
 //!
-//! A program reads a command that it does not know as an empty one, and passes over a
-//! field that it does not know: it would decide otherwise than the others. So a leader
-//! lets neither into the log until a version of the rules is in force that every member
-//! must know, and a node stops at what it does not know itself.
+//! An older binary decodes an unknown command as an empty one and ignores unknown fields, so it
+//! would reach a different result from the other nodes. The leader therefore admits a new command
+//! or field only when the rules version that introduced it is in force, which every member must
+//! support. A node stops if it finds anything in the log that it does not know.
 //!
-//! That holds for the leader's own commands too, and for those that are to wait for a checker.
+//! This also applies to the leader's own commands and to the content of proposals.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -20,24 +20,26 @@ use registry_proto::storage::LogCommand;
 use super::rows::Operation;
 use super::table::{CONTROLLED, OPERATIONS, tag};
 
-/// Fields of a message, or values of an enum, that came after the first release.
+/// Fields of a message, or values of an enum, that were added after the first release.
 struct Later {
-    /// With its package, e.g. `registry.v1.DepositRequest`.
+    /// The full name of the message or enum, such as `registry.v1.DepositRequest`.
     of: &'static str,
-    /// Numbers of the fields or values.
+    /// The numbers of the fields or values.
     numbers: &'static [u32],
-    /// The version of the rules that brings them.
+    /// The rules version that introduced them.
     since: u32,
 }
 
-/// Fields and values that came later; commands have it in the table of operations. What is
-/// not here the first release knew, or a test fails that says what to add.
+/// Fields and enum values added after the first release.
+///
+/// Commands declare their version in the table of operations instead. A test fails if a new field
+/// or value is missing here, and prints the row to add.
 const LATER: &[Later] = &[
-    // Programs that do not know it pass over it, and it counts from version 5 on only.
+    // The salt. Older binaries ignore it, and it has an effect only from version 5.
     Later { of: "storage.v1.LogBatch", numbers: &[4], since: FIRST_RULES },
-    // The node that takes the answer compares it, and leaves it out of the log.
+    // The node that receives the request checks this field and omits it from the log.
     Later { of: "registry.v1.AnswerInstructionRequest", numbers: &[5], since: 9 },
-    // The bank's reference of a payment.
+    // The bank's payment reference.
     Later { of: "registry.v1.DepositRequest", numbers: &[5], since: 5 },
     Later { of: "registry.v1.DepositToSuspenseRequest", numbers: &[5], since: 5 },
     Later { of: "registry.v1.AllocateSuspenseRequest", numbers: &[6], since: 5 },
@@ -63,7 +65,7 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.SecurityTaking", numbers: &[4], since: 13 },
 ];
 
-/// Commands say it in their own table.
+/// Returns the table that gives the versions of a message's fields, if those fields are commands.
 fn operations_of(message: &str) -> &'static [Operation] {
     match message {
         COMMAND => OPERATIONS,
@@ -72,40 +74,41 @@ fn operations_of(message: &str) -> &'static [Operation] {
     }
 }
 
-/// Bytes that are a message themselves: the field that has them, and which.
+/// `bytes` fields that hold an encoded message, as (containing message, field number, encoded
+/// type).
 const INSIDE_BYTES: &[(&str, u32, &str)] = &[
     ("registry.v1.ProposeRequest", 2, CONTENT),
     ("storage.v1.Approve", 2, CONTENT),
     (SUBMIT_TRADES, 2, "registry.v1.TradeChunk"),
 ];
-/// Its chunk is kept byte for byte, and what nobody knows in there was always passed over.
+/// The chunk in this request is stored byte for byte, and every release ignores unknown fields in
+/// it.
 const SUBMIT_TRADES: &str = "registry.v1.SubmitTradesRequest";
 
 const BATCH: &str = "storage.v1.LogBatch";
 const COMMAND: &str = "storage.v1.LogCommand";
 const CONTENT: &str = "registry.v1.ControlledCommand";
 
-/// A command, a field or a value that may not be there.
+/// A command, field or enum value that is not allowed in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Unready {
-    /// A later version of the rules brings it.
+    /// It needs a rules version that is not in force yet.
     Later {
         name: String,
-        /// That version.
+        /// The rules version that introduced it.
         since: u32,
     },
-    /// This program does not know it.
+    /// This binary does not know it.
     Unknown {
         number: u32,
-        /// The message or enum that it is of, with its package.
+        /// The full name of the message or enum that contains it.
         of: String,
     },
 }
 
-/// Refuses a command with anything that a later version of the rules brings
-/// than the one in force.
+/// Refuses a command that uses anything introduced after the rules version `in_force`.
 pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), Unready> {
-    // Earlier rules know a firm by one name only.
+    // Earlier rules allow only one identity per firm, with no representatives.
     let firm = command.actor.strip_prefix("firm/");
     if in_force < ACCOUNTS_LIVE && firm.is_some_and(|name| name.contains('-')) {
         return Err(Unready::Later { name: command.actor.clone(), since: ACCOUNTS_LIVE });
@@ -113,7 +116,7 @@ pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), 
     if in_force < PROOFS && command.signature.is_some() {
         return Err(Unready::Later { name: "signature".to_owned(), since: PROOFS });
     }
-    // Most commands have nothing in them that is new: those are not encoded for it.
+    // Most commands cannot contain anything newer, so they skip the encoding and scan.
     let newest = command.command.as_ref().map_or(0, |asked| SCHEMA.newest_in(tag(asked)));
     match newest <= in_force {
         true => Ok(()),
@@ -121,41 +124,41 @@ pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), 
     }
 }
 
-/// Refuses an encoded `LogBatch` with anything that this program does not know.
+/// Refuses an encoded `LogBatch` that contains anything unknown to this binary.
 pub(crate) fn check_known(batch: &[u8]) -> Result<(), Unready> {
     SCHEMA.check(SCHEMA.batch, batch, None)
 }
 
 static SCHEMA: LazyLock<Schema> = LazyLock::new(|| Schema::read(LATER));
 
-/// Every message and enum that a log entry can have.
+/// Every message and enum that a log entry can contain.
 struct Schema {
     kinds: Vec<Kind>,
-    /// Their places in the list.
+    /// The indexes of `LogBatch` and `LogCommand` in `kinds`.
     batch: usize,
     command: usize,
 }
 
 /// A message or an enum.
 struct Kind {
-    /// With its package.
+    /// The full name, including the package.
     name: String,
-    /// Its fields or values, each in the place of its number.
+    /// The fields or values, indexed by number.
     members: Vec<Option<Member>>,
     is_enum: bool,
-    /// The latest version of the rules that brings anything in it.
+    /// The newest rules version that introduced anything in it, including nested messages.
     newest: u32,
 }
 
 struct Member {
     name: String,
     since: u32,
-    /// The message or enum that the field has.
+    /// The index of the field's message or enum type, if it has one.
     inside: Option<usize>,
     is_chunk: bool,
 }
 
-/// What the schema is made of: the protocol's own descriptions by name, and the table.
+/// The inputs of the schema: the protobuf descriptors by name, and the table of later fields.
 struct Descriptors<'a> {
     messages: HashMap<String, DescriptorProto>,
     enums: HashMap<String, EnumDescriptorProto>,
@@ -165,7 +168,7 @@ struct Descriptors<'a> {
 impl<'a> Descriptors<'a> {
     fn read(later: &'a [Later]) -> Self {
         let mut all = Self { messages: HashMap::new(), enums: HashMap::new(), later };
-        // They are part of this program: a test would see that they cannot be read.
+        // The descriptors are compiled into this binary. A test would fail if they did not decode.
         let files = FileDescriptorSet::decode(registry_proto::DESCRIPTORS).unwrap_or_default();
         for file in files.file {
             let package = file.package().to_owned();
@@ -176,7 +179,7 @@ impl<'a> Descriptors<'a> {
         all
     }
 
-    /// The version of the rules that brings a field or value.
+    /// Returns the rules version that introduced a field or value.
     fn since(&self, of: &str, number: u32) -> u32 {
         let mut later = self.later.iter();
         if let Some(later) = later.find(|row| row.of == of && row.numbers.contains(&number)) {
@@ -196,7 +199,7 @@ impl Schema {
         schema
     }
 
-    /// The latest version of the rules that brings a command or anything in it.
+    /// Returns the newest rules version that introduced a command or anything that it can contain.
     fn newest_in(&self, tag: u32) -> u32 {
         let member = self.kinds[self.command].members.get(tag as usize).and_then(Option::as_ref);
         member.map_or(u32::MAX, |member| {
@@ -204,7 +207,7 @@ impl Schema {
         })
     }
 
-    /// Where a message or enum stands; a new one is read with all that it has.
+    /// Returns the index of a message or enum, first adding it and its nested types if it is new.
     fn place(
         &mut self,
         name: &str,
@@ -217,7 +220,7 @@ impl Schema {
         let place = self.kinds.len();
         places.insert(name.to_owned(), place);
         let is_enum = descriptors.enums.contains_key(name);
-        // What has itself inside is always looked through.
+        // A recursive message sees `u32::MAX` here, so it is always scanned.
         let (members, newest) = (Vec::new(), u32::MAX);
         self.kinds.push(Kind { name: name.to_owned(), members, is_enum, newest });
         let mut members = Vec::new();
@@ -246,8 +249,8 @@ impl Schema {
         place
     }
 
-    /// Looks through a message: for what is not in force, or else for what is not known.
-    /// What cannot be read at all is for its decoder to refuse.
+    /// Scans a message for fields that are not in force or, if `in_force` is `None`, for unknown
+    /// fields. Malformed bytes pass, because the decoder rejects them.
     fn check(&self, place: usize, mut bytes: &[u8], in_force: Option<u32>) -> Result<(), Unready> {
         while let Ok((number, wire_type)) = decode_key(&mut bytes) {
             let inside = self.member(place, number, in_force)?.and_then(|member| {
@@ -284,7 +287,8 @@ impl Schema {
         Ok(())
     }
 
-    /// A field or value, unless it is not what is looked for.
+    /// Looks up a field or value. Fails if it is newer than `in_force`, or if it is unknown and
+    /// `in_force` is `None`.
     fn member(
         &self,
         place: usize,
@@ -303,7 +307,7 @@ impl Schema {
     }
 }
 
-/// The message or enum that a field has.
+/// Returns the name of the message or enum that a field holds, including one encoded in `bytes`.
 fn inside(message: &str, field: &FieldDescriptorProto) -> Option<String> {
     let number = field.number().cast_unsigned();
     match field.r#type() {
@@ -317,7 +321,7 @@ fn inside(message: &str, field: &FieldDescriptorProto) -> Option<String> {
     }
 }
 
-/// The content of a field with a length.
+/// Reads the content of a length-delimited field.
 fn delimited<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     let length = usize::try_from(decode_varint(bytes).ok()?).ok()?;
     let (content, rest) = bytes.split_at_checked(length)?;

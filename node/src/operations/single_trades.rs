@@ -1,8 +1,8 @@
-//! Reads a log entry of nothing but single trades straight from its bytes.
+//! Fast decoder for log entries that contain only single trades.
 //!
-//! Only what the generated code would write in exactly these bytes is read here, and only
-//! requests in their canonical form that no decoder refuses: then the bytes are the content
-//! that a fingerprint is made of. Every other entry is left to the generated code as a whole.
+//! It accepts an entry only if the generated code would encode it to exactly the same bytes, and
+//! every request is valid and in canonical form. The bytes can then be hashed directly for the
+//! fingerprint. Any other entry is decoded entirely by the generated code.
 
 use registry_ledger::{LedgerTime, TradeRequest, TradeRequests, is_request_id};
 
@@ -11,11 +11,11 @@ use crate::decode::CanonicalTrades;
 use crate::decode::settlement::canonical_settle_trade;
 use crate::decode::wire::{plain_bytes, plain_bytes_behind, plain_number, plain_text};
 
-/// The command's number in `LogCommand`, and how the field begins.
+/// The command's field number in `LogCommand`, followed by that field's encoded key.
 const SETTLE_TRADE: u32 = 33;
 const SETTLE_TRADE_KEY: [u8; 2] = [0x8a, 0x02];
 
-/// The trades of an encoded `LogBatch` of this format that has a salt.
+/// Returns the trades of an encoded `LogBatch`, if it has the given format and a salt.
 pub(crate) fn read(
     format: u32,
     term: u64,
@@ -31,7 +31,7 @@ pub(crate) fn read(
     while let Some(command) = plain_bytes(3, bytes) {
         requests.push(request(command, &mut trades)?);
         if requests.len() == 1 {
-            // The others are about as long.
+            // The remaining commands have about the same length.
             requests.reserve(bytes.len() / command.len());
         }
     }
@@ -96,8 +96,8 @@ mod tests {
         LogBatch { format: 1, proposed_at_ms: 1_639_620_000_001, commands, salt }.encode_to_vec()
     }
 
-    /// Whether it is read here; if so, the generated code must read the same, and leave
-    /// nothing out.
+    /// Returns whether the fast decoder accepts the bytes. If so, asserts that the generated code
+    /// decodes the same entries and re-encodes the same bytes.
     fn is_read(bytes: &[u8]) -> bool {
         let Some(own) = read(1, 2, 3, bytes) else { return false };
         let batch = LogBatch::decode(bytes).expect("both read it");

@@ -1,4 +1,4 @@
-//! The table of operations: whatever changes the registry is a row here.
+//! The table of operations. Every command that changes the registry has a row here.
 
 use registry_ledger::{Command, FIRST_RULES, Rejection, Request};
 use registry_proto::registry::controlled_command::Command as Content;
@@ -34,7 +34,7 @@ operations! {
     }
     CashService {
         13 OpenBank: cash::open_bank, by &[REGISTRY];
-        // A bank books its receipts only under `strict`: see `services/cash.rs`.
+        // A bank may book its own receipts only under `strict` controls. See `services/cash.rs`.
         14 Deposit: cash::deposit, by &[REGISTRY, BANK_OWN], of bank |asked| asked.bank_id;
         70 RequestWithdrawal: cash::withdraw, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;
@@ -76,7 +76,7 @@ operations! {
         30 FinalizeDay: settlement::finalize_day, by &[REGISTRY], takes long;
         33 SettleTrade: asked::single_trade, by &[EXCHANGE], with request;
     }
-    // Which party may act is the ledger's rule: it knows whose the pledge is.
+    // The ledger checks which party may act, because it knows the parties of each pledge.
     PledgeService {
         50 ProposePledge: pledge::propose, by &[FIRM_OWN],
             of account |asked| asked.pledgor_account;
@@ -92,7 +92,8 @@ operations! {
         60 TakeProceeds: pledge::take_proceeds, by &[BANK_OWN], of bank |asked| asked.bank_id;
         62 PayClaim: pledge::pay_claim, by &[FIRM], since 8;
     }
-    // Operators: only what is about the cluster. Others: what the content's row says is theirs.
+    // Operators may handle only cluster proposals. For provinces, firms and the exchange, the
+    // content's row in `controlled!` decides.
     ControlService {
         40 Propose: control::propose,
             by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN], takes long;
@@ -115,7 +116,7 @@ operations! {
             of account |asked| asked.account_id;
         91 AskHelp: compliance::ask_help, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id, since 7;
-        // No officer alone gives a holder's tonnes to another.
+        // A single officer must not be able to give one holder's allowances to another.
         92 GiveHelp: compliance::give_help, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 7;
         93 DeclineHelp: compliance::decline_help, by &[REGISTRY, FIRM_OWN],
@@ -168,7 +169,7 @@ operations! {
         133 ReturnRepo: repo::give_back, by &[REGISTRY, EXCHANGE, FIRM_OWN],
             of account |asked| asked.account_id;
     }
-    // Which pledge a firm may ask about is the ledger's rule.
+    // The ledger checks which pledges a firm may have certified.
     ProofService {
         151 CertifyPledge: proof::pledge, by &[REGISTRY, EXCHANGE, BANK, FIRM], since 11;
         152 CertifyCompliance: proof::compliance, by &[REGISTRY, FIRM_OWN],

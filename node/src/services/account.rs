@@ -1,4 +1,5 @@
-//! Accounts: open, move between free positions, read.
+//! The account service: opens accounts, moves allowances between free positions, and reads
+//! accounts.
 
 use registry_ledger::{AccountId, Reason, Rejection};
 use registry_proto::registry::account_service_server::AccountService;
@@ -47,7 +48,7 @@ impl AccountService for Accounts {
         let _caller = Caller::of(request.extensions())?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        // Past the greatest number an account can have there is nothing.
+        // A cursor above the largest possible account number gives an empty page.
         let after = u32::try_from(message.after_account_id).unwrap_or(u32::MAX);
         let (stamp, (accounts, more)) = self
             .0
@@ -78,7 +79,7 @@ impl AccountService for Accounts {
     }
 }
 
-/// No such account.
+/// Returns the rejection for an account that does not exist.
 pub(super) fn unknown_account(id: AccountId) -> Rejection {
     let message = format!("account {} does not exist", id.0);
     Rejection::new(Reason::UnknownAccount, "account_id", message)

@@ -1,4 +1,4 @@
-//! Notices of auctions.
+//! The auction service: announces and lists auction notices.
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{AuctionNotice, AuctionSide, Quantity};

@@ -1,4 +1,5 @@
-//! Carry-over by application, and the one figure of a limit that the ledger cannot check.
+//! The carry-over service. It also checks holdings at the cut-off date, the one input of a limit
+//! that the ledger cannot check.
 
 use registry_ledger::calendar::beijing_day_end;
 use registry_ledger::history::{self, End};
@@ -95,9 +96,10 @@ async fn standing(
     LiveHistory::of(gateway, basis).read(read).await
 }
 
-/// Refuses an order whose firms held something else at the cut-off than the journal says. The
-/// past does not change, so every node says the same whenever it is asked. The caller has made
-/// a quorum round.
+/// Rejects an order whose holdings at the cut-off date differ from the journal.
+///
+/// Past events never change, so every node gives the same result at any time. The caller must have
+/// completed a quorum round.
 pub(super) async fn check_holdings(
     gateway: &Gateway,
     order: proto::CarryOverLimits,
@@ -110,14 +112,16 @@ pub(super) async fn check_holdings(
             return Ok(());
         };
         if end.now < beijing_day_end(cut_off) {
-            let message = format!("{cut_off} was not over when this was proposed; propose it anew");
+            let message = format!("the cut-off date {cut_off} had not ended when this was proposed; submit a new \
+                 proposal after that date");
             return Err(Rejection::new(Reason::FutureDay, "cut_off_date", message).into());
         }
         for (index, firm) in firms.iter().enumerate().filter(|(_, firm)| !firm.is_taken_over) {
             let held = history::held_for_carry_over(source, end, firm.account, to, cut_off)?;
             if held != firm.held {
                 let message = format!(
-                    "account {} held {} t at the end of {cut_off} by the registry's journal, not {} t",
+                    "account {} held {} t at the end of {cut_off} according to the registry's \
+                     journal, not {} t",
                     firm.account.0, held.0, firm.held.0
                 );
                 let field = format!("firms[{index}].held_tco2e");

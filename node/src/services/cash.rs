@@ -1,4 +1,4 @@
-//! Settlement banks and the money at them.
+//! The cash service: settlement banks and the money held at them.
 
 use registry_ledger::Ledger;
 use registry_proto::registry as proto;
@@ -117,7 +117,7 @@ impl CashService for Cash {
     }
 }
 
-/// Who may see names only sees no figures, except a bank its own.
+/// Clears a bank's figures if the caller may see names only. A bank still sees its own figures.
 fn show_to(caller: &Caller, bank: &mut Bank) {
     let own = caller.principal.role == Role::Bank
         && caller.principal.id() == Some(u64::from(bank.bank_id));

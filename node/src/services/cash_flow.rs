@@ -1,4 +1,4 @@
-//! Money outside trades: what the cash service answers beyond deposits.
+//! The cash service's reads: withdrawals, reconciliation and payment instructions.
 
 use futures::StreamExt as _;
 use registry_ledger::amount::format_yuan;
@@ -16,11 +16,11 @@ use crate::services::gateway::{Gateway, page_size, page_size_of};
 use crate::services::reading::Basis;
 use crate::services::{encode, status};
 
-/// Lines of one message: some 512 KiB.
+/// Maximum payment lines in one message, about 512 KiB.
 const LINES_PER_MESSAGE: usize = 16_384;
-/// Trades of one look at the ledger: some milliseconds.
+/// Trades scanned per acquisition of the ledger's lock, which takes a few milliseconds.
 const TRADES_PER_LOOK: usize = 1 << 16;
-/// Looks at a whole day before writers have to wait after all.
+/// Attempts to scan a day in batches, before scanning it under one lock that blocks writes.
 const TRIES: usize = 5;
 
 type Reply<T> = Result<Response<T>, Status>;
@@ -64,7 +64,7 @@ pub(super) async fn reconciliation(
     message: &proto::GetReconciliationRequest,
 ) -> Reply<proto::GetReconciliationReply> {
     let limit = page_size_of(message.page_size, 1_000, 10_000)?;
-    // Past the greatest number there is nothing.
+    // A cursor above the largest possible number gives an empty page.
     let after = u32::try_from(message.after_account_id).unwrap_or(u32::MAX);
     let after_bank = u16::try_from(message.after_bank_id).unwrap_or(u16::MAX);
     let (stamp, (banks, claims, more)) = gateway
@@ -116,13 +116,13 @@ pub(super) async fn payment_instructions(
     let add_up = |basis| added_up(gateway, message, basis);
     let (stamp, found) = gateway.answer(message.consistency, add_up).await?;
     let messages = messages_of(found.lines.len());
-    // Made one by one, as the caller reads them.
+    // Messages are built lazily, as the caller reads them.
     let replies = futures::stream::iter(0..messages).map(move |n| Ok(part(&stamp, &found, n)));
     Ok(Response::new(Box::pin(replies)))
 }
 
-/// Looks at some trades at a time, so that writers need not wait for all of
-/// them. Trades that were held may deliver meanwhile: then it begins again.
+/// Totals a bank's payments in batches of trades, so that writes are not blocked for the whole
+/// scan. Restarts if a held trade is delivered in the meantime.
 async fn added_up(
     gateway: &Gateway,
     message: &proto::GetPaymentInstructionsRequest,
@@ -143,7 +143,7 @@ async fn added_up(
         }
         let (_, still) = gateway.look(basis, asked).await?;
         if still == day {
-            // Sorting millions of lines would hold up the runtime.
+            // Sorting millions of lines would block the async runtime.
             let added = move || PaymentInstructions::of(day, sides);
             let found = blocking(added).await;
             return Ok((stamp, found.map_err(|e| status::fault(&e.to_string()))?));
@@ -156,12 +156,12 @@ async fn added_up(
     gateway.look(basis, at_once).await
 }
 
-/// A day without a line has one message with its totals.
+/// Returns the number of messages. A day without lines still needs one message for its totals.
 fn messages_of(lines: usize) -> usize {
     lines.div_ceil(LINES_PER_MESSAGE).max(1)
 }
 
-/// The message with this number, from 0.
+/// Builds the message with the given zero-based number.
 fn part(
     stamp: &Stamp,
     found: &PaymentInstructions,

@@ -1,4 +1,4 @@
-//! What operators see and do.
+//! The cluster service: node status and operators' administration commands.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ use crate::services::gateway::{Gateway, milliseconds, unexpected};
 use crate::services::parameter::today;
 use crate::services::{encode, encode_cluster, status};
 
-/// Format of what a node attests.
+/// Format version of a node's attestation.
 const ATTESTATION_FORMAT: u32 = 1;
 
 pub(super) struct Cluster(pub(super) Gateway);
@@ -58,7 +58,8 @@ impl ClusterService for Cluster {
             log_index => view.digest_at(log_index),
         };
         let topology = view.ledger.topology();
-        // After the ledger was looked at: they count all that led to what it shows.
+        // Read the counters after the ledger, so that they include all work that the ledger
+        // reflects.
         let counters = replica.status().counters;
         Ok(Response::new(GetStatusReply {
             cluster_id: config.cluster_id.clone(),
@@ -72,7 +73,7 @@ impl ClusterService for Cluster {
             leader_id: raft.leader_id.unwrap_or(0),
             leader_client_address: leader.map_or_else(String::new, |leader| leader.client_address),
             last_log_index: raft.last_log_index,
-            // Of the view, not of the consensus: it belongs to the digest.
+            // Taken from the ledger view rather than from Raft, so that it matches the digest.
             applied_log_index: view.log_index,
             snapshot_log_index: raft.snapshot_log_index,
             state_digest: encode::digest(view.digest.0),
@@ -102,7 +103,7 @@ impl ClusterService for Cluster {
             lacks_log_index,
             strict_controls: view.ledger.is_strict_on(today(&view.ledger)),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
-            // 0 is what a node says that knows no such field.
+            // Never 0, which is the value from an older node without this field.
             commit_age_ms: raft.commit_age.map_or(-1, |age| milliseconds(Some(age)).max(1)),
         }))
     }
@@ -139,8 +140,8 @@ impl ClusterService for Cluster {
         let caller = Caller::of(request.extensions())?;
         let asked = request.into_inner();
         let consensus = self.consensus()?;
-        // A node that does not answer is not added; only the leader's word counts,
-        // because it will send the log.
+        // A node that does not respond is not admitted. The leader must reach it, because the
+        // leader will send it the log.
         consensus.must_lead().map_err(|reason| self.0.unavailable(&reason))?;
         let storage_id = consensus
             .meet(asked.node_id, &asked.city, &asked.peer_address)
@@ -183,7 +184,7 @@ impl ClusterService for Cluster {
             let view = consensus.ledger().read().await;
             let MoveNodeRequest { node_id, peer_address, client_address, .. } = &asked;
             let moved = view.ledger.member_to_move(*node_id, peer_address, client_address);
-            // A request that is repeated gets its answer, however the node fares by now.
+            // A retry gets its stored response, regardless of the node's current state.
             let actor = caller.principal.actor();
             let is_repeated = view.ledger.has_answered(&actor, &asked.request_id);
             moved.filter(|_| !is_repeated).cloned()
@@ -230,7 +231,7 @@ impl ClusterService for Cluster {
         };
         let chosen: BTreeSet<u64> =
             directory.present().iter().filter(|member| wanted(member)).map(|of| of.id).collect();
-        // It goes on when whoever asked is gone.
+        // Spawned, so that the transfer continues if the caller disconnects.
         let consensus = consensus.clone();
         let moved =
             tokio::spawn(

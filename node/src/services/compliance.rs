@@ -1,4 +1,4 @@
-//! Yearly compliance: who asks, who decides, and what everybody may read.
+//! The annual compliance service: applications, decisions and queries.
 
 use registry_ledger::{
     AccountId, ComplianceReceipt, EntryFilter, Holding, InstrumentCode, Ledger, Rejection,
@@ -46,7 +46,8 @@ impl ComplianceService for Compliance {
         let ComplianceReceipt::Cancelled { cancellation, holding } = receipt else {
             return Err(unexpected(&receipt.into()));
         };
-        // The name as this node knows it now: a read that fails would hide what was cancelled.
+        // Read the name from local state. A failed quorum read would hide that the cancellation
+        // succeeded.
         let stale = proto::Consistency::StaleOk.into();
         let (_, name) = self
             .0
@@ -127,7 +128,7 @@ impl ComplianceService for Compliance {
         let _caller = Caller::of_province(request.extensions(), request.get_ref().province)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        // Past the greatest number an account can have there is nothing.
+        // A cursor above the largest possible account number gives an empty page.
         let after = AccountId(u32::try_from(message.after_account_id).unwrap_or(u32::MAX));
         let (stamp, (obligations, more)) = self
             .0
@@ -247,7 +248,7 @@ impl ComplianceService for Compliance {
     }
 }
 
-/// Which entries are asked for.
+/// The unvalidated filter and paging fields of a list request.
 #[derive(Clone, Copy)]
 struct List {
     account_id: u64,
@@ -262,7 +263,7 @@ impl List {
     }
 }
 
-/// The same, checked; one entry more than a page shows.
+/// A validated list request. `limit` is one more than the page size, to detect a further page.
 struct Asked {
     filter: EntryFilter,
     after: u64,
@@ -270,7 +271,7 @@ struct Asked {
 }
 
 impl Compliance {
-    /// A page that a province reads of its firms, a firm of itself.
+    /// Reads a page, limited to its own firms for a province and to its own account for a firm.
     async fn page<T>(
         &self,
         request: &Request<proto::ListComplianceRequest>,
@@ -309,7 +310,7 @@ impl Compliance {
     }
 }
 
-/// A field that may be left open.
+/// Decodes an optional field, where the default value means "not set".
 fn optional<N: PartialEq + Default, T>(
     number: N,
     read: impl FnOnce(N) -> Result<T, Rejection>,

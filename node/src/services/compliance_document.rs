@@ -1,4 +1,5 @@
-//! A firm's notice (履约通知书) and certificate (履约证书) of a year, signed by the node that answers.
+//! Issues a firm's compliance notice (履约通知书) and certificate (履约证书) for a year, signed by the
+//! responding node.
 
 use prost::Message as _;
 use registry_core::compliance::{COMPLIANCE_FORMAT, COMPLIANCE_PURPOSE};
@@ -14,7 +15,8 @@ use crate::security::signed::sign;
 use crate::services::gateway::Gateway;
 use crate::services::{encode_compliance, status};
 
-/// Never from a stale read: a correction that the node has not heard of would make it untrue.
+/// Issues the document from a linearizable read. A stale read could miss a correction and make the
+/// document false.
 pub(super) async fn issue(
     gateway: &Gateway,
     asked: &GetComplianceDocumentRequest,

@@ -1,4 +1,4 @@
-//! What a firm lets a bank see.
+//! The consent service, through which a firm lets a bank read its compliance obligations.
 
 use registry_ledger::{AccountId, BankId, Date, Ledger, Rejection};
 use registry_proto::registry as proto;
@@ -44,7 +44,7 @@ impl ConsentService for Consents {
     ) -> Result<Response<proto::GetConsentedObligationsReply>, Status> {
         let asked = *request.get_ref();
         let _caller = Caller::of_bank(request.extensions(), asked.bank_id)?;
-        // An old answer could rest on a consent that has ended.
+        // A stale read could rely on a consent that has been withdrawn.
         let read = self.0.read(Consistency::Linearizable.into(), |ledger| {
             let account = fields::account(asked.account_id, "account_id")?;
             let bank = fields::bank(asked.bank_id, "bank_id")?;
@@ -60,7 +60,7 @@ impl ConsentService for Consents {
     }
 }
 
-/// The consents of so many accounts.
+/// Returns the consents of up to `limit` accounts, grouped by account.
 fn by_account(
     ledger: &Ledger,
     asked: proto::ListConsentsRequest,

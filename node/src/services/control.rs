@@ -1,4 +1,4 @@
-//! Maker-checker: propose, approve, decline, withdraw, and what waits.
+//! The maker-checker service: propose, approve, decline, withdraw and list proposals.
 
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
@@ -26,10 +26,10 @@ use crate::services::{
     inclusive, lock, parameter, publication, repo, reversal,
 };
 
-/// Proposals of a page, at most and when the caller does not say.
+/// Maximum page size for proposals, followed by the default.
 const MOST_PER_PAGE: u32 = 100;
 const USUAL_PER_PAGE: u32 = 20;
-/// Their contents, unless one alone has more.
+/// Maximum bytes of proposal content on one page, unless a single proposal is larger.
 const BYTES_PER_PAGE: usize = 1 << 20;
 
 pub(super) struct Control(pub(super) Gateway);
@@ -54,7 +54,8 @@ impl ControlService for Control {
         let caller = Caller::of_party(request.extensions())?;
         let message = request.into_inner();
         let id = ProposalId(message.proposal_id);
-        // Not open any more: the log still knows the answer if it was given.
+        // A closed proposal has no content. The request still enters the log, so that a retry gets
+        // its stored response.
         let (_, content) = self
             .0
             .read(Consistency::Linearizable.into(), |ledger| {
@@ -108,7 +109,7 @@ impl ControlService for Control {
             Receipt::Freeze { freeze, account, frozen, stayed } => {
                 Approved::Freeze(encode_pledge::freeze_step(freeze, account, frozen, &stayed))
             }
-            // No answer to what needs a checker.
+            // No maker-checker command produces these receipts.
             other @ (Receipt::Cash(..)
             | Receipt::Chunk { .. }
             | Receipt::Clearing(_)
@@ -136,9 +137,9 @@ impl ControlService for Control {
         let (_, matter) = self
             .0
             .read(Consistency::Linearizable.into(), |ledger| {
-                // Whose matter it is can only be told once there is one.
+                // The caller's right to decline cannot be checked before the proposal exists.
                 if !ledger.was_proposed(id) {
-                    let message = format!("nothing was proposed under {} yet", id.0);
+                    let message = format!("proposal {} does not exist", id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
                 }
                 Ok(ledger.proposal(id).map(|open| Matter::of_bytes(&open.content)))
@@ -154,7 +155,7 @@ impl ControlService for Control {
         &self,
         request: Request<WithdrawRequest>,
     ) -> Result<Response<ControlReply>, Status> {
-        // The ledger lets only the maker.
+        // The ledger allows only the maker to withdraw a proposal.
         let caller = Caller::of_party(request.extensions())?;
         self.done(&caller, Command::WithdrawProposal(request.into_inner())).await
     }
@@ -201,7 +202,7 @@ impl ControlService for Control {
     }
 }
 
-/// Refuses content that is not the caller's to propose or decide.
+/// Refuses content that the caller may not propose or decide.
 fn require_own_matter(caller: &Caller, matter: Matter) -> Result<(), AccessError> {
     caller.require_party(matter.party)?;
     caller.require_control_of_cluster(matter.is_of_operators)
@@ -223,7 +224,7 @@ fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
         }
         MarketReceipt::Lock { lock } => Approved::Lock(lock::lock(lock)),
         MarketReceipt::Recorded { event } => Approved::Event(*event),
-        // No answer to what needs a checker.
+        // No maker-checker command produces these receipts.
         MarketReceipt::Offset { .. }
         | MarketReceipt::Instruction { .. }
         | MarketReceipt::Application { .. }
@@ -234,7 +235,7 @@ fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
 }
 
 impl Control {
-    /// What an approved command of yearly compliance did.
+    /// Converts the receipt of an approved compliance command.
     async fn approved(&self, receipt: ComplianceReceipt) -> Approved {
         match receipt {
             ComplianceReceipt::Allocated { allocation, .. } => {
@@ -260,7 +261,8 @@ impl Control {
                 Approved::Surrender(encode_compliance::surrender(&surrender))
             }
             ComplianceReceipt::Cancelled { cancellation, .. } => {
-                // As this node knows it now: a read that fails would hide what was cancelled.
+                // Read the name from local state. A failed quorum read would hide that the
+                // cancellation succeeded.
                 let view = self.0.replica.ledger().read().await;
                 let name = holder::public_name(&view.ledger, cancellation.account);
                 Approved::Cancellation(encode_compliance::cancellation(&cancellation, name))
@@ -268,7 +270,7 @@ impl Control {
         }
     }
 
-    /// The cluster's record after a command about it.
+    /// Returns the cluster topology, for the response to a command that changed it.
     async fn topology(&self) -> Result<Topology, Status> {
         let view = self.0.replica.ledger().read().await;
         let (topology, directory) = (view.ledger.topology(), self.0.replica.directory());

@@ -1,6 +1,7 @@
-//! Delivery of a day in steps of some thousand trades, several in the log at
-//! once. The day's own cursor makes steps idempotent, so a caller whose stream
-//! broke retries for what it has not seen, on this node or another.
+//! Delivers a day in steps of a few thousand trades, with several steps in the log concurrently.
+//!
+//! The day's delivery cursor makes steps idempotent. If the stream breaks, the caller can retry on
+//! any node from the last result that it received.
 
 use std::pin::Pin;
 
@@ -18,7 +19,7 @@ use crate::services::{encode, status};
 
 /// Trades per log entry.
 const TRADES_PER_STEP: u32 = 4_096;
-/// Steps proposed and not yet answered, per call.
+/// Maximum steps per call that are proposed but have no response yet.
 const STEPS_IN_FLIGHT: usize = 6;
 
 type Answer = Pin<Box<dyn Future<Output = Result<(Stamp, Receipt), Status>> + Send>>;
@@ -27,14 +28,14 @@ struct Delivery {
     gateway: Gateway,
     caller: Caller,
     date: String,
-    /// First trade of the next step to propose.
+    /// Sequence number of the first trade in the next step to propose.
     next_sequence: u64,
-    /// The day's last sequence number, once the first step has answered.
+    /// The day's last sequence number, known after the first step's response.
     trade_count: Option<u64>,
     in_flight: FuturesOrdered<Answer>,
 }
 
-/// The results of the day's trades after the caller's cursor, in order.
+/// Streams the results of the day's trades after the caller's cursor, in order.
 pub(super) fn results(
     gateway: Gateway,
     caller: Caller,
@@ -66,8 +67,8 @@ impl Delivery {
         Some(answer.and_then(|(stamp, receipt)| self.reply(stamp, receipt)))
     }
 
-    /// Proposes steps up to the bound. The first goes alone: only its answer
-    /// tells how many there are.
+    /// Proposes steps up to `STEPS_IN_FLIGHT`. The first step is sent alone, because its response
+    /// gives the number of trades.
     fn fill(&mut self) -> Result<(), Status> {
         loop {
             let more = match self.trade_count {
@@ -99,7 +100,8 @@ impl Delivery {
         let step_end = from_sequence.saturating_add(u64::from(TRADES_PER_STEP)).saturating_sub(1);
         if through < trade_count.min(step_end) {
             return Err(status::fault(&format!(
-                "delivery step from {from_sequence} gave {} results of {trade_count}",
+                "the delivery step from sequence {from_sequence} returned only {} results, and \
+                 the day has {trade_count} trades",
                 results.len()
             )));
         }

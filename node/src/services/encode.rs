@@ -1,4 +1,4 @@
-//! Ledger to proto.
+//! Converts ledger types to proto messages.
 
 use bytes::Bytes;
 use registry_ledger::amount::{format_price, format_yuan};
@@ -127,7 +127,7 @@ fn day_state(state: DayState) -> proto::DayState {
 }
 
 pub(super) fn clearing(stamp: proto::Stamp, clearing: &Clearing) -> proto::ClearingReply {
-    // Sums in i128: no bank's figure can make them wrap.
+    // Sum in `i128`, so that no bank's figures can overflow.
     let net = |bank: &BankClearing| i128::from(bank.receives.0) - i128::from(bank.pays.0);
     let fen = |amount: i128| {
         i64::try_from(amount).map(Fen).map_or_else(|_| amount.to_string(), format_yuan)
@@ -179,7 +179,7 @@ pub(super) fn trade(trade: &Trade) -> proto::Trade {
     }
 }
 
-/// Status and, for what is held or failed, why.
+/// Returns a trade's status and, if it is held or failed, the reason code.
 fn trade_status(status: TradeStatus) -> (i32, String) {
     let why = |held: HeldReason| held.reason().code().to_owned();
     let (status, reason) = match status {
@@ -193,7 +193,7 @@ fn trade_status(status: TradeStatus) -> (i32, String) {
     (status.into(), reason)
 }
 
-/// Why a trade is held or failed; empty for others.
+/// Returns the reason code of a held or failed trade, and an empty string for any other trade.
 pub(super) fn held_reason(status: TradeStatus) -> String {
     trade_status(status).1
 }
@@ -231,7 +231,7 @@ pub(super) fn statement(stamp: proto::Stamp, statement: &Statement) -> proto::Ge
     }
 }
 
-/// Without the limits, which are the parameters' to say.
+/// Encodes a daily price without its price limits, which come from the parameters.
 pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
     let traded = |price: Option<Price>| price.map(format_price).unwrap_or_default();
     proto::DailyPrice {
@@ -255,7 +255,7 @@ pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
     }
 }
 
-/// What a single call would have answered as its status.
+/// Wraps the status that a unary call would have returned, for one item of a stream.
 pub(super) fn refusal(status: &Status) -> proto::Refusal {
     proto::Refusal {
         code: status.code().into(),

@@ -1,4 +1,4 @@
-//! The cluster's record on the wire.
+//! Converts the cluster topology to proto messages.
 
 use registry_ledger::{Restoration, Standing, Topology, VoterSets};
 use registry_proto::registry as proto;
@@ -6,7 +6,7 @@ use registry_proto::registry as proto;
 use crate::raft::Directory;
 use crate::services::encode;
 
-/// What a restored registry was made of.
+/// Encodes the origin of a restored registry.
 pub(super) fn restoration(of: &Restoration) -> proto::Restoration {
     proto::Restoration {
         source_cluster_id: of.source_cluster_id.clone(),
@@ -20,8 +20,8 @@ pub(super) fn restoration(of: &Restoration) -> proto::Restoration {
     }
 }
 
-/// The record; names and addresses that the genesis did not write down are those
-/// of the configuration.
+/// Encodes the topology. Names and addresses that the genesis did not record come from the
+/// configuration.
 pub(super) fn topology(topology: &Topology, directory: &Directory) -> proto::Topology {
     let cities = topology.seats.iter().map(|(city, seats)| proto::CityRecord {
         city: city.clone(),

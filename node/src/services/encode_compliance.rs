@@ -1,4 +1,4 @@
-//! Yearly compliance to proto.
+//! Converts annual compliance records to proto messages.
 
 use registry_ledger::{
     AccountId, Allocation, AllocationKind, Cancellation, CarryOver, Emissions, Giver,
@@ -133,7 +133,7 @@ pub(super) fn obligation(ledger: &Ledger, line: &Obligation) -> proto::Obligatio
         deadline_passed: terms.is_late,
         first_vintage: terms.vintages.0.into(),
         last_vintage: terms.vintages.1.into(),
-        // A share is at most the whole.
+        // The share is at most 100%, so it always fits.
         reductions_limit_tco2e: i64::try_from(reductions_limit).unwrap_or(line.verified.0),
     }
 }

@@ -1,4 +1,4 @@
-//! Events to proto.
+//! Converts journal events to proto messages.
 
 use bytes::Bytes;
 use registry_ledger::PledgeRef;
@@ -13,7 +13,7 @@ use registry_proto::registry::posting::Line;
 use crate::services::encode_pledge;
 use crate::services::wire_field::OnWire as _;
 
-/// The event as everybody sees it who may see all of it.
+/// Encodes a complete event, for callers that may see all of it.
 pub(super) fn event(event: &Event, canonical: Vec<u8>) -> proto::Event {
     proto::Event {
         event: event.ordinal,
@@ -26,8 +26,8 @@ pub(super) fn event(event: &Event, canonical: Vec<u8>) -> proto::Event {
     }
 }
 
-/// `Event { field on the wire: the ledger's }`: nothing else is to be said of an event. What
-/// shows it takes the names from the protos.
+/// Maps each event's fields, in rows of the form `Event { proto_field: ledger_field }`. An event
+/// needs no other code, because displays take their field names from the protos.
 macro_rules! events {
     (
         by_hand {$($by_hand:pat => $shown:expr;)+}

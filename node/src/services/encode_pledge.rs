@@ -1,4 +1,4 @@
-//! Pledges and freezes to proto.
+//! Converts pledges and freezes to proto messages.
 
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
@@ -8,7 +8,8 @@ use registry_ledger::{
 use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
 
-/// No law names this registry as the one that makes a pledge of allowances a real right.
+/// The legal notice on every pledge response: no law states that registering a pledge of allowances
+/// here creates a property right.
 pub(super) const NOTICE: i32 = proto::PledgeNotice::PriorityNotAssured as i32;
 
 pub(super) fn pledge(pledge: &Pledge) -> proto::Pledge {
@@ -109,7 +110,7 @@ pub(super) fn step(
     }
 }
 
-/// The step of a command about a freeze.
+/// Encodes the result of a freeze command.
 pub(super) fn freeze_step(
     freeze: FreezeId,
     account: AccountId,
@@ -184,7 +185,7 @@ pub(super) fn freeze(ledger: &Ledger, freeze: &Freeze) -> proto::Freeze {
     }
 }
 
-/// What both say beside each other of a pledge and its contract.
+/// Encodes the event of a proposed pledge, including its contract terms.
 pub(super) fn proposed(
     pledge: &PledgeRef,
     instrument: InstrumentCode,
@@ -222,7 +223,7 @@ pub(super) fn offered(pledge: &PledgeRef, offer: &Substitution) -> proto::Substi
     }
 }
 
-/// What a court froze, in a word.
+/// Returns the word for the kind of asset that a court froze.
 pub(super) fn target_kind(target: &FreezeTarget) -> &'static str {
     match target {
         FreezeTarget::Account { .. } => "ACCOUNT",

@@ -1,8 +1,7 @@
-//! What an error carries beside its code and message: `google.rpc.ErrorInfo`, and which
-//! field is wrong.
+//! Builds the details of a gRPC error: `google.rpc.ErrorInfo` and the invalid field.
 //!
-//! The same error always has the same bytes. The library's own encoder writes metadata in
-//! another order each time, which a simulation would feel in the length of a header.
+//! The same error always encodes to the same bytes. The library's encoder writes metadata in random
+//! order, which would change header lengths and make simulations non-deterministic.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +14,7 @@ use tonic_types::pb::{self, BadRequest};
 /// Domain of every `google.rpc.ErrorInfo`.
 const ERROR_DOMAIN: &str = "carbon-registry";
 
-/// `google.rpc.ErrorInfo` with its metadata in order.
+/// `google.rpc.ErrorInfo` with its metadata sorted by key.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct ErrorInfo {
     #[prost(string, tag = "1")]
@@ -26,7 +25,7 @@ struct ErrorInfo {
     metadata: BTreeMap<String, String>,
 }
 
-/// A status with its reason, and the field that the caller has to correct, if there is one.
+/// Builds a status with its reason code and, if given, the field that the caller must correct.
 pub(super) fn status(
     code: Code,
     message: &str,

@@ -1,4 +1,4 @@
-//! The journal: pages of events, and a stream that never ends.
+//! The event service: pages of the journal, and an endless stream of new events.
 
 use std::pin::Pin;
 
@@ -29,7 +29,7 @@ use crate::services::reading::Basis;
 use crate::services::{encode, encode_event, status};
 use crate::storage::StoredEvent;
 
-/// The stored bytes of one page of `ListEvents`.
+/// Limit on the stored bytes in one page of `ListEvents`.
 const LIST_PAGE_BYTES: usize = 512 << 10;
 /// The size of one message of a feed. A feed reads its next message only when the transport asks
 /// for it, and the transport keeps that message for as long as the subscriber does not read. So
@@ -40,29 +40,30 @@ const FEED_MESSAGE: PageLimit = PageLimit { events: 128, bytes: 8 << 10 };
 #[derive(Clone, Copy)]
 struct PageLimit {
     events: usize,
-    /// Counts the events as they are stored.
+    /// Limit on the total stored size of the events.
     bytes: usize,
 }
 
 pub(super) struct Events(pub(super) Gateway);
 
-/// Which events, and how much of them.
+/// Selects the events to return and the parts of them that the caller may see.
 #[derive(Clone, Copy)]
 pub(super) struct Wanted {
     about: Option<Subject>,
-    /// Only these postings are shown.
+    /// If set, only the postings of this account or bank are shown.
     only_own: Option<Own>,
-    /// No postings are shown, and no other bank's pledges.
+    /// If set, no postings are shown, and pledges to other banks are hidden.
     only_pledged_to: Option<BankId>,
 }
 
 impl Wanted {
-    /// Everything that happens to the pledges of a bank.
+    /// Selects all events about the pledges to a bank.
     pub(super) fn of_pledgee(bank: BankId) -> Self {
         Self { about: Some(Subject::Pledgee(bank)), only_own: None, only_pledged_to: Some(bank) }
     }
 
-    /// A party asks for one pledge. None if it is another who asks, or for something else.
+    /// Returns the selection for a firm or bank that queries one pledge, or `None` for any other
+    /// caller or filter.
     fn by_party<T>(request: &Request<T>, about: Option<Subject>) -> Result<Option<Self>, Status> {
         let Some(Subject::Pledge(_)) = about else { return Ok(None) };
         let caller = Caller::of_party(request.extensions())?;
@@ -83,7 +84,8 @@ impl Wanted {
         })
     }
 
-    /// Another's pledge is as unknown to a party as none.
+    /// Rejects a pledge to which the caller is not a party, in the same way as one that does not
+    /// exist.
     fn check_party(&self, ledger: &Ledger) -> Result<(), Rejection> {
         let Some(Subject::Pledge(id)) = self.about else { return Ok(()) };
         let is_party = |pledge: &Pledge| match (self.only_own, self.only_pledged_to) {
@@ -95,19 +97,19 @@ impl Wanted {
         match ledger.pledge(id).is_some_and(is_party) || !is_asked_by_party {
             true => Ok(()),
             false => {
-                let text = format!("no pledge {} of yours", id.0);
+                let text = format!("pledge {} does not exist, or you are not a party to it", id.0);
                 Err(Rejection::new(Reason::UnknownPledge, "filter.pledge_id", text))
             }
         }
     }
 }
 
-/// Whose postings a caller sees whose right ends at its own.
+/// The postings that a caller with `Scope::Own` may see.
 #[derive(Clone, Copy)]
 enum Own {
-    /// A firm's account.
+    /// A firm sees the postings of its own account.
     Account(AccountId),
-    /// A bank: money there, nobody's tonnes.
+    /// A bank sees cash postings at that bank, and no allowance postings.
     Bank(BankId),
 }
 
@@ -203,7 +205,7 @@ fn check_position(ledger: &Ledger, after_event: u64) -> Result<(), Rejection> {
     Err(Rejection::new(Reason::PositionAhead, "after_event", message))
 }
 
-/// The events after one as they come, without an end.
+/// Streams the events after `after` as they occur, indefinitely.
 pub(super) fn watch(
     gateway: Gateway,
     wanted: Wanted,
@@ -222,7 +224,7 @@ pub(super) fn watch(
     replies.boxed()
 }
 
-/// A caller whose right ends at its own account, or bank, asks for that.
+/// Builds the selection for a filter. A firm or bank must filter by its own account or bank id.
 fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<Wanted, Status> {
     let caller = match about {
         Some(Subject::Account(id)) => Caller::of_account(request.extensions(), id.0.into())?,
@@ -272,13 +274,13 @@ fn subject(about: &About) -> Result<Subject, Rejection> {
     })
 }
 
-/// Some events, and the number up to which all were looked at.
+/// The matching events, and the number of the last event that was scanned.
 struct Page {
     events: Vec<proto::Event>,
     through: u64,
 }
 
-/// The events after one and up to `last`.
+/// Reads one page of the events after `after`, up to `last`.
 async fn page(
     history: LiveHistory,
     wanted: Wanted,
@@ -297,7 +299,7 @@ async fn page(
         .await
 }
 
-/// Number of the last event up to a log index.
+/// Returns the number of the last event at or before a log index.
 async fn event_of(history: LiveHistory, end: End, log_index: u64) -> Result<u64, Status> {
     let at = Moment::LogIndex(log_index);
     history
@@ -328,7 +330,7 @@ fn found(
         }
         subject => journal.history(subject, after, limit.events)?,
     };
-    // A short answer, or one that goes beyond, holds all there is.
+    // If the result is shorter than the limit or extends past `last`, it has every matching event.
     let all = numbers.len() < limit.events || numbers.last().is_some_and(|number| *number > last);
     let (mut events, mut bytes, mut through) = (Vec::new(), 0, after);
     for number in numbers.into_iter().filter(|number| *number <= last) {
@@ -361,7 +363,7 @@ fn shown(stored: StoredEvent, wanted: Wanted) -> Result<proto::Event, CorruptRec
     if let Own::Bank(bank) = own {
         hide_other_parties(&mut event, bank);
     }
-    // The canonical bytes would show the others.
+    // The canonical bytes are omitted, because they would reveal the other parties' postings.
     event.postings.retain(|posting| match (own, posting) {
         (Own::Account(own), Posting::Goods { account, .. } | Posting::Cash { account, .. }) => {
             *account == own
@@ -375,7 +377,8 @@ fn shown(stored: StoredEvent, wanted: Wanted) -> Result<proto::Event, CorruptRec
     Ok(encode_event::event(&event, Vec::new()))
 }
 
-/// Whom its customer did a repo with is not the bank's to know.
+/// Hides a repo's parties that have no cash posting at this bank. A bank must not learn its
+/// customer's counterparty.
 fn hide_other_parties(event: &mut Event, own: BankId) {
     let paid_there = |party: AccountId| {
         event.postings.iter().any(|posting| {
@@ -391,12 +394,12 @@ fn hide_other_parties(event: &mut Event, own: BankId) {
                 *party = AccountId(0);
             }
         }
-        // Either may have asked for it.
+        // The actor could be either party.
         event.actor.clear();
     }
 }
 
-/// A stream's place in the journal.
+/// The state of one event stream, including its position in the journal.
 struct Watch {
     gateway: Gateway,
     wanted: Wanted,
@@ -429,7 +432,7 @@ impl Watch {
                 break self.events(last).await?;
             }
             let (stamp, last) = self.gateway.sign_of_life(self.pulse).await?;
-            // Otherwise something happened just now.
+            // If `last` is greater, an event has just occurred, and the loop sends it instead.
             if last <= after {
                 let (events, stamp) = (Vec::new(), Some(stamp));
                 break WatchEventsReply { events, through_event: after, stamp };
@@ -454,8 +457,8 @@ impl Watch {
     async fn events(&mut self, last: u64) -> Result<WatchEventsReply, Status> {
         let (gateway, wanted, after) = (&self.gateway, self.wanted, self.after);
         gateway.must_serve()?;
-        // A message says up to where there is nothing else: it has all events up to there,
-        // or the first of them.
+        // `through_event` promises that no matching event up to it was omitted. Scan up to the
+        // stamp's last event, or until the message is full.
         let (stamp, applied) = gateway.applied_here().await;
         let last = last.max(applied);
         let look = |basis| page(LiveHistory::of(gateway, basis), wanted, after, last, FEED_MESSAGE);
@@ -478,7 +481,7 @@ mod tests {
     use crate::services::feed::SIGN_OF_LIFE;
     use crate::services::reading_tests::{Served, reason};
 
-    /// A copy is cut off for ever.
+    /// A read-only copy never has a quorum.
     #[tokio::test]
     async fn a_feed_that_is_cut_off_says_how_old_it_is_and_ends() {
         let copy = Served::new().await;
@@ -501,7 +504,7 @@ mod tests {
         }
     }
 
-    /// A copy stands for any node without a quorum: the other nodes may have more events.
+    /// The copy represents any node without a quorum: the other nodes may have more events.
     #[tokio::test]
     async fn a_node_without_a_quorum_never_says_that_a_position_is_beyond_the_end() {
         let copy = Served::new().await;

@@ -1,8 +1,10 @@
-//! Streams without an end. Whoever reads one must be able to tell a quiet registry from a
-//! node that is cut off: while there is nothing else to tell, a message says how far the
-//! node is, and from a node that is cut off there are none for long.
+//! Heartbeats for endless streams (feeds).
 //!
-//! Every other stream answers what was asked, and within the time of a request.
+//! A subscriber must be able to tell an idle registry from a node without a quorum. An idle feed
+//! therefore sends heartbeats with the node's position, and a node without a quorum soon ends its
+//! feeds.
+//!
+//! All other streams respond to a request, within the request timeout.
 
 use std::time::Duration;
 
@@ -13,34 +15,34 @@ use tonic::Status;
 use crate::raft::{Replica, Unavailable};
 use crate::services::gateway::Gateway;
 
-/// A quiet stream says something so often: readers are promised 5 s, and the way to them
-/// takes time as well.
+/// Heartbeat interval of an idle feed. Subscribers are promised 5 s, which leaves a margin for
+/// network latency.
 pub(super) const SIGN_OF_LIFE: Duration = Duration::from_secs(3);
 
-/// When a stream last said something.
+/// Tracks when a stream last sent a message.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Pulse {
     told_at: Option<Instant>,
 }
 
 impl Pulse {
-    /// Whether the stream has said nothing at all yet.
+    /// Returns whether the stream has not sent any message yet.
     pub(super) fn is_first(self) -> bool {
         self.told_at.is_none()
     }
 
-    /// A message goes out now.
+    /// Records that a message is being sent.
     pub(super) fn told(&mut self) {
         self.told_at = Some(Instant::now());
     }
 
-    /// Since the last message.
+    /// Returns the time since the last message.
     pub(super) fn quiet_for(self) -> Duration {
         self.told_at.map_or(Duration::ZERO, |at| at.elapsed())
     }
 
-    /// The news, if there are any before a sign of life is due: at the beginning of a
-    /// stream that is at once.
+    /// Waits for `news`, and returns `None` if a heartbeat is due first. At the start of a stream,
+    /// a heartbeat is due immediately.
     pub(super) async fn news<T>(self, news: impl Future<Output = T>) -> Option<T> {
         let due_at = self.told_at.map_or_else(Instant::now, |at| at + SIGN_OF_LIFE);
         tokio::time::timeout_at(due_at, news).await.ok()
@@ -48,7 +50,7 @@ impl Pulse {
 }
 
 impl Gateway {
-    /// Why a feed ends when this node is cut off.
+    /// Returns the status that ends a feed when this node has no quorum.
     pub(super) fn cut_off(&self) -> Status {
         self.unavailable(match self.replica {
             Replica::Member(_) => &Unavailable::NoQuorum,
@@ -56,12 +58,13 @@ impl Gateway {
         })
     }
 
-    /// A sign of life, and the number of the last event there is. The first one of a stream
-    /// comes from a node that is cut off, too, and says so by its age: clients of the first
-    /// release go on trying when every node gives one.
+    /// Returns the stamp for a heartbeat, and the number of the last event.
+    ///
+    /// Even a node without a quorum sends a stream's first heartbeat, whose age shows that it is
+    /// stale. Clients of the first release keep retrying only if every node sends one.
     ///
     /// # Errors
-    /// When this node is cut off, or what it knows does not count.
+    /// Fails if this node has no quorum (except for the first heartbeat), or may not serve reads.
     pub(super) async fn sign_of_life(&self, pulse: Pulse) -> Result<(Stamp, u64), Status> {
         self.must_serve()?;
         match pulse.is_first() || !self.replica.is_cut_off() {
@@ -81,9 +84,9 @@ mod tests {
     use super::*;
     use crate::services::reading_tests::methods;
 
-    /// What the protos say.
+    /// The heartbeat interval that the protos promise.
     const PROMISED: Duration = Duration::from_secs(5);
-    /// Of the paused clock.
+    /// Tolerance for the paused clock's resolution.
     const TICK: Duration = Duration::from_millis(2);
 
     #[tokio::test(start_paused = true)]
@@ -99,7 +102,7 @@ mod tests {
             pulse.told();
         }
 
-        // Whatever else is told puts the sign off.
+        // Any other message postpones the heartbeat.
         let soon = async { sleep(SIGN_OF_LIFE / 2).await };
         assert_eq!(pulse.news(soon).await, Some(()));
         pulse.told();
@@ -108,7 +111,7 @@ mod tests {
         assert!((SIGN_OF_LIFE..PROMISED).contains(&pulse.quiet_for()));
     }
 
-    /// A new stream belongs to one side or the other.
+    /// Every new streaming RPC must be added to one of the two lists.
     #[test]
     fn every_stream_is_a_feed_or_answers_what_was_asked() {
         const FEEDS: [&str; 3] = [

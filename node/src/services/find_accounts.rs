@@ -1,5 +1,5 @@
-//! Finds accounts by their holders' names or credit codes, without holding the ledger up:
-//! millions of names are looked at in pieces, and others go on between them.
+//! Finds accounts by holder name or unified social credit code. Millions of names are scanned in
+//! batches, and the ledger's lock is released between batches.
 
 use registry_ledger::{
     AccountId, BankId, FoundAccounts, Ledger, PledgeFilter, PledgeId, ProvinceCode, SearchText,
@@ -13,20 +13,20 @@ use crate::services::gateway::{Gateway, page_size};
 use crate::services::reading::Basis;
 use crate::services::{encode, holder, status};
 
-/// Names of one look at the ledger: some milliseconds.
+/// Names scanned per acquisition of the ledger's lock, which takes a few milliseconds.
 const NAMES_PER_LOOK: u32 = 1 << 14;
-/// Names of one answer; the caller goes on behind them.
+/// Maximum names scanned for one response. The caller continues with the next page.
 const NAMES_PER_ANSWER: u32 = 1 << 20;
 
-/// Whom a caller may find.
+/// The accounts that a caller may find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Sees {
     Everybody,
-    /// A firm: itself.
+    /// A firm finds only its own account.
     Itself(AccountId),
-    /// A bank: who has money there, or a pledge to it.
+    /// A bank finds accounts that have money at it or a pledge to it.
     CustomersOf(BankId),
-    /// A province: its firms.
+    /// A province finds its own firms.
     FirmsOf(ProvinceCode),
 }
 
@@ -36,13 +36,13 @@ impl Sees {
             return Ok(Self::Everybody);
         }
         let own = caller.principal.id().unwrap_or_default();
-        // The numbers of banks and provinces have as many digits as their fields.
+        // Bank ids and province codes always fit in a `u32`.
         let short = u32::try_from(own).unwrap_or(u32::MAX);
         let sees = match caller.principal.role {
             Role::Firm => fields::account(own, "account_id").map(Self::Itself),
             Role::Bank => fields::bank(short, "bank_id").map(Self::CustomersOf),
             Role::Province => fields::province(short, "province").map(Self::FirmsOf),
-            _ => return Err(status::fault("a role without accounts of its own")),
+            _ => return Err(status::fault("the caller's role has no accounts of its own to search")),
         };
         sees.map_err(|refused| status::rejected(&refused))
     }
@@ -56,7 +56,7 @@ impl Sees {
         }
     }
 
-    /// The account as far as the caller may see it.
+    /// Returns the parts of the account that the caller may see.
     fn shown(self, ledger: &Ledger, account: AccountId) -> Option<Account> {
         let view = ledger.account(account)?;
         let mut account = encode::account(&view);
@@ -75,7 +75,7 @@ impl Sees {
     }
 }
 
-/// Whether the account has money at the bank, or something pledged to it.
+/// Returns whether the account has money at the bank or an open pledge to it.
 pub(super) fn is_customer(ledger: &Ledger, account: AccountId, bank: BankId) -> bool {
     let pledged = PledgeFilter { pledgor: Some(account), pledgee: Some(bank), open_only: true };
     let has_money = |cash: &[(BankId, _)]| cash.iter().any(|(of, _)| *of == bank);
@@ -90,7 +90,7 @@ pub(super) async fn find(
 ) -> Result<FindAccountsReply, Status> {
     let text = SearchText::parse(&message.text).map_err(|refused| status::rejected(&refused))?;
     let (sees, limit) = (Sees::of(caller)?, page_size(message.page_size)?);
-    // Past the greatest number an account can have there is nothing.
+    // A cursor above the largest possible account number gives an empty page.
     let after = u32::try_from(message.after_account_id).unwrap_or(u32::MAX);
     let search = Search { gateway, text: &text, sees, limit };
     gateway.answer(message.consistency, |basis| search.run(basis, after)).await
@@ -136,8 +136,8 @@ impl Search<'_> {
         self.gateway.look(basis, |ledger| Ok(look(ledger))).await
     }
 
-    /// What needs no search: an account by its code, a firm's own. None where names have to
-    /// be looked at.
+    /// Handles the cases that need no scan: a lookup by credit code, and a firm's own account.
+    /// Returns `None` if names must be scanned.
     fn known(&self, ledger: &Ledger, after: u32) -> Option<Vec<Account>> {
         let by_code = ledger.account_of_code(self.text);
         let found = match (by_code, self.sees) {

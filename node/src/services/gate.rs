@@ -1,5 +1,5 @@
-//! Stands before every service of a port: no call reaches a handler unless the
-//! access table has a row for its path and the caller's role.
+//! Authorises every call on a port. A call reaches its handler only if the access table has a row
+//! for its path and the caller's role.
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -23,33 +23,34 @@ use crate::security::Certificates;
 use crate::security::identity::{AccessError, Caller, Principal};
 use crate::security::policy::Port;
 
-/// Header of every answer, and of every call of a client that knows it.
+/// Header with the cluster id. Every response has it, and clients send it once they know it.
 pub(crate) const CLUSTER_ID: &str = "cluster-id";
 
-/// Header of every call of a client that knows it, and of every answer after a
-/// recovery.
+/// Header with the recovery epoch. Every response after a recovery has it, and clients send it once
+/// they know it.
 pub(crate) const RECOVERY_EPOCH: &str = "recovery-epoch";
 
 /// Prefix of the standard health service's methods.
 const HEALTH_SERVICE: &str = "grpc.health.v1.Health/";
 
-/// Checks each call against the table, then hands it to the services behind.
+/// Checks each call against the access table, then passes it to the wrapped services.
 #[derive(Clone)]
 pub(crate) struct Gate<S> {
     port: Port,
     services: S,
-    /// Tells cluster and recovery epoch; none where callers do not name theirs.
+    /// The source of the cluster id and recovery epoch. `None` on ports where callers do not send
+    /// them.
     directory: Option<Directory>,
-    /// Where calls are counted, if they are.
+    /// The call metrics, if this port records them.
     requests: Option<Arc<Requests>>,
-    /// Which callers are revoked, where that is looked at.
+    /// The source of revocation lists, if this port checks them.
     certificates: Option<Arc<Certificates>>,
     paces: Option<Arc<Paces>>,
     quotas: Option<Arc<Quotas>>,
 }
 
 impl<S> Gate<S> {
-    /// A gate before the services of `port`.
+    /// Creates a gate in front of the services of `port`.
     pub(crate) fn new(port: Port, services: S) -> Self {
         Self {
             port,
@@ -62,23 +63,22 @@ impl<S> Gate<S> {
         }
     }
 
-    /// The same gate, closed to callers that mean another cluster or know another
-    /// recovery epoch.
+    /// Makes the gate refuse callers that name another cluster or recovery epoch.
     pub(crate) fn of_cluster(self, directory: Directory) -> Self {
         Self { directory: Some(directory), ..self }
     }
 
-    /// The same gate, counting who passes.
+    /// Makes the gate record call metrics.
     pub(crate) fn counting(self, requests: Arc<Requests>) -> Self {
         Self { requests: Some(requests), ..self }
     }
 
-    /// The same gate, closed to revoked certificates.
+    /// Makes the gate refuse revoked TLS certificates.
     pub(crate) fn refusing_revoked(self, certificates: Arc<Certificates>) -> Self {
         Self { certificates: Some(certificates), ..self }
     }
 
-    /// The same gate, at which participants wait for their turns.
+    /// Makes the gate apply rate limits to participants.
     pub(super) fn pacing(self, paces: Option<Arc<Paces>>) -> Self {
         Self { paces, ..self }
     }
@@ -88,8 +88,8 @@ impl<S> Gate<S> {
         Self { quotas: Some(quotas), ..self }
     }
 
-    /// Applies the caller's quota and rate limit to the method at `place` of the access table.
-    /// A health check is never delayed or refused because of the caller's other calls.
+    /// Applies the caller's quota and rate limit to the method at index `place` of the access
+    /// table. A health check is never delayed or refused because of the caller's other calls.
     fn limit(
         &self,
         caller: &Caller,
@@ -110,8 +110,8 @@ impl<S> Gate<S> {
         Ok((quota, pace))
     }
 
-    /// Refuses a caller of an earlier epoch, who has to learn that the cluster was
-    /// recovered, and one of a later epoch, whom this node has nothing to tell.
+    /// Refuses a caller from another recovery epoch. A caller from an earlier epoch must learn that
+    /// the cluster was recovered. For a caller from a later epoch, this node is out of date.
     fn check_epoch(&self, request: &http::Request<Body>) -> Result<(), tonic::Status> {
         let named = request.headers().get(RECOVERY_EPOCH).and_then(|value| value.to_str().ok());
         let (Some(directory), Some(callers)) = (&self.directory, named) else { return Ok(()) };
@@ -123,8 +123,8 @@ impl<S> Gate<S> {
         }
     }
 
-    /// Refuses a caller that means another cluster: a restored registry has its
-    /// clients' certificates, and is another one.
+    /// Refuses a caller that names another cluster. A restored registry accepts the same client
+    /// certificates, but is a different cluster.
     fn check_cluster(&self, request: &http::Request<Body>) -> Result<(), tonic::Status> {
         let named = request.headers().get(CLUSTER_ID);
         let (Some(directory), Some(named)) = (&self.directory, named) else { return Ok(()) };
@@ -135,7 +135,7 @@ impl<S> Gate<S> {
         }
     }
 
-    /// The caller, and the place of what it calls in the access table.
+    /// Authorises the call, and returns the method's index in the access table and the caller.
     fn admit(&self, request: &http::Request<Body>) -> Result<(usize, Caller), AccessError> {
         let connection = request.extensions().get::<TlsConnectInfo<TcpConnectInfo>>();
         let principal = Principal::from_connection(connection)?;
@@ -165,7 +165,8 @@ impl<S> Gate<S> {
     }
 }
 
-/// One that is no base64 is empty, and refused as malformed.
+/// Returns the signature header. Invalid base64 gives an empty signature, which is later rejected
+/// as malformed.
 fn signature(headers: &http::HeaderMap) -> Option<bytes::Bytes> {
     headers.get(SIGNATURE)?;
     let metadata = MetadataMap::from_headers(headers.clone());
@@ -226,7 +227,7 @@ where
                         status::unavailable(&Unavailable::Overloaded, |_| String::new());
                     return Ok(overloaded.into_http());
                 }
-                // A handler does nothing before it is polled.
+                // A handler does nothing until it is polled, so it has not run during the wait.
                 _ => answer.await?,
             };
             // The quota is inside the rate limit, so that it counts bytes that wait for a turn.

@@ -1,5 +1,5 @@
-//! The way into the cluster that all services share: a write goes through the log. What
-//! reads do is in [`reading`](super::reading).
+//! The services' shared entry point to the cluster. Writes go through the log from here. Reads are
+//! in [`reading`](super::reading).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,28 +17,28 @@ use crate::security::{Caller, Certificates};
 use crate::services::quota::Quotas;
 use crate::services::status;
 
-/// What every service holds.
+/// The handles that every service shares.
 #[derive(Clone)]
 pub(super) struct Gateway {
     pub(super) config: Arc<Config>,
     pub(super) certificates: Arc<Certificates>,
     pub(super) replica: Replica,
     pub(super) quotas: Arc<Quotas>,
-    /// Turns true when the node stops: streams that clients keep open end then.
+    /// Becomes true when the node stops, which ends the clients' open streams.
     pub(super) stopping: watch::Receiver<bool>,
-    /// Reads that look at much more than they answer take turns.
+    /// Limits concurrent reads that scan much more data than they return.
     pub(super) long_reads: Arc<Semaphore>,
 }
 
-/// How many of them read at once: each may need hundreds of megabytes and a processor.
+/// Maximum concurrent long reads. Each may need hundreds of megabytes and a whole core.
 pub(super) const LONG_READS: usize = 4;
 
 impl Gateway {
-    /// Queues a command now, in call order; the future gives its answer.
+    /// Queues a command immediately, in call order, and returns a future for its response.
     ///
     /// # Errors
-    /// At once, when the command does not reach the log: it is malformed, or the rules in
-    /// force do not have it.
+    /// Fails immediately, before the command reaches the log, if it is malformed or the rules
+    /// version in force does not support it.
     pub(super) fn propose(
         &self,
         caller: &Caller,
@@ -59,7 +59,7 @@ impl Gateway {
         })
     }
 
-    /// Carries out one command and waits for its answer.
+    /// Proposes one command and waits for its response.
     pub(super) async fn write(
         &self,
         caller: &Caller,
@@ -68,7 +68,7 @@ impl Gateway {
         self.propose(caller, command)?.await
     }
 
-    /// What every stamp says of the cluster.
+    /// Returns the cluster-wide fields that every stamp contains.
     pub(super) fn cluster_stamp(&self) -> Stamp {
         let directory = self.replica.directory();
         Stamp {
@@ -78,13 +78,13 @@ impl Gateway {
         }
     }
 
-    /// Waits for the turn of a read that looks at much; others go on once it is dropped.
+    /// Waits for a permit to run a long read. Dropping the permit admits the next one.
     pub(super) async fn long_read(&self) -> Option<OwnedSemaphorePermit> {
-        // Nobody closes it.
+        // The semaphore is never closed.
         self.long_reads.clone().acquire_owned().await.ok()
     }
 
-    /// The status of a cluster that cannot answer now.
+    /// Builds the status for a cluster that is currently unavailable.
     pub(super) fn unavailable(&self, reason: &Unavailable) -> Status {
         let client_address = |id| {
             let member = self.replica.directory().member(id);
@@ -93,7 +93,8 @@ impl Gateway {
         status::unavailable(reason, client_address)
     }
 
-    /// The receipt with its stamp, of which `cluster` is the [`Gateway::cluster_stamp`].
+    /// Converts the ledger's response to a stamp and receipt, or to an error status. `cluster` is
+    /// the result of [`Gateway::cluster_stamp`].
     pub(super) fn answered(
         &self,
         answer: Answer,
@@ -113,22 +114,22 @@ impl Gateway {
     }
 }
 
-/// An age; -1 when it is not known.
+/// Converts an age to milliseconds, or to -1 if it is unknown.
 pub(super) fn milliseconds(age: Option<Duration>) -> i64 {
     age.map_or(-1, |age| i64::try_from(whole_ms(age)).unwrap_or(i64::MAX))
 }
 
-/// The ledger answered a command with another command's receipt.
+/// Returns the fault for a receipt whose type does not match the command.
 pub(super) fn unexpected(receipt: &Receipt) -> Status {
-    status::fault(&format!("receipt of another kind: {receipt:?}"))
+    status::fault(&format!("the ledger returned an unexpected type of receipt: {receipt:?}"))
 }
 
-/// Length of a page: 1 to 1,000, 0 for 100.
+/// Validates a page size of 1 to 1,000. Zero selects the default of 100.
 pub(super) fn page_size(asked: u32) -> Result<usize, Status> {
     page_size_of(asked, 100, 1_000)
 }
 
-/// Length of a page of large items: 1 to `most`, 0 for `usual`.
+/// Validates a page size of 1 to `most`. Zero selects the default, `usual`.
 pub(super) fn page_size_of(asked: u32, usual: u32, most: u32) -> Result<usize, Status> {
     match asked {
         0 => Ok(usual as usize),
@@ -136,7 +137,7 @@ pub(super) fn page_size_of(asked: u32, usual: u32, most: u32) -> Result<usize, S
         _ => Err(status::rejected(&Rejection::new(
             Reason::OutOfRange,
             "page_size",
-            format!("page_size = {asked}: at most {most}, 0 for {usual}"),
+            format!("page_size = {asked}: must be at most {most}, or 0 for the default of {usual}"),
         ))),
     }
 }

@@ -1,6 +1,7 @@
-//! The standard health service: a node serves when its cluster is formed, its
-//! membership is as the layout says and it knows a leader who has a quorum. A copy never
-//! serves.
+//! The standard gRPC health service.
+//!
+//! A node is serving when its cluster is bootstrapped, its membership matches the layout, and it
+//! knows a leader that has a quorum. A read-only copy is never serving.
 
 use std::time::Duration;
 
@@ -11,10 +12,10 @@ use tonic_health::server::HealthReporter;
 use crate::raft::Replica;
 use crate::services::feed::{Pulse, SIGN_OF_LIFE};
 
-/// How often the state is looked at; well below an election timeout.
+/// How often the node's health is checked. It is well below an election timeout.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Keeps the reporter as the node is, until dropped.
+/// Keeps the reporter up to date with the node's health, until the future is dropped.
 pub(super) async fn report(
     replica: Replica,
     reporter: HealthReporter,
@@ -27,7 +28,7 @@ pub(super) async fn report(
         interval.tick().await;
         let serving = replica.is_serving() && !*stopping.borrow();
         let changed = reported != Some(serving);
-        // Watchers are told of changes, and the same again as a sign of life.
+        // Watchers get every change, and the unchanged status as a heartbeat.
         if changed || pulse.quiet_for() >= SIGN_OF_LIFE {
             reported = Some(serving);
             set(&reporter, services, serving).await;
@@ -39,10 +40,10 @@ pub(super) async fn report(
     }
 }
 
-/// Tells every service's health.
+/// Sets the health status of every service.
 pub(super) async fn set(reporter: &HealthReporter, services: &[&str], serving: bool) {
     let status = if serving { ServingStatus::Serving } else { ServingStatus::NotServing };
-    // The empty name is the whole node.
+    // The empty service name means the whole node.
     reporter.set_service_status("", status).await;
     for service in services {
         reporter.set_service_status(service, status).await;

@@ -1,4 +1,5 @@
-//! An account's restrictions, limits and end on the wire, and the public register of mergers.
+//! Converts an account's restrictions, limits and closure, and the public register of
+//! reorganisations, to proto messages.
 
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
@@ -9,7 +10,7 @@ use registry_proto::registry as proto;
 use crate::services::encode;
 use crate::services::wire_field::OnWire as _;
 
-/// An account as it is now, for those who may see all of it.
+/// Encodes an account's current state, for callers that may see all of it.
 pub(super) fn account(ledger: &Ledger, view: &registry_ledger::AccountView) -> proto::Account {
     let holder = ledger.holder(view.id).cloned().unwrap_or_default();
     let limited = ledger.limits_of(view.id);
@@ -51,7 +52,7 @@ pub(super) fn limits(limits: Allowance) -> proto::DailyLimits {
     proto::DailyLimits { daily_tco2e: limits.quantity.0, daily_yuan: format_yuan(limits.amount) }
 }
 
-/// The name that everybody may read: a person's is not public.
+/// Returns the holder's public name. It is empty for a natural person, whose name is not public.
 pub(super) fn public_name(ledger: &Ledger, account: AccountId) -> String {
     let holder = ledger.account(account);
     let entity = holder.filter(|holder| holder.kind != registry_ledger::AccountKind::Person);

@@ -1,4 +1,4 @@
-//! The inclusive-platform instrument: persons' grams and bank vouchers.
+//! The inclusive platform service: individuals' carbon credits in grams, and bank vouchers.
 
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
@@ -14,7 +14,8 @@ use crate::security::Caller;
 use crate::services::gateway::{Gateway, page_size, page_size_of};
 use crate::services::writes::writes;
 
-/// Accounts of a page, at most and when the caller does not say: they are small.
+/// Maximum page size for accounts, followed by the default. Pages are long because each account is
+/// small.
 const MOST_ACCOUNTS: u32 = 8_192;
 const USUAL_ACCOUNTS: u32 = 1_000;
 

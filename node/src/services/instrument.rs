@@ -1,4 +1,4 @@
-//! Instruments and their issuance.
+//! The instrument service: registers and lists instruments.
 
 use registry_proto::registry::instrument_service_server::InstrumentService;
 use registry_proto::registry::{ListInstrumentsReply, ListInstrumentsRequest};

@@ -1,4 +1,4 @@
-//! Locks for a clearing house.
+//! The lock service: allowances locked for a clearing house.
 
 use registry_ledger::{Lock, LockState};
 use registry_proto::registry as proto;

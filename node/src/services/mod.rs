@@ -1,7 +1,7 @@
-//! The client port: gRPC in and out, nothing of the rules.
+//! The client port's gRPC services. They contain no business rules.
 //!
-//! Each service decodes, asks the cluster through the [`gateway`] and encodes;
-//! the gate of `security` stands before all of them.
+//! Each service decodes a request, calls the cluster through the [`gateway`] and encodes the
+//! response. The gate authorises every call before it reaches a service.
 
 mod account;
 mod alarms;
@@ -106,7 +106,7 @@ use crate::raft::{Directory, Replica};
 use crate::security::{Certificates, Port, secured};
 use crate::storage::{BackupStore, StorageError};
 
-/// Services of `registry.v1`, as reflection and health name them.
+/// The services of `registry.v1`, by the names that reflection and health checks use.
 const SERVICES: &[&str] = &[
     "registry.v1.AccountService",
     "registry.v1.CashService",
@@ -140,36 +140,37 @@ const INSTITUTION_WINDOWS: (u32, u32) = (2 << 20, 8 << 20);
 /// The windows for participants. A window is also what a caller can make the node buffer before
 /// a handler reads it. At 30 ms round-trip time, one stream still carries 8 MB a second.
 const PARTICIPANT_WINDOWS: (u32, u32) = (256 << 10, 512 << 10);
-/// What a proposal has beside its content, which alone may be as large as a message.
+/// Extra size allowed for a proposal's envelope, because its content alone may reach the message
+/// size limit.
 const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
-/// A connection whose other end is gone is noticed after both.
+/// A dead connection is detected after this interval plus `KEEPALIVE_TIMEOUT`.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time for open calls to end once the node stops.
+/// Time allowed for open calls to finish when the node stops.
 const DRAIN_TIME: Duration = Duration::from_secs(3);
 
 /// Why the client port cannot be served.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ServeError {
-    /// The address is taken or not ours.
+    /// The address is in use or does not belong to this host.
     #[error("cannot listen on client port {address}: {source}")]
     Listen {
-        /// `node.client_listen`.
+        /// The value of `node.client_listen`.
         address: std::net::SocketAddr,
         source: std::io::Error,
     },
-    /// HTTP/2 refused its settings.
+    /// The HTTP/2 server failed, for example on invalid settings.
     #[error("cannot serve the client port: {0}")]
     Transport(#[from] tonic::transport::Error),
-    /// The descriptors of our own protos do not load.
+    /// The compiled proto descriptors cannot be loaded.
     #[error("cannot serve reflection: {0}")]
     Reflection(#[from] tonic_reflection::server::Error),
-    /// What was kept for a backup cannot be read.
+    /// A checkpoint retained for a backup cannot be read.
     #[error("cannot serve backups: {0}")]
     Backups(#[from] StorageError),
 }
 
-/// Serves clients until `shutdown`, then lets open calls end for a moment.
+/// Serves clients until `shutdown` resolves, then briefly waits for open calls to finish.
 pub(crate) async fn serve_client_port(
     config: Arc<Config>,
     certificates: Arc<Certificates>,
@@ -241,7 +242,7 @@ pub(crate) async fn serve_client_port(
         stop_streams.send_replace(true);
         health::set(&reporter, SERVICES, false).await;
         stop.send_replace(true);
-        // Health watchers never end by themselves.
+        // Health watch streams never end on their own, so the wait needs a limit.
         tokio::time::sleep(DRAIN_TIME).await;
     };
     tokio::select! {
@@ -254,8 +255,7 @@ pub(crate) async fn serve_client_port(
     Ok(())
 }
 
-/// Every answer says of which cluster it is, and after a recovery in which epoch it
-/// was given.
+/// Adds the cluster id to every response and, after a recovery, the recovery epoch.
 fn tell_cluster(directory: Directory) -> impl Fn(Response<Body>) -> Response<Body> + Clone {
     let cluster_id = HeaderValue::from_str(directory.cluster_id()).ok();
     move |mut response| {

@@ -1,4 +1,5 @@
-//! Offsets, and the instructions that the bridge carries to the other registry.
+//! The offset service: CCER offsets, and the instructions that the bridge forwards to the CCER
+//! registry.
 
 use registry_ledger::{
     EntryFilter, InstructionKind, InstructionState, Ledger, Offset, OffsetInstruction, OffsetItem,
@@ -30,8 +31,8 @@ impl OffsetService for Offsets {
         mut request: Request<proto::AnswerInstructionRequest>,
     ) -> Result<Response<proto::OffsetInstructionReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
-        // An instruction keeps its number until a recovery, with which this node starts anew.
-        // So the node can compare, and the log needs no time.
+        // An instruction number can be reused only after a recovery, which restarts this node. The
+        // node can therefore check the issue time itself and omit it from the log.
         let issued_at_ms = std::mem::take(&mut request.get_mut().issued_at_ms);
         if issued_at_ms != 0 {
             let number = request.get_ref().instruction_id;
@@ -96,8 +97,8 @@ fn require_issued_at(ledger: &Ledger, number: u64, issued_at_ms: i64) -> Result<
         return Ok(());
     }
     let message = format!(
-        "instruction {number} is not the one that was answered, which a recovery has lost; the \
-         two registries must compare their books"
+        "this response is for an earlier instruction {number}, which was lost in a recovery; \
+         the two registries must reconcile their books"
     );
     Err(Rejection::new(Reason::OffsetConflict, "issued_at_ms", message))
 }

@@ -1,8 +1,10 @@
-//! No participant takes the node from the exchange. While trades are taken, each gets so many
-//! calls a second, and a KiB of its answers counts as one: streams and long pages are paced too.
+//! Rate limits for participants, so that none of them can starve the exchange.
 //!
-//! A call waits for its turn instead of being refused, for a refusal costs as much as most
-//! answers, and who floods would only ask again.
+//! While the node is accepting trades, each participant gets a fixed number of calls per second.
+//! Each KiB of response counts as one call, so streams and long pages are throttled too.
+//!
+//! A call over the limit is delayed rather than refused. A refusal costs as much as most responses,
+//! and a flooding client would simply retry.
 
 use std::collections::HashMap;
 use std::pin::Pin;
@@ -19,29 +21,29 @@ use tonic::body::Body;
 
 use super::quota::Identity;
 
-/// What a caller that was quiet may use at once.
+/// Burst allowance: an idle caller may use this much of its rate immediately.
 const BURST: Duration = Duration::from_secs(1);
-/// A call that would wait longer is refused, after waiting so long.
+/// Maximum delay of a call. A call that would wait longer is refused after this delay.
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(2);
 const BYTES_PER_CALL: u32 = 1 << 10;
-/// Callers that are remembered before those are forgotten who owe nothing.
+/// Number of tracked callers above which those with no outstanding usage are dropped.
 const REMEMBERED: usize = 10_000;
 
-/// All participants' turns at this node.
+/// The rate limit state of all participants on this node.
 pub(super) struct Paces {
     per_call: Duration,
     is_trading: Box<dyn Fn() -> bool + Send + Sync>,
-    /// When all that a caller has used is paid for.
+    /// For each caller, the time at which its past usage is paid off.
     free_at: Mutex<HashMap<String, Instant>>,
 }
 
-/// One participant's.
+/// The rate limiter of one participant.
 pub(super) struct Pace {
     all: Arc<Paces>,
     caller: String,
 }
 
-/// When a call is carried out.
+/// When the rate limit lets a call run.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Turn {
     Now,
@@ -50,7 +52,7 @@ pub(super) enum Turn {
 }
 
 impl Paces {
-    /// None for 0, which is no limit.
+    /// Creates the rate limits. Returns `None` if `calls_per_second` is 0, which means unlimited.
     pub(super) fn new(
         calls_per_second: u32,
         is_trading: impl Fn() -> bool + Send + Sync + 'static,
@@ -93,7 +95,7 @@ impl Pace {
         if wait.is_zero() { Turn::Now } else { Turn::At(now + wait) }
     }
 
-    /// An answer that leaves at this pace.
+    /// Wraps a response body so that it is sent at the caller's rate.
     pub(super) fn answer(self, body: Body) -> Body {
         Body::new(PacedBody { body, pace: self, has_begun: false, held: None })
     }
@@ -102,7 +104,8 @@ impl Pace {
 struct PacedBody {
     body: Body,
     pace: Pace,
-    /// The first bytes have waited with their call.
+    /// Whether the first frame was sent. That frame is not delayed, because its call has already
+    /// waited.
     has_begun: bool,
     held: Option<(Frame<Bytes>, Pin<Box<Sleep>>)>,
 }
@@ -126,7 +129,7 @@ impl http_body::Body for PacedBody {
             };
             let bytes = u32::try_from(frame.data_ref().map_or(0, Bytes::len)).unwrap_or(u32::MAX);
             let cost = self.pace.all.per_call.saturating_mul(bytes) / BYTES_PER_CALL;
-            // One long statement must not shut its firm out.
+            // Cap the cost, so that one long statement does not lock its firm out.
             let turn = self.pace.take(cost.min(LONGEST_WAIT), Duration::MAX);
             match (turn, std::mem::replace(&mut self.has_begun, true)) {
                 (Turn::At(at), true) => self.held = Some((frame, Box::pin(sleep_until(at)))),

@@ -1,4 +1,4 @@
-//! A page of entries that are numbered from 1.
+//! Paging for entries that are numbered from 1.
 
 use registry_ledger::{Ledger, Rejection};
 use registry_proto::registry::Stamp;
@@ -9,12 +9,13 @@ use crate::services::gateway::{Gateway, page_size};
 pub(super) struct Page<T> {
     pub(super) stamp: Option<Stamp>,
     pub(super) entries: Vec<T>,
-    /// Number of its last entry; 0 when there are no more.
+    /// The number of the page's last entry, or 0 if no entries follow.
     pub(super) next_after: u64,
 }
 
 impl Gateway {
-    /// `look` is told how many entries to find at most, which is one more than the page shows.
+    /// Reads one page. `look` receives a limit of one more than the page size, to detect a further
+    /// page.
     pub(super) async fn page<T>(
         &self,
         consistency: i32,

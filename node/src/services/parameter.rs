@@ -1,4 +1,4 @@
-//! Dated parameters, for everybody to read.
+//! The parameter service, which lists the public, dated market parameters.
 
 use registry_ledger::calendar::beijing_date;
 use registry_ledger::{
@@ -49,7 +49,8 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
         Scoped::ByInstrument => instrument,
         Scoped::ByYear | Scoped::AlwaysByYear => Scope::Year(year),
     };
-    // Under the rules of a release, the list is as long as that release's callers expect.
+    // Hide parameters of newer rules versions, so that clients of an older release get the list
+    // that they expect.
     let newest = ledger.rules_version().max(REAL_MARKET);
     let names = ParameterName::ALL.iter().filter(|name| name.since() <= newest);
     Ok(ListParametersReply {
@@ -61,8 +62,8 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
     })
 }
 
-/// The day on which a command would be decided now. Ledger time stands still while nothing is
-/// written, say over New Year.
+/// Returns the date on which a command would be decided now. Ledger time alone is not enough,
+/// because it stops while nothing is written, for example over New Year.
 pub(super) fn today(ledger: &Ledger) -> Date {
     beijing_date(LedgerTime(now_ms())).map_or(ledger.today(), |now| now.max(ledger.today()))
 }

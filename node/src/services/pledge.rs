@@ -1,5 +1,5 @@
-//! Pledges and freezes: commands of the parties, verification in both cities,
-//! and a stream of what happens.
+//! The pledge service: the parties' commands, verification from either city, court freezes and a
+//! stream of pledge events.
 
 use std::pin::Pin;
 
@@ -20,7 +20,7 @@ use crate::services::gateway::{Gateway, page_size};
 use crate::services::writes::writes;
 use crate::services::{encode, encode_pledge, event, status};
 
-/// Verifications asked and not yet answered, per stream.
+/// Maximum verifications in flight per stream.
 const VERIFICATIONS_IN_FLIGHT: usize = 2_048;
 
 type Reply<T> = Result<Response<T>, Status>;
@@ -187,7 +187,8 @@ impl PledgeService for Pledges {
     }
 }
 
-/// A pledge as the whole cluster knows it; a firm sees its own.
+/// Verifies one pledge, hiding the loan terms from third parties. A firm may verify only its own
+/// pledges.
 async fn verify(
     gateway: &Gateway,
     caller: &Caller,
@@ -196,7 +197,7 @@ async fn verify(
     let found = |ledger: &Ledger| {
         let id = PledgeId(message.pledge_id);
         let view = ledger.pledge_view(id).ok_or_else(|| {
-            let message = format!("no pledge {}", id.0);
+            let message = format!("pledge {} does not exist", id.0);
             Rejection::new(Reason::UnknownPledge, "pledge_id", message)
         })?;
         let pledgor = ledger.account(view.pledge.pledgor);
@@ -210,14 +211,15 @@ async fn verify(
     let PledgeView { pledge, .. } = &view;
     let (mut shown, mut value) = (encode_pledge::pledge(pledge), encode_pledge::value(&view));
     if !caller.may_see_contract_of(pledge.pledgee.0.into()) {
-        // The loan is between its parties.
+        // The loan terms are private to the parties.
         (shown.terms, shown.substitution) = (None, None);
-        // The exchange sells no more than what is still claimed.
+        // During enforcement the exchange needs the outstanding claim, so that it sells no more
+        // than necessary.
         let sells = caller.principal.role == Role::Exchange;
         if !(sells && pledge.state == PledgeState::Enforcing) {
             (shown.claim_yuan, shown.proceeds_yuan) = (String::new(), String::new());
         }
-        // With the value beside it the share would tell what was lent.
+        // Together with the value, the loan-to-value ratio would reveal the principal.
         value.loan_to_value_bp = 0;
         value.max_secured_yuan.clear();
     }

@@ -1,4 +1,4 @@
-//! The price board.
+//! The price service: daily prices and the price board.
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{DailyPrice, Date, InstrumentCode, Ledger, Price, Reason, Rejection};
@@ -93,7 +93,7 @@ impl PriceService for Prices {
     }
 }
 
-/// With the day's limits.
+/// Encodes a daily price with that day's price limits.
 fn line(ledger: &Ledger, price: &DailyPrice) -> proto::DailyPrice {
     let limits = ledger.price_limits(price.instrument, price.date, price.previous_close);
     let both = |limits: Option<(Price, Price)>| {
@@ -111,11 +111,11 @@ fn line(ledger: &Ledger, price: &DailyPrice) -> proto::DailyPrice {
 }
 
 fn nothing_traded() -> Rejection {
-    Rejection::new(Reason::UnknownDay, "date", "nothing was traded on any day so far")
+    Rejection::new(Reason::UnknownDay, "date", "there have been no trades on any day yet")
 }
 
 fn no_day(date: Date) -> Rejection {
-    let message = format!("{date} is no settlement day of this registry");
+    let message = format!("{date} is not a settlement day of this registry");
     Rejection::new(Reason::UnknownDay, "date", message)
 }
 

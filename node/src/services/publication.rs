@@ -1,4 +1,5 @@
-//! What everybody may read: the daily report, the index, how firms stand with a year.
+//! The publication service: the public daily report, the composite index and firms' annual
+//! compliance status.
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{
@@ -75,7 +76,7 @@ impl PublicationService for Publications {
         let _caller = Caller::of(request.extensions())?;
         let asked = request.into_inner();
         let limit = page_size(asked.page_size)?;
-        // Past the greatest number an account can have there is nothing.
+        // A cursor above the largest possible account number gives an empty page.
         let after = AccountId(u32::try_from(asked.after_account_id).unwrap_or(u32::MAX));
         let read = self.0.read(asked.consistency, |ledger| {
             let year = fields::year(asked.year, "year")?;
@@ -116,7 +117,7 @@ impl PublicationService for Publications {
     }
 }
 
-/// Today's date, if the caller gets totals as of a cut-off instead of live totals.
+/// Returns today's date if the caller gets totals as of a cut-off instead of live totals.
 pub(super) fn cut_off_day(ledger: &Ledger, caller: &Caller) -> Option<Date> {
     Some(today(ledger)).filter(|today| !caller.sees_live_totals() && ledger.is_strict_on(*today))
 }

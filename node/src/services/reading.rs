@@ -1,5 +1,6 @@
-//! What an answer rests on: a quorum round, or this node's own state alone. What its own
-//! state lacks this node may only not have heard of, so it never says "no" from there.
+//! Read consistency. A read rests either on a quorum round or on this node's local state alone.
+//!
+//! Local state may be stale, so a node never reports "not found" from local state alone.
 
 use std::time::Duration;
 
@@ -13,20 +14,20 @@ use crate::raft::{LedgerView, Replica, Unavailable};
 use crate::services::gateway::{Gateway, milliseconds};
 use crate::services::status::{self, Teller};
 
-/// Whoever accepts an old answer does not wait longer for the others.
+/// Maximum time that a `STALE_OK` read waits for a quorum round.
 const ASKING_THE_OTHERS: Duration = Duration::from_secs(1);
 
-/// What an answer rests on.
+/// The state on which a read is based.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Basis {
-    /// All that was committed when the question came.
+    /// Everything that was committed when the request arrived.
     Quorum,
-    /// What this node has applied; the others may have more.
+    /// The entries that this node has applied. Other nodes may have more.
     OwnState,
 }
 
 impl Gateway {
-    /// Looks at the ledger as fresh as asked.
+    /// Reads the ledger with the requested consistency.
     pub(super) async fn read<T>(
         &self,
         consistency: i32,
@@ -36,8 +37,10 @@ impl Gateway {
         self.answer(consistency, |basis| self.look(basis, look)).await
     }
 
-    /// Answers as fresh as asked. What this node's own state lacks is looked for once more
-    /// behind a quorum round; without a quorum nobody is told that there is none.
+    /// Runs a read with the requested consistency.
+    ///
+    /// If local state does not have the requested item, the read is repeated after a quorum round.
+    /// Without a quorum the result is `NOT_KNOWN_HERE`, never "not found".
     pub(super) async fn answer<T, F: Future<Output = Result<T, Status>>>(
         &self,
         consistency: i32,
@@ -79,7 +82,8 @@ impl Gateway {
             .map_err(|reason| self.unavailable(&reason))
     }
 
-    /// Whether this node has all that was committed when this was called.
+    /// Tries a quorum round, and returns whether this node has applied everything committed before
+    /// the call.
     async fn hears_the_others(&self) -> bool {
         !self.replica.is_cut_off()
             && tokio::time::timeout(ASKING_THE_OTHERS, self.replica.read_barrier())
@@ -87,7 +91,7 @@ impl Gateway {
                 .is_ok_and(|asked| asked.is_ok())
     }
 
-    /// One look at the ledger, behind the quorum round if the answer rests on one.
+    /// Reads the ledger once. For `Basis::Quorum`, the caller must have completed the quorum round.
     pub(super) async fn look<T>(
         &self,
         basis: Basis,
@@ -98,7 +102,7 @@ impl Gateway {
         let found = match view.ledger.genesis() {
             Some(_) => look(&view.ledger),
             None => {
-                // A node that knows nothing yet must not say that there is nothing.
+                // A node without a ledger must not report that the data does not exist.
                 let message =
                     "this node holds no ledger yet; ask another node, or bootstrap the cluster";
                 Err(Rejection::new(Reason::NotBootstrapped, "", message))
@@ -111,8 +115,8 @@ impl Gateway {
         }
     }
 
-    /// Has a finished day's trades at hand before the ledger is looked at: others wait for
-    /// the ledger, and must not wait for the disk. What is no day is refused by the look.
+    /// Loads a finished day's trades from disk before a read locks the ledger, so that other tasks
+    /// do not wait for the disk. An invalid date is ignored here and rejected by the read.
     pub(super) async fn fetch_day(&self, date: &str) -> Result<(), Status> {
         self.must_serve()?;
         let Some(date) = Date::parse(date) else { return Ok(()) };
@@ -123,7 +127,8 @@ impl Gateway {
         fetched.map_err(|corrupt| status::fault(&corrupt.to_string()))
     }
 
-    /// Why a read has no answer, when that was found beside the ledger.
+    /// Builds the status for a rejection that arose outside the ledger's lock, for example in the
+    /// journal.
     pub(super) async fn refused(&self, basis: Basis, rejection: &Rejection) -> Status {
         let stamp = self.stamp(&*self.replica.ledger().read().await, basis);
         self.refusal(&stamp, rejection)
@@ -145,13 +150,13 @@ impl Gateway {
         status::lacking(rejection, stamp, &teller)
     }
 
-    /// How far this node is and how old that may be, and the number of its last event.
+    /// Returns a stamp with this node's position and staleness, and the number of its last event.
     pub(super) async fn applied_here(&self) -> (Stamp, u64) {
         let view = self.replica.ledger().read().await;
         (self.stamp(&view, Basis::OwnState), view.ledger.journal().leaves())
     }
 
-    /// Refuses where what is read here does not count.
+    /// Fails if this node's state may not be used to serve reads.
     pub(super) fn must_serve(&self) -> Result<(), Status> {
         self.replica.serves().map_err(|reason| self.unavailable(&reason))
     }

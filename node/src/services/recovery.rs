@@ -1,4 +1,4 @@
-//! Going on without a lost city, node by node.
+//! The recovery service, with which operators fail over from a lost city, one node at a time.
 
 use prost::Message as _;
 use registry_core::recovery_report::REPORT_PURPOSE;
@@ -17,7 +17,7 @@ use crate::services::gateway::Gateway;
 use crate::services::{encode, encode_cluster, status};
 use crate::storage::epoch::Begun;
 
-/// Format of such a report.
+/// Format version of a recovery report.
 const REPORT_FORMAT: u32 = 1;
 
 pub(super) struct Recovery(pub(super) Gateway);
@@ -110,10 +110,12 @@ impl RecoveryService for Recovery {
             let name = &own.name;
             return Err(status::not_wiped(match consensus.directory().unfinished() {
                 Some(_) => format!(
-                    "a recovery goes on with node {name} and waits to be finished here: run the same `registryctl failover recover` again"
+                    "node {name} is part of a recovery that has not finished here: run the same \
+                     `registryctl failover recover` again"
                 ),
                 None => format!(
-                    "node {name} takes part in the cluster: only a node that was retired, or that the cluster was recovered without, is wiped"
+                    "node {name} is a member of the cluster: a node can be wiped only after it \
+                     was retired or the cluster was recovered without it"
                 ),
             }));
         }
@@ -128,7 +130,7 @@ fn encoded(begun: &Begun) -> bytes::Bytes {
 }
 
 impl Recovery {
-    /// What this node says of the recovery that it came through, signed.
+    /// Returns this node's signed report on the recovery that it survived.
     async fn report(
         &self,
         consensus: &Consensus,

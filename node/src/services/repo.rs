@@ -1,4 +1,4 @@
-//! Repos: propose, accept, decline, return, list.
+//! The repo service: propose, accept, decline, return and list.
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{LedgerTime, Rejection, Repo, RepoShortage, RepoState, RepoTerms};
@@ -75,7 +75,7 @@ fn state_out(state: RepoState) -> proto::RepoState {
     }
 }
 
-/// The reason's code.
+/// Returns the reason code of a shortage.
 pub(super) fn shortage(reason: RepoShortage) -> String {
     reason.reason().code().to_owned()
 }

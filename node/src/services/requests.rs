@@ -1,7 +1,7 @@
-//! How often each method of the client port was called, how that ended and how long it took.
+//! Counts the calls, errors and durations of each method of the client port.
 //!
-//! A single trade passes here as well: two looks at the clock and two additions are all that
-//! it costs. What went wrong is looked at more closely.
+//! This is on the path of every single trade, so a successful call costs only two clock reads and
+//! two additions. Errors are inspected further.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -21,8 +21,8 @@ use tonic_types::StatusExt as _;
 use crate::operations::access::client_methods;
 use crate::services::status::transport::NOT_LEADER;
 
-/// Upper bounds of the histogram: within a node, over a round trip between the cities and
-/// with its fsyncs, and what callers notice.
+/// Upper bounds of the histogram's buckets. They distinguish local work, an inter-city round trip
+/// with its fsyncs, and delays that callers notice.
 pub(crate) const BOUNDS: [Duration; 5] = [
     Duration::from_millis(5),
     Duration::from_millis(25),
@@ -31,18 +31,18 @@ pub(crate) const BOUNDS: [Duration; 5] = [
     Duration::from_millis(2_500),
 ];
 
-/// Of each method, by its place in the access table.
+/// The metrics of each method, indexed as in the access table.
 pub(crate) struct Requests(Vec<Method>);
 
-/// Apart from its neighbours in memory: many threads add to it.
+/// The metrics of one method. Aligned to avoid false sharing, because many threads update them.
 #[derive(Default)]
 #[repr(align(128))]
 pub(crate) struct Method {
-    /// `Service/Method`.
+    /// The name, as `Service/Method`.
     pub(crate) name: &'static str,
-    /// It answers with a stream, whose end tells how it went.
+    /// Whether the method responds with a stream, whose status arrives at its end.
     streams: bool,
-    /// By duration: within each bound, and beyond the last.
+    /// Call counts by duration: one bucket per bound, and one for longer calls.
     within: [AtomicU64; BOUNDS.len() + 1],
     total_us: AtomicU64,
     refused: AtomicU64,
@@ -50,7 +50,7 @@ pub(crate) struct Method {
 }
 
 impl Requests {
-    /// Nothing was asked yet.
+    /// Creates the metrics with all counters at zero.
     pub(crate) fn new() -> Arc<Self> {
         let streaming = streaming();
         let methods = client_methods().map(|rpc| Method {
@@ -61,17 +61,17 @@ impl Requests {
         Arc::new(Self(methods.collect()))
     }
 
-    /// Methods that were called.
+    /// Returns the methods that have been called at least once.
     pub(crate) fn called(&self) -> impl Iterator<Item = &Method> {
         self.0.iter().filter(|method| method.count() > 0)
     }
 
-    /// Whether the method at this place of the access table responds with a stream.
+    /// Returns whether the method at this index of the access table responds with a stream.
     pub(crate) fn is_stream(&self, place: usize) -> bool {
         self.0.get(place).is_some_and(|method| method.streams)
     }
 
-    /// A call that no handler saw.
+    /// Counts a call that was refused before it reached a handler.
     pub(crate) fn refused(&self, place: usize) {
         if let Some(method) = self.0.get(place) {
             method.took(Duration::ZERO);
@@ -90,7 +90,7 @@ impl Method {
 
     fn ended(&self, status: &Status) {
         let is_failure = match status.code() {
-            // Every node but one refers callers to the leader.
+            // A redirect to the leader is normal, not a failure.
             Code::Unavailable => {
                 status.get_details_error_info().is_none_or(|info| info.reason != NOT_LEADER)
             }
@@ -105,7 +105,7 @@ impl Method {
         errors.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// How many calls took no longer than each bound, and how many there were.
+    /// Returns the cumulative call count for each bound, followed by the total.
     pub(crate) fn cumulative(&self) -> [u64; BOUNDS.len() + 1] {
         let mut sum = 0;
         std::array::from_fn(|at| {
@@ -122,15 +122,15 @@ impl Method {
         self.total_us.load(Ordering::Relaxed) as f64 / 1e6
     }
 
-    /// Calls that were answered with a no that is the caller's to deal with, and those
-    /// that the registry could not answer.
+    /// Returns the counts of refused calls, which the caller must deal with, and of failed calls,
+    /// to which the registry could not respond.
     pub(crate) fn errors(&self) -> [(&'static str, u64); 2] {
         let load = |of: &AtomicU64| of.load(Ordering::Relaxed);
         [("refused", load(&self.refused)), ("failed", load(&self.failed))]
     }
 }
 
-/// Methods that answer with a stream.
+/// Returns the names of the methods that respond with a stream.
 fn streaming() -> Vec<String> {
     let descriptors = [
         registry_proto::DESCRIPTORS,
@@ -153,7 +153,7 @@ fn streaming() -> Vec<String> {
     names
 }
 
-/// A call that is counted when it is answered.
+/// A call in progress, which is counted when its response is ready.
 pub(crate) struct Call {
     requests: Arc<Requests>,
     place: usize,
@@ -175,7 +175,7 @@ impl Call {
         if method.streams { response.map(|body| self.watched(body)) } else { response }
     }
 
-    /// A stream says at its end whether it failed.
+    /// Wraps a response stream to count an error in its trailers.
     fn watched(self, body: Body) -> Body {
         Body::new(body.map_frame(move |frame| {
             let status = frame.trailers_ref().and_then(Status::from_header_map);
@@ -190,7 +190,7 @@ impl Call {
 }
 
 pin_project! {
-    /// The answer to a call that is counted, if it is to be.
+    /// A response future that records its call's metrics, if the port has any.
     pub(crate) struct Counted<F> {
         #[pin]
         answer: F,

@@ -1,6 +1,5 @@
-//! Single trades over one stream: a caller with many of them pays for one
-//! call, not for thousands. Each trade is a request of its own, with its own
-//! answer, as if it had come by `SettleTrade`.
+//! Settles single trades over one stream, which avoids the overhead of one call per trade. Each
+//! trade is a separate request with its own response, as if it had been sent with `SettleTrade`.
 
 use std::pin::Pin;
 
@@ -21,13 +20,13 @@ use crate::security::Caller;
 use crate::services::gateway::{Gateway, unexpected};
 use crate::services::{encode, status};
 
-/// Trades proposed and not yet answered, per stream. Beyond it the stream is
-/// not read, so that its sender waits.
+/// Maximum trades in flight per stream. At the limit the stream is not read, which applies
+/// backpressure to the sender.
 const TRADES_IN_FLIGHT: usize = 2_048;
-/// Trades that have arrived are proposed together, up to so many.
+/// Maximum number of already received trades that are proposed in one batch.
 const TOGETHER: usize = 256;
 
-/// Of trades that were proposed together.
+/// The future responses of one batch of trades.
 type Replies = Pin<Box<dyn Future<Output = Vec<SettleTradesReply>> + Send>>;
 
 struct Trades {
@@ -35,15 +34,15 @@ struct Trades {
     caller: Caller,
     requests: ReadyChunks<Streaming<SettleTradeRequest>>,
     in_flight: FuturesOrdered<Replies>,
-    /// The trades of all these.
+    /// The total number of trades in `in_flight`.
     unanswered: usize,
     stopping: watch::Receiver<bool>,
-    /// Why nothing more is read, to be told after the answers in flight.
+    /// Why reading has stopped. It is reported after the responses in flight.
     stopped: Option<Result<(), Status>>,
 }
 
-/// One answer per request in the order of the requests. A refused trade is an
-/// answer like any other; only a broken stream or the node's stop ends it.
+/// Streams one response per request, in request order. A rejected trade is an ordinary response.
+/// The stream ends early only if it breaks or the node stops.
 pub(super) fn answers(
     gateway: Gateway,
     caller: Caller,
@@ -58,7 +57,7 @@ pub(super) fn answers(
         unanswered: 0,
         stopped: None,
     };
-    // Boxed, for it is moved with every answer.
+    // Boxed, because the state is moved for every batch of responses.
     let replies = stream::unfold(Some(Box::new(trades)), |trades| async move {
         let mut trades = trades?;
         match trades.next_replies().await? {
@@ -78,7 +77,8 @@ impl Trades {
                 () = told(&mut self.stopping), if self.stopped.is_none() => {
                     self.stopped = Some(Ok(()));
                 }
-                // Requests next: those that came together go into one entry.
+                // Poll requests before responses, so that requests that arrived together share one
+                // log entry.
                 requests = self.requests.next(), if reading => match requests {
                     Some(requests) => self.propose(requests),
                     None => self.stopped = Some(Ok(())),
@@ -93,12 +93,12 @@ impl Trades {
         }
     }
 
-    /// Proposes trades up to where the stream broke, if it did.
+    /// Proposes a batch of trades, stopping at the first stream error.
     fn propose(&mut self, requests: Vec<Result<SettleTradeRequest, Status>>) {
         let mut proposal = self.gateway.replica.proposal();
         let mut command =
             LogCommand { actor: self.caller.principal.actor(), signature: None, command: None };
-        // Without an outcome where the log is to give it.
+        // Trades that enter the log have no outcome until `fill_in` sets it.
         let mut replies = Vec::with_capacity(requests.len());
         for request in requests {
             match request {
@@ -121,7 +121,8 @@ impl Trades {
     }
 }
 
-/// What is no request id is not kept until it is told so.
+/// Takes the request id for the response. An oversized id is dropped, so that it holds no memory
+/// while the rejection waits.
 fn take_id(command: &mut LogCommand) -> String {
     match &mut command.command {
         Some(Command::SettleTrade(request)) if request.request_id.len() <= REQUEST_ID_BYTES => {
@@ -151,7 +152,7 @@ fn fill_in(
     }
 }
 
-/// Resolves when the node stops, or is gone.
+/// Resolves when the node stops or the channel closes.
 async fn told(stopping: &mut watch::Receiver<bool>) {
     drop(stopping.wait_for(|stopping| *stopping).await);
 }

@@ -1,4 +1,4 @@
-//! Without a year's closed days, 1 January opens as a trading day.
+//! Warns when a year's trading calendar is missing, because 1 January would then be a trading day.
 
 use registry_ledger::{Date, Ledger};
 

@@ -1,26 +1,26 @@
-//! Every alarm by its code, which stays: rules of monitoring name it.
+//! The alarm codes. They must stay stable, because monitoring rules refer to them.
 
-/// Declares the codes: name in status and metrics, and the page that says what to do.
+/// Declares each code with its name in status and metrics, and its runbook.
 macro_rules! codes {
     ($($(#[$about:meta])* $code:ident $name:literal $runbook:literal;)*) => {
-        /// What is wrong.
+        /// The condition that an alarm reports.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub(crate) enum Code {
             $($(#[$about])* $code,)*
         }
 
         impl Code {
-            /// All of them, in the order of `docs/operation/two-cities.md`.
+            /// All codes, in the order of `docs/operation/two-cities.md`.
             pub(crate) const ALL: &[Self] = &[$(Self::$code,)*];
 
-            /// As status and metrics have it.
+            /// Returns the name used in status and metrics.
             pub(crate) fn name(self) -> &'static str {
                 match self {
                     $(Self::$code => $name,)*
                 }
             }
 
-            /// What to do, as a path in the repository.
+            /// Returns the path of the alarm's runbook in the repository.
             pub(crate) fn runbook(self) -> &'static str {
                 match self {
                     $(Self::$code => concat!("docs/runbooks/", $runbook, ".md"),)*
@@ -31,51 +31,51 @@ macro_rules! codes {
 }
 
 codes! {
-    /// Nothing was committed in the last seconds.
+    /// Nothing was committed in the last few seconds.
     CommitsStall "COMMITS_STALL" "commits-stall";
-    /// Most voters of a city do not answer.
+    /// Too few voters of a city respond to form a majority.
     CityWithoutQuorum "CITY_WITHOUT_QUORUM" "commits-stall";
-    /// The log's disk does not take what is written.
+    /// A write to the Raft log is stalled on the disk.
     DiskStalls "DISK_STALLS" "disk";
     /// The data folder's disk is nearly full.
     DiskLow "DISK_LOW" "disk";
-    /// A recovery could not copy the data folder.
+    /// A recovery would be unable to copy the data folder.
     DataFolderNotCopyable "DATA_FOLDER_NOT_COPYABLE" "disk";
-    /// Voters do not answer the leader, and nobody told them to stop.
+    /// The leader cannot reach some voters, which were not shut down deliberately.
     MemberUnreachable "MEMBER_UNREACHABLE" "member-unreachable";
-    /// Voters were told to stop, and are not back.
+    /// Some voters were shut down deliberately and have not restarted.
     MemberStopped "MEMBER_STOPPED" "member-unreachable";
-    /// A member answers, and does not keep up with the log.
+    /// A member responds but does not keep up with the log.
     MemberLags "MEMBER_LAGS" "member-lags";
-    /// A voter came back without its data, or with less of it, and is refused.
+    /// A voter restarted with some or all of its data missing, and is fenced.
     MemberFenced "MEMBER_FENCED" "node-replaced";
-    /// So many voters of a city are fenced that nothing is written.
+    /// At least half of a city's voters are fenced, so nothing can be committed.
     CityFenced "CITY_FENCED" "city-lost";
-    /// The others were recovered without this node.
+    /// The cluster was recovered without this node.
     Superseded "SUPERSEDED" "node-replaced";
-    /// This node was let go.
+    /// This node was retired.
     Retired "RETIRED" "node-replaced";
-    /// A city has fewer voters than places.
+    /// A city has fewer voters than voter slots.
     VotersMissing "VOTERS_MISSING" "node-replaced";
-    /// A change of voters waits for nodes that do not answer.
+    /// A membership change is waiting for nodes that do not respond.
     VotersChangeWaits "VOTERS_CHANGE_WAITS" "node-replaced";
-    /// The voters are not those that the ledger commands.
+    /// The actual voters differ from the desired membership in the ledger.
     MembershipWrong "MEMBERSHIP_WRONG" "membership-wrong";
     /// A commit is durable in one city only.
     OneCity "ONE_CITY" "city-returns";
-    /// A city comes back once its nodes answer.
+    /// A city cannot rejoin the quorum until its nodes respond.
     ReturnWaits "RETURN_WAITS" "city-returns";
-    /// A recovery was begun and is not finished.
+    /// A recovery was started and has not finished.
     RecoveryUnfinished "RECOVERY_UNFINISHED" "city-lost";
-    /// This node's clock runs ahead of most others.
+    /// This node's clock is ahead of a majority of the other nodes.
     ClockAhead "CLOCK_AHEAD" "clock-wrong";
-    /// This node's clock runs behind most others.
+    /// This node's clock is behind a majority of the other nodes.
     ClockBehind "CLOCK_BEHIND" "clock-wrong";
-    /// A heartbeat is not answered before the next one goes out.
+    /// A member's round-trip time exceeds the heartbeat interval.
     HeartbeatTooShort "HEARTBEAT_TOO_SHORT" "heartbeat-too-short";
-    /// A certificate in use, or an authority, ends soon.
+    /// A TLS certificate in use, or a CA certificate, expires soon.
     CertificateEnds "CERTIFICATE_ENDS" "certificates";
-    /// The files hold certificates that cannot be used.
+    /// The TLS certificate files on disk cannot be used.
     CertificateNotTaken "CERTIFICATE_NOT_TAKEN" "certificates";
     /// A member has a revocation list that this node needs and cannot verify.
     RevocationListBehind "REVOCATION_LIST_BEHIND" "certificates";
@@ -83,29 +83,29 @@ codes! {
     RevocationListUnconfirmed "REVOCATION_LIST_UNCONFIRMED" "certificates";
     /// A revocation list is in force, but its file was lost or it could not be stored.
     RevocationListAtRisk "REVOCATION_LIST_AT_RISK" "certificates";
-    /// Checkpoints lack signatures, or the log has ended.
+    /// Log checkpoints are missing signatures, or the signed log has ended.
     CheckpointsStall "CHECKPOINTS_STALL" "checkpoints";
-    /// This node has no key of the policy.
+    /// This node has no key that the signing policy lists.
     CannotCosign "CANNOT_COSIGN" "checkpoints";
     /// The ledger has a policy, and this node has no list of accepted policies.
     AcceptedPoliciesMissing "ACCEPTED_POLICIES_MISSING" "checkpoints";
-    /// This node has met two histories.
+    /// This node has seen two conflicting histories of the journal.
     HistoriesDiffer "HISTORIES_DIFFER" "checkpoints";
     /// Records of the ledger contradict each other.
     LedgerInconsistent "LEDGER_INCONSISTENT" "ledger-fault";
     /// A caller was refused at a limit of connections, calls, streams or bytes.
     LimitReached "LIMIT_REACHED" "requests-fail";
-    /// The archive of the log ended, or fell behind.
+    /// Log archiving has stopped or fallen behind.
     ArchiveBehind "ARCHIVE_BEHIND" "backup-behind";
     /// A settlement day is not final although its date is over.
     DayLate "DAY_LATE" "day-late";
     /// The closed days of the coming year have not been entered.
     CalendarMissing "CALENDAR_MISSING" "calendar-missing";
-    /// The exchange's clearing of a settlement day is not the registry's.
+    /// The exchange's clearing result for a settlement day differs from the registry's.
     DayDisputed "DAY_DISPUTED" "day-late";
-    /// The registry of CCER has not answered for long.
+    /// The CCER registry has not responded to an instruction for over an hour.
     BridgeWaits "BRIDGE_WAITS" "bridge-waits";
-    /// Every node knows later rules than those in force.
+    /// Every node supports a newer rules version than the one in force.
     RulesBehind "RULES_BEHIND" "rolling-upgrade";
 }
 

@@ -1,4 +1,4 @@
-//! The settlement day: every trade is to be settled on its own date.
+//! Alarms about the settlement day. Every trade should settle on its trade date.
 
 use registry_ledger::calendar::beijing_day_end;
 use registry_ledger::{DayState, DaySummary, LedgerTime};
@@ -6,7 +6,8 @@ use registry_ledger::{DayState, DaySummary, LedgerTime};
 use super::{Alarm, Code};
 use crate::raft::now_ms;
 
-/// Of the last day: no other one opens before it is final.
+/// Returns the alarms for the latest day. Earlier days are final, because a day cannot open before
+/// the previous one is.
 pub(super) fn of(day: &DaySummary) -> Vec<Alarm> {
     judged(day, LedgerTime(now_ms()))
 }
@@ -16,15 +17,17 @@ fn judged(day: &DaySummary, now: LedgerTime) -> Vec<Alarm> {
     let date = day.date;
     if day.suspended_from.unwrap_or(day.state) == DayState::Disputed {
         let text = format!(
-            "the clearing of settlement day {date} is disputed: nothing of it is delivered before the exchange has confirmed another one"
+            "the clearing of settlement day {date} is disputed: no trades are delivered until \
+             the exchange confirms a new clearing result"
         );
         alarms.push(Alarm::new(Code::DayDisputed, text));
     }
-    // Who is short of money or tonnes may have time until the next day.
+    // The top-up window for held trades may extend into the next day.
     let may_top_up = day.topup_deadline.is_some_and(|until| until > now);
     if day.state != DayState::Final && now > beijing_day_end(date) && !may_top_up {
         let text = format!(
-            "settlement day {date} is not final, though its date is over: no other day can be opened before"
+            "settlement day {date} is not final although its date has passed: the next day \
+             cannot be opened until it is finalized"
         );
         alarms.push(Alarm::new(Code::DayLate, text));
     }

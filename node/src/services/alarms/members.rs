@@ -1,4 +1,4 @@
-//! The cluster: commits, cities, members, recoveries.
+//! Alarms about the cluster: commits, cities, members and recoveries.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,7 +9,8 @@ use super::{Alarm, Code};
 use crate::config::Config;
 use crate::raft::{Directory, RaftStatus, Replica};
 
-/// Whoever has heard of a quorum so recently need not reach the others itself.
+/// A node that has learned of a quorum within this time raises no alarm about peers that it cannot
+/// reach itself.
 const QUORUM_STANDS: Duration = Duration::from_secs(3);
 
 fn named(directory: &Directory, id: u64) -> String {
@@ -22,31 +23,37 @@ fn all_named<'a>(directory: &Directory, ids: impl IntoIterator<Item = &'a u64>) 
     names.join(", ")
 }
 
-/// Whether this node still belongs to those who go on.
+/// Returns alarms if this node is superseded, retired or part of an unfinished recovery.
 pub(super) fn of_epochs(directory: &Directory) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     if let Some(epoch) = directory.superseded_by() {
         let text = format!(
-            "the cluster was recovered without this node in recovery epoch {epoch}: wipe it"
+            "the cluster was recovered without this node in recovery epoch {epoch}: wipe this \
+             node"
         );
         alarms.push(Alarm::new(Code::Superseded, text));
     }
     if let Some(begun) = directory.unfinished() {
         let text = format!(
-            "the recovery of epoch {} goes on with this node and waits to be finished here: run the same `registryctl failover recover --lost {}` again; if that city has new nodes by now, replace this one (`registryctl runbook node-replaced`)",
+            "the recovery of epoch {} includes this node but has not finished here: run the \
+             same `registryctl failover recover --lost {}` again; if the lost city already has \
+             new nodes, replace this node instead (`registryctl runbook node-replaced`)",
             begun.id.number, begun.plan.lost_city
         );
         alarms.push(Alarm::new(Code::RecoveryUnfinished, text));
     }
     if let Some(begun) = directory.unrecorded() {
         let text = format!(
-            "the recovery of epoch {} was begun here and is not finished: run the same `registryctl failover recover --lost {}` again; if the others have gone on without it, replace this node (`registryctl runbook node-replaced`)",
+            "the recovery of epoch {} was started on this node and is not finished: run the \
+             same `registryctl failover recover --lost {}` again; if the other nodes have \
+             continued without this node, replace it instead (`registryctl runbook \
+             node-replaced`)",
             begun.id.number, begun.plan.lost_city
         );
         alarms.push(Alarm::new(Code::RecoveryUnfinished, text));
     }
     if directory.is_retired() {
-        let text = "this node was retired and takes no part any more: wipe it";
+        let text = "this node was retired and is no longer a member of the cluster: wipe it";
         alarms.push(Alarm::new(Code::Retired, text));
     }
     alarms
@@ -58,7 +65,7 @@ fn is_isolated(own: u64, voter_sets: &[Vec<u64>], unreachable: &[u64]) -> bool {
     others.peek().is_some() && others.all(|id| unreachable.contains(id))
 }
 
-/// Whether anything can be written.
+/// Returns alarms if commits have stalled or a city has no quorum.
 pub(super) fn of_commits(
     own: u64,
     topology: &Topology,
@@ -71,7 +78,8 @@ pub(super) fn of_commits(
     // observes, which is the missing quorum below.
     let is_isolated = !stands && is_isolated(own, &raft.voter_sets, &raft.long_unreachable);
     if raft.commits_stall.is_some() && !is_isolated {
-        let text = "nothing has been committed in the last seconds: nothing is written, and the cluster does not serve";
+        let text = "nothing has been committed in the last few seconds: the cluster is not accepting \
+             writes and is not serving";
         alarms.push(Alarm::new(Code::CommitsStall, text));
     }
     for set in raft.voter_sets.iter().filter(|_| !stands) {
@@ -84,7 +92,7 @@ pub(super) fn of_commits(
         let cities: BTreeSet<&str> = unreachable.iter().filter_map(city_of).collect();
         let cities: Vec<&str> = cities.into_iter().collect();
         let text = format!(
-            "{} has no quorum, as this node sees it: {} do not answer",
+            "{} has no quorum as seen from this node: no response from {}",
             cities.join(" and "),
             all_named(directory, unreachable)
         );
@@ -93,7 +101,8 @@ pub(super) fn of_commits(
     alarms
 }
 
-/// Whether the cluster is as the ledger commands.
+/// Returns alarms about the membership and rules version, compared with the cluster topology in the
+/// ledger.
 pub(super) fn of_cluster(
     topology: &Topology,
     directory: &Directory,
@@ -102,7 +111,8 @@ pub(super) fn of_cluster(
     let mut alarms = Vec::new();
     if !raft.membership_as_layout {
         let text = format!(
-            "the voters are {:?}, the ledger commands {:?}: a city may have dropped out of the quorum",
+            "the voters are {:?}, but the ledger requires {:?}: a city may have dropped out of \
+             the quorum",
             raft.voter_sets,
             topology.voters()
         );
@@ -113,23 +123,26 @@ pub(super) fn of_cluster(
     alarms.extend(of_unreachable_voters(topology, directory, raft));
     alarms.extend(of_lagging(directory, raft));
     for (city, missing) in topology.incomplete() {
-        let text = format!("{city} lacks {missing} of its voters");
+        let text = format!("{city} is missing {missing} of its voters");
         alarms.push(Alarm::new(Code::VotersMissing, text));
     }
     alarms.extend(of_rules(topology.rules_version, raft.rules_known_by_all));
     alarms
 }
 
-/// Members whose disks were put back from older copies.
+/// Returns alarms for members that lost acknowledged log entries because their disks were restored
+/// from older copies.
 pub(super) fn of_lacking(own: u64, replica: &Replica, raft: &RaftStatus) -> Vec<Alarm> {
     let replace = "replace it under a new node id (`registryctl runbook node-replaced`)";
     let told = |id: &u64| match replica.lacks().filter(|_| *id == own) {
         Some(lacks) => format!(
-            "this node had acknowledged log entry {lacks}, and its log ends at entry {}: its disk was put back from an older copy. It is fenced and takes no part any more: {replace}",
+            "this node acknowledged log entry {lacks}, but its log ends at entry {}: its disk \
+             was restored from an older copy. The node is fenced and no longer votes: {replace}",
             raft.last_log_index
         ),
         None => format!(
-            "{} came back with less of the log than it had acknowledged: its disk was put back from an older copy. It is fenced and counts as lost: {replace}",
+            "{} restarted without log entries that it had acknowledged: its disk was restored \
+             from an older copy. The node is fenced and counts as lost: {replace}",
             named(replica.directory(), *id)
         ),
     };
@@ -139,18 +152,22 @@ pub(super) fn of_lacking(own: u64, replica: &Replica, raft: &RaftStatus) -> Vec<
     };
     let city = raft.voter_sets.iter().find(are_most).map(|set| {
         let text = format!(
-            "nothing is written any more: too many of the voters {set:?} are fenced. Stop all of them for good and let the other city go on (`registryctl runbook city-lost`)"
+            "writes have stopped: too many of the voters {set:?} are fenced. Stop all of these \
+             voters permanently and fail over to the other city (`registryctl runbook \
+             city-lost`)"
         );
         Alarm::new(Code::CityFenced, text)
     });
     lacking.chain(city).collect()
 }
 
-/// Single members that this node refuses, or that are far away.
+/// Returns alarms for members that restarted with a different data folder, or whose latency exceeds
+/// the heartbeat interval.
 pub(super) fn of_others(config: &Config, directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     let fenced = raft.forgetful.iter().map(|id| {
         let text = format!(
-            "{} came back with another data folder and is refused: it counts as lost, replace it under a new node id (`registryctl runbook node-replaced`)",
+            "{} restarted with another data folder and is refused: it counts as lost, so \
+             replace it under a new node id (`registryctl runbook node-replaced`)",
             named(directory, *id)
         );
         Alarm::new(Code::MemberFenced, text)
@@ -158,7 +175,9 @@ pub(super) fn of_others(config: &Config, directory: &Directory, raft: &RaftStatu
     let heartbeat_ms = config.raft.heartbeat_interval_ms;
     let distant = raft.distant.iter().map(|(id, took)| {
         let text = format!(
-            "{} answers after {} ms, heartbeats go out every {heartbeat_ms} ms and are given up by then: raise raft.heartbeat_interval_ms and the election timeouts of every node (`registryctl runbook heartbeat-too-short`)",
+            "{} takes {} ms to respond, but heartbeats time out after {heartbeat_ms} ms: raise \
+             raft.heartbeat_interval_ms and the election timeouts on every node (`registryctl \
+             runbook heartbeat-too-short`)",
             named(directory, *id),
             took.as_millis()
         );
@@ -167,26 +186,27 @@ pub(super) fn of_others(config: &Config, directory: &Directory, raft: &RaftStatu
     fenced.chain(distant).collect()
 }
 
-/// What everybody must know while a city is out of the quorum.
+/// Returns the alarms that apply while a city is out of the quorum, leaving it or rejoining it.
 fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     let (Some(one), Some(durable)) = (&topology.one_city, topology.durable_city()) else {
         return Vec::new();
     };
     let out = &one.city_out;
     let text = match one.returning {
-        true => format!("{out} is on its way back; a commit is still durable in {durable} only"),
+        true => format!("{out} is rejoining the quorum; a commit is still durable in {durable} only"),
         false if topology.is_changing() => {
-            format!("{out} is on its way out of the quorum: its nodes are still needed")
+            format!("{out} is leaving the quorum: keep its nodes running until the change is complete")
         }
         false => format!("a commit is durable in {durable} only: {out} is out of the quorum"),
     };
     let mut alarms = vec![Alarm::new(Code::OneCity, text)];
     let is_there = |id: &&u64| topology.members.get(*id).is_some_and(|member| member.city == *out);
     let unreachable: Vec<&u64> = raft.unreachable.iter().filter(is_there).collect();
-    // Whom the leader does not reach is missing; the others ask more rarely.
+    // Only the leader reports this, because the other nodes probe their peers less often.
     if one.returning && raft.state == "leader" && !unreachable.is_empty() {
         let text = format!(
-            "{out} comes back once most of its nodes have the log; these do not answer: {}",
+            "{out} can rejoin the quorum when a majority of its nodes has caught up with the \
+             log; these nodes do not respond: {}",
             all_named(directory, unreachable)
         );
         alarms.push(Alarm::new(Code::ReturnWaits, text));
@@ -194,7 +214,8 @@ fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) ->
     alarms
 }
 
-/// Whom a change of voters waits for; only the leader knows.
+/// Returns an alarm if a membership change is waiting for unreachable nodes. Only the leader can
+/// tell.
 fn of_newcomers(topology: &Topology, directory: &Directory, raft: &RaftStatus) -> Option<Alarm> {
     let is_returning = topology.one_city.as_ref().is_some_and(|one| one.returning);
     if raft.state != "leader" || is_returning || !topology.is_changing() {
@@ -205,21 +226,22 @@ fn of_newcomers(topology: &Topology, directory: &Directory, raft: &RaftStatus) -
         commanded.iter().filter(|id| raft.unreachable.contains(id)).collect();
     (!unreachable.is_empty()).then(|| {
         let text = format!(
-            "the change of voters to {commanded:?} is not carried out yet, and these do not answer: {}; start them (`registryctl runbook node-replaced`)",
+            "the change of voters to {commanded:?} is not complete, and these nodes do not \
+             respond: {}; start them (`registryctl runbook node-replaced`)",
             all_named(directory, unreachable)
         );
         Alarm::new(Code::VotersChangeWaits, text)
     })
 }
 
-/// Voters that are unreachable for the leader, apart those that were told to stop. One more of
-/// the same city, and nothing is written.
+/// Returns alarms for voters that the leader cannot reach, with a separate alarm for those shut
+/// down deliberately. Losing one more voter in the same city can stop all writes.
 fn of_unreachable_voters(
     topology: &Topology,
     directory: &Directory,
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
-    // Of those that a change waits for it is told above.
+    // Fenced voters, and voters that a membership change waits for, have their own alarms.
     let is_told = |id: &&u64| {
         raft.forgetful.contains(id) || raft.lacking.contains(id) || topology.is_changing()
     };
@@ -228,24 +250,27 @@ fn of_unreachable_voters(
         unreachable.partition(|id| raft.stopped.contains(id));
     let told = |code, ids: Vec<&u64>, why: &str| {
         let text = format!(
-            "voters are away: {};{why} start them, or replace them (`registryctl runbook node-replaced`): nothing is written once a city has lost most of its voters",
+            "voters are unreachable: {};{why} start or replace them (`registryctl runbook \
+             node-replaced`): writes stop if a city loses a majority of its voters",
             all_named(directory, ids)
         );
         Alarm::new(code, text)
     };
     let stopped = (!stopped.is_empty())
-        .then(|| told(Code::MemberStopped, stopped, " they were told to stop:"));
+        .then(|| told(Code::MemberStopped, stopped, " they were shut down deliberately:"));
     let lost = (!lost.is_empty()).then(|| told(Code::MemberUnreachable, lost, ""));
     lost.into_iter().chain(stopped).collect()
 }
 
-/// Members that answer, and do not get on.
+/// Returns alarms for members that respond but lag behind the log.
 fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
-    // A fenced one never will.
+    // Unreachable and fenced members have their own alarms. A fenced member never catches up.
     let is_told = |id: &u64| raft.unreachable.contains(id) || raft.lacking.contains(id);
     let too_slow = raft.too_slow.iter().filter(|id| !is_told(id)).map(|id| {
         let text = format!(
-            "{} takes the log slower than it is written, and fell behind again after a snapshot: see its disk and its line, or replace it (`registryctl runbook member-lags`)",
+            "{} replicates the log more slowly than it is written, and fell behind again after \
+             a snapshot: check its disk and network link, or replace it (`registryctl runbook \
+             member-lags`)",
             named(directory, *id)
         );
         Alarm::new(Code::MemberLags, text)
@@ -254,7 +279,8 @@ fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     let lagging = raft.lagging.iter().filter(|(id, _)| !is_told(id)).map(|(id, since)| {
         let has = raft.matched.iter().find(|(of, _)| of == id).map_or(0, |(_, index)| *index);
         let text = format!(
-            "{} has lacked entries of the log for {} s, {} by now: it may be catching up, or its disk may be too slow",
+            "{} has lagged behind the log for {} s and is missing {} entries: it may be \
+             catching up, or its disk may be too slow",
             named(directory, *id),
             since.as_secs(),
             raft.last_log_index.saturating_sub(has)
@@ -264,12 +290,15 @@ fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     too_slow.chain(lagging).collect()
 }
 
-/// An upgrade is not over before the rules that it brings are in force.
+/// Returns an alarm if all nodes support newer rules. An upgrade is complete only when its rules
+/// version is in force.
 fn of_rules(in_force: u32, known_by_all: Option<u32>) -> Option<Alarm> {
     let known = known_by_all.filter(|known| *known > in_force)?;
     let next = in_force.saturating_add(1);
     let text = format!(
-        "every node knows version {known} of the rules, and version {in_force} is in force: two registry officers activate the next one with `registryctl cluster rules activate --to {next}` (`registryctl runbook rolling-upgrade`)"
+        "every node supports version {known} of the rules, but version {in_force} is in force: \
+         have two registry officers activate the next version with `registryctl cluster rules \
+         activate --to {next}` (`registryctl runbook rolling-upgrade`)"
     );
     Some(Alarm::new(Code::RulesBehind, text))
 }

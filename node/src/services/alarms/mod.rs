@@ -1,7 +1,7 @@
-//! What a person should look at, judged by one node of itself and its cluster.
+//! Alarms: conditions that need an operator's attention, as one node sees itself and its cluster.
 //!
-//! Each alarm has a code of [`Code`] and a sentence. The codes are what monitoring goes by:
-//! `deploy/prometheus` has a rule for each.
+//! Each alarm has a [`Code`] and a text. Monitoring uses the codes, and `deploy/prometheus` has a
+//! rule for each.
 
 mod calendar;
 mod code;
@@ -23,7 +23,7 @@ use crate::security::Certificates;
 use crate::services::parameter::today;
 use crate::services::quota::Quotas;
 
-/// One thing that is wrong.
+/// One active alarm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Alarm {
     pub(crate) code: Code,
@@ -44,7 +44,7 @@ impl Alarm {
     }
 }
 
-/// All of them, in the order in which they matter.
+/// Returns all active alarms, most important first.
 pub(super) async fn of(
     config: &Config,
     certificates: &Certificates,
@@ -52,7 +52,7 @@ pub(super) async fn of(
     replica: &Replica,
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
-    // Whoever writes does not wait while disks are looked at.
+    // Release the ledger's lock before checking disks, so that writes are not blocked.
     let (last_day, instruction, calendar, fault) = {
         let ledger = &replica.ledger().read().await.ledger;
         let calendar = calendar::of(ledger, today(ledger));
@@ -66,7 +66,7 @@ pub(super) async fn of(
     };
     let directory = replica.directory();
     let mut alarms = members::of_epochs(directory);
-    // What a retired node knows of the cluster is of the day when it was retired.
+    // A retired node's topology is frozen at the time of its retirement.
     if let Some(topology) = directory.topology().filter(|_| !directory.is_retired()) {
         alarms.extend(members::of_commits(config.node.id, &topology, directory, raft));
         alarms.extend(members::of_cluster(&topology, directory, raft));
@@ -77,7 +77,7 @@ pub(super) async fn of(
     alarms.extend(node::of(config, certificates, raft));
     alarms
         .extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.to_string())));
-    // A copy stands still.
+    // A read-only copy never advances, so these alarms do not apply to it.
     if let Replica::Member(consensus) = replica {
         alarms.extend(revocation::of(consensus));
         alarms.extend(proofs::of(consensus).await);

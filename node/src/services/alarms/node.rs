@@ -1,4 +1,4 @@
-//! This node: its disk, its clock, its certificates, and the copies made of the registry.
+//! Alarms about this node's disk, clock and TLS certificates, and about log archiving.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,19 +9,19 @@ use crate::raft::{Copies, RaftStatus, now_ms};
 use crate::security::{Certificates, Concern};
 use crate::storage::recovery_copy;
 
-/// A disk with less room is one: a twentieth of it.
+/// The disk alarm is raised when less than 1/20 of the disk is free.
 const DISK_PARTS: u64 = 20;
-/// The log's disk answers within milliseconds.
+/// A log write that takes longer raises an alarm. A healthy disk needs milliseconds.
 const WRITE_LIMIT: Duration = Duration::from_secs(3);
 
-/// Room where the data folder lies.
+/// Free and total space of the file system that holds the data folder.
 #[derive(Clone, Copy)]
 pub(in crate::services) struct Disk {
     pub(in crate::services) free_bytes: u64,
     pub(in crate::services) total_bytes: u64,
 }
 
-/// `None` when the system does not tell.
+/// Returns the disk space, or `None` if the operating system does not report it.
 pub(in crate::services) fn disk(config: &Config) -> Option<Disk> {
     let stat = rustix::fs::statvfs(&config.node.data_dir).ok()?;
     let free_bytes = stat.f_bavail.saturating_mul(stat.f_frsize);
@@ -40,19 +40,22 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
     let mut alarms = Vec::new();
     if let Some(by_ms) = raft.clock_ahead_ms {
         let text = format!(
-            "the clock of this node runs {by_ms} ms ahead of most others: it does not lead until that is put right"
+            "the clock of this node is {by_ms} ms ahead of a majority of the other nodes: it \
+             will not act as leader until the clock is corrected"
         );
         alarms.push(Alarm::new(Code::ClockAhead, text));
     }
     if let Some(by_ms) = raft.clock_behind_ms {
         let text = format!(
-            "the clock of this node runs {by_ms} ms behind most others: whatever ends by time would end late, so it hands the leadership over; put the clock right"
+            "the clock of this node is {by_ms} ms behind a majority of the other nodes: \
+             deadlines would expire late, so the node hands over leadership; correct the clock"
         );
         alarms.push(Alarm::new(Code::ClockBehind, text));
     }
     if let Some(age) = raft.log_write_age.filter(|age| *age > WRITE_LIMIT) {
         let text = format!(
-            "a write of the log has waited for the disk for {} s: nothing that this node is sent counts until then",
+            "a log write has been waiting for the disk for {} s: this node cannot acknowledge \
+             entries until the write completes",
             age.as_secs()
         );
         alarms.push(Alarm::new(Code::DiskStalls, text));
@@ -70,17 +73,19 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
     if let Some(disk) = disk(config).filter(|disk| disk.free_bytes < disk.total_bytes / DISK_PARTS)
     {
         let gib = disk.free_bytes >> 30;
-        let text = format!("the disk of the data folder has {gib} GiB left, less than a twentieth");
+        let text = format!("the disk of the data folder has {gib} GiB free, less than 5% of its size");
         alarms.push(Alarm::new(Code::DiskLow, text));
     }
     alarms
 }
 
-/// What is in no archive is lost with the last node.
+/// Returns an alarm if archiving lags. Entries that are not archived would be lost if all nodes
+/// were lost.
 pub(super) fn of_copies(copies: &Copies) -> Option<Alarm> {
     let minutes = copies.archive_missed()?.as_secs() / 60;
     let text = format!(
-        "no archive of the log has had all of it for {minutes} min: start `registryctl backup follow` again, or see why it lags"
+        "no log archive has been up to date for {minutes} min: restart `registryctl backup \
+         follow`, or check why it lags"
     );
     Some(Alarm::new(Code::ArchiveBehind, text))
 }

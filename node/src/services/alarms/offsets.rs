@@ -1,19 +1,22 @@
-//! The bridge: while the other registry does not answer, no obligation falls.
+//! Alarm about the CCER bridge. Offsets do not reduce an obligation until the CCER registry
+//! responds.
 
 use registry_ledger::{LedgerTime, OffsetInstruction};
 
 use super::{Alarm, Code};
 
-/// Longer than a restart of the bridge or of the other registry takes.
+/// How long an instruction may stay open before the alarm. It exceeds a restart of the bridge or of
+/// the CCER registry.
 const PATIENCE_MS: i64 = 3_600_000;
 
-/// Of the oldest instruction that is open.
+/// Returns an alarm if the oldest open instruction has waited too long.
 pub(super) fn of(oldest: &OffsetInstruction, now: LedgerTime) -> Option<Alarm> {
     let waited_ms = now.0.saturating_sub(oldest.issued_at.0);
     (waited_ms > PATIENCE_MS).then(|| {
         let (number, minutes) = (oldest.number, waited_ms / 60_000);
         let text = format!(
-            "the registry of CCER has not answered instruction {number} for {minutes} minutes: offsets that provinces approved do not count yet"
+            "the CCER registry has not responded to instruction {number} for {minutes} minutes: \
+             offsets that provinces approved do not count towards obligations yet"
         );
         Alarm::new(Code::BridgeWaits, text)
     })

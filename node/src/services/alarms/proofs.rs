@@ -1,4 +1,4 @@
-//! Checkpoints and this node's part in them.
+//! Alarms about log checkpoints and this node's signatures on them.
 
 use super::{Alarm, Code};
 use crate::raft::Consensus;
@@ -10,13 +10,14 @@ pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
     };
     let stall = ended.map(|why| why.message).or_else(|| consensus.checkpoints_stall());
     let stall = stall.map(|why| {
-        Alarm::new(Code::CheckpointsStall, format!("no new certificate verifies: {why}"))
+        Alarm::new(Code::CheckpointsStall, format!("new proof certificates cannot be verified: {why}"))
     });
     let unable = consensus.cannot_cosign().map(|why| {
-        Alarm::new(Code::CannotCosign, format!("this node signs no checkpoints: {why}"))
+        Alarm::new(Code::CannotCosign, format!("this node cannot sign log checkpoints: {why}"))
     });
     let conflict = consensus.conflict_of_histories().map(|why| {
-        let text = format!("this node refused a checkpoint, for {why}: keep all disks, and audit");
+        let text = format!("this node refused a log checkpoint because {why}: preserve all disks and run an \
+             audit");
         Alarm::new(Code::HistoriesDiffer, text)
     });
     let unguarded = consensus.missing_accepted_policies().await.map(|path| {

@@ -1,4 +1,4 @@
-//! The log as it is applied here, for whoever archives it.
+//! Streams this node's applied log entries to an archiver.
 
 use std::time::Duration;
 
@@ -13,14 +13,16 @@ use crate::services::feed::Pulse;
 use crate::services::gateway::Gateway;
 use crate::services::status::{self, BackupRefusal};
 
-/// Entries of one message, unless one alone has more.
+/// Maximum bytes of entries in one message, unless a single entry is larger.
 const MESSAGE_BYTES: usize = 1 << 20;
-/// Applied entries are on the disk soon, and nothing tells when.
+/// Polling interval while applied entries are not on disk yet. No notification signals that write.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
-/// How often a node that is cut off looks whether it still is.
+/// How often a node without a quorum checks whether it has regained one.
 const LOOK_FOR_THE_OTHERS: Duration = Duration::from_millis(500);
-/// So long a node that is cut off says nothing before it ends the stream. Clients leave a
-/// silent node after ten seconds and go on for ever; of streams that end they bear few.
+/// How long a node without a quorum stays silent before it ends the stream.
+///
+/// Clients switch away from a silent node after ten seconds and keep trying indefinitely, whereas
+/// they tolerate only a few streams that end.
 const LEFT_BY_THEN: Duration = Duration::from_secs(13);
 
 struct Following {
@@ -28,14 +30,16 @@ struct Following {
     consensus: Consensus,
     applied: watch::Receiver<u64>,
     next_index: u64,
-    /// The first message comes at once, so that the caller knows whom it follows.
+    /// The heartbeat timer. The first message is sent immediately, to tell the caller which cluster
+    /// it follows.
     pulse: Pulse,
     comes_daily: bool,
-    /// All that was applied at a time, by index: not archived yet.
+    /// A log index that is not archived yet, and the time at which it was the last applied index.
     goal: Option<(u64, i64)>,
 }
 
-/// Entries from an index on, then each as it is applied, until the node stops.
+/// Streams the entries from the requested index, then each new entry as it is applied, until the
+/// node stops.
 pub(super) fn follow(
     gateway: &Gateway,
     consensus: &Consensus,
@@ -76,8 +80,8 @@ impl Following {
             if is_quiet && !self.more(applied_log_index).await? {
                 continue;
             }
-            // A first message comes from a node that is cut off as well: what it has is
-            // archived there.
+            // Even a node without a quorum sends a first message, so that its entries can be
+            // archived.
             let (stamp, _) = self.gateway.applied_here().await;
             let first_index = self.next_index;
             self.next_index += page.entries.len() as u64;
@@ -93,8 +97,8 @@ impl Following {
         }
     }
 
-    /// Notes when the caller has all that was applied a while ago: whoever asks for more
-    /// has put away what came before.
+    /// Records archiving progress when the caller has passed the `goal` index. A caller that
+    /// requests more entries is assumed to have stored the earlier ones.
     fn note(&mut self, applied_log_index: u64) {
         let (index, at_ms) = *self.goal.get_or_insert_with(|| (applied_log_index, now_ms()));
         if self.next_index > index {
@@ -103,7 +107,7 @@ impl Following {
         }
     }
 
-    /// Waits until there may be more, or until a sign of life is due: true then.
+    /// Waits until there may be more entries or a heartbeat is due. Returns `true` for a heartbeat.
     async fn more(&mut self, applied_log_index: u64) -> Result<bool, Status> {
         let stopped = |gateway: &Gateway| Err(gateway.unavailable(&Unavailable::Stopped));
         if *self.gateway.stopping.borrow() {
@@ -123,7 +127,7 @@ impl Following {
             None if !self.gateway.replica.is_cut_off() => Ok(true),
             None if self.pulse.quiet_for() >= LEFT_BY_THEN => Err(self.gateway.cut_off()),
             None => {
-                // The others may come back, and entries with them.
+                // The quorum may return and bring new entries.
                 tokio::time::sleep(LOOK_FOR_THE_OTHERS).await;
                 Ok(false)
             }

@@ -1,5 +1,4 @@
-//! Copies of the whole registry for operators: files of a checkpoint, and the log
-//! behind it.
+//! The backup service for operators: serves the files of a RocksDB checkpoint and the log after it.
 
 mod follow;
 mod pins;
@@ -22,12 +21,12 @@ use crate::security::Caller;
 use crate::services::gateway::Gateway;
 use crate::services::status;
 
-/// Digits of a backup's id.
+/// Number of hexadecimal digits in a backup id.
 const ID_DIGITS: usize = 32;
 
 pub(super) struct Backups {
     gateway: Gateway,
-    /// None on a copy, of which no byte changes.
+    /// The retained checkpoint. `None` on a read-only copy, whose files must not change.
     pins: Option<Pins>,
 }
 
@@ -36,8 +35,8 @@ impl Backups {
         Self { gateway, pins }
     }
 
-    /// A node that has something to copy. A copy of a data folder is copied as the
-    /// folder that it is.
+    /// Fails unless this node is a member with a ledger. To back up a read-only copy, copy its
+    /// folder.
     fn member(&self) -> Result<(&Consensus, &Pins), Status> {
         match (&self.gateway.replica, &self.pins) {
             (Replica::Member(consensus), Some(_)) if !consensus.has_genesis() => {
@@ -105,7 +104,7 @@ impl BackupService for Backups {
     }
 }
 
-/// Lets go what nobody asks for any more; never ends.
+/// Releases checkpoints that are no longer being fetched. Never returns.
 pub(super) async fn release_idle(pins: Option<Pins>) {
     match pins {
         Some(pins) => pins.release_idle().await,
@@ -113,13 +112,13 @@ pub(super) async fn release_idle(pins: Option<Pins>) {
     }
 }
 
-/// A name of a folder, too.
+/// Validates a backup id, which is also used as a folder name.
 fn backup_id(id: &str) -> Result<&str, Status> {
     let digit = |b: u8| b.is_ascii_digit() || (b'a'..=b'f').contains(&b);
     if id.len() == ID_DIGITS && id.bytes().all(digit) {
         return Ok(id);
     }
-    let message = format!("backup_id = {id:?}: must be {ID_DIGITS} of 0-9 a-f");
+    let message = format!("backup_id = {id:?}: must be {ID_DIGITS} characters from 0-9 and a-f");
     Err(status::rejected(&Rejection::new(Reason::Malformed, "backup_id", message)))
 }
 

@@ -1,4 +1,4 @@
-//! The one checkpoint that this node keeps for whoever fetches it.
+//! Retains one RocksDB checkpoint at a time while a backup client fetches it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,21 +23,21 @@ use crate::security::signed;
 use crate::services::status::{self, BackupRefusal};
 use crate::storage::{BackupStore, SNAPSHOT_FORMAT, StorageError};
 
-/// Format of a manifest.
+/// Format version of the backup manifest.
 const FORMAT: u32 = 1;
-/// What a manifest is signed as.
+/// The purpose string in a manifest's signature.
 const PURPOSE: &str = "backup-manifest";
-/// After so long without a question a checkpoint goes: it keeps tables on the
-/// disk that the ledger has replaced.
+/// A checkpoint is released after this time without a request, because it keeps obsolete RocksDB
+/// tables on disk.
 const IDLE: Duration = Duration::from_secs(600);
 const LOOK_EVERY: Duration = Duration::from_secs(5);
 const CHUNK_BYTES: usize = 256 << 10;
 
-/// Cheap to clone.
+/// A handle to the checkpoint that is retained for a backup. Cheap to clone.
 #[derive(Clone)]
 pub(in crate::services) struct Pins {
     backups: BackupStore,
-    /// Held while a checkpoint is made.
+    /// The retained checkpoint. The lock is held while one is being created.
     kept: Arc<Mutex<Option<Kept>>>,
 }
 
@@ -46,7 +46,8 @@ struct Kept {
     document: SignedDocument,
     files: Vec<BackupFile>,
     asked_at: Instant,
-    /// Whoever refuses a checkpoint lets it go without asking for a file.
+    /// Whether any file was requested. A client that rejects the manifest ends the backup without
+    /// fetching.
     was_fetched: bool,
 }
 
@@ -64,7 +65,7 @@ impl Kept {
 }
 
 impl Pins {
-    /// Takes over what an earlier run kept; its time begins anew.
+    /// Adopts the checkpoint that a previous run retained, and restarts its idle timer.
     pub(in crate::services) fn open(backups: BackupStore) -> Result<Self, StorageError> {
         let mut kept = None;
         for (id, document) in backups.kept()? {
@@ -76,8 +77,8 @@ impl Pins {
         Ok(Self { backups, kept: Arc::new(Mutex::new(kept)) })
     }
 
-    /// The signed manifest of the checkpoint of this id, which is made if there is
-    /// none. It is made to its end even if nobody waits for it any more.
+    /// Returns the signed manifest of the checkpoint with this id, creating the checkpoint if
+    /// needed. Creation runs to completion even if the caller disconnects.
     pub(super) async fn begin(
         &self,
         config: &Arc<Config>,
@@ -121,7 +122,8 @@ impl Pins {
         Ok(document)
     }
 
-    /// One file of it from an offset on, opened at once: it stays readable.
+    /// Streams one file of the checkpoint from an offset. The file is opened immediately, so it
+    /// stays readable if the checkpoint is released.
     pub(super) async fn fetch(
         &self,
         id: &str,
@@ -139,12 +141,12 @@ impl Pins {
             Ok::<File, std::io::Error>(file)
         };
         let file =
-            opened.await.map_err(|e| status::fault(&format!("file {name} of a backup: {e}")))?;
+            opened.await.map_err(|e| status::fault(&format!("cannot open backup file {name}: {e}")))?;
         let from = (self.clone(), id.to_owned(), file);
         Ok(futures::stream::try_unfold(from, |(pins, id, mut file)| async move {
             let mut chunk = vec![0; CHUNK_BYTES];
             let read = file.read(&mut chunk).await;
-            let read = read.map_err(|e| status::fault(&format!("file of a backup: {e}")))?;
+            let read = read.map_err(|e| status::fault(&format!("cannot read a backup file: {e}")))?;
             if read == 0 {
                 return Ok(None);
             }
@@ -173,7 +175,7 @@ impl Pins {
         }
     }
 
-    /// Lets the checkpoint go; whether it was fetched.
+    /// Releases the checkpoint, and returns whether any of its files was fetched.
     pub(super) async fn end(&self, id: &str) -> Result<bool, Status> {
         let mut kept = self.kept.lock().await;
         let Some(ended) = kept.take_if(|kept| kept.id == id) else { return Ok(false) };
@@ -182,7 +184,7 @@ impl Pins {
         Ok(ended.was_fetched)
     }
 
-    /// Lets go what nobody asks for any more; never ends.
+    /// Releases the checkpoint whenever it has been idle for too long. Never returns.
     pub(in crate::services) async fn release_idle(self) {
         loop {
             tokio::time::sleep(LOOK_EVERY).await;
@@ -193,9 +195,9 @@ impl Pins {
     async fn release_if_idle(&self, idle: Duration) {
         let mut kept = self.kept.lock().await;
         let Some(gone) = kept.take_if(|kept| kept.asked_at.elapsed() >= idle) else { return };
-        tracing::info!(id = gone.id, "backup let go: nobody fetched it");
+        tracing::info!(id = gone.id, "released an idle backup checkpoint");
         if let Err(error) = self.backups.release(&gone.id) {
-            tracing::warn!(%error, "a kept checkpoint could not be removed");
+            tracing::warn!(%error, "cannot remove an idle backup checkpoint");
         }
     }
 }

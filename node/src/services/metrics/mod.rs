@@ -1,7 +1,7 @@
-//! What monitoring reads: numbers of this node in the Prometheus text format, over
-//! plain HTTP at an address of their own. Of the market there are only calls by method, and
-//! whether a day is late or disputed. Whoever starts and stops nodes asks there whether this
-//! one serves.
+//! Serves this node's metrics in the Prometheus text format, over plain HTTP on a separate port.
+//!
+//! The only market data exposed are call counts by method and whether a day is late or disputed.
+//! Process supervisors use `/serving` on the same port to check the node's health.
 
 mod text;
 
@@ -27,14 +27,14 @@ use crate::env::now_ms;
 use crate::raft::Replica;
 use crate::security::Certificates;
 
-/// Time for a request to arrive: whoever asks slowly loses its place.
+/// Time allowed for a request's headers to arrive. Slower clients are disconnected.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
-/// Time for one connection, whatever it asks.
+/// Maximum lifetime of one connection.
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
-/// Connections at once; the oldest makes room for another.
+/// Maximum concurrent connections. At the limit, the oldest is closed to admit a new one.
 const CONNECTIONS: usize = 64;
 
-/// What is asked for.
+/// The HTTP endpoints of the metrics port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Asked {
     Metrics,
@@ -51,10 +51,10 @@ impl Asked {
     }
 }
 
-/// An answer's status and text.
+/// The status and body of an HTTP response.
 type Told = (StatusCode, String);
 
-/// As the standard health service says it, which asks for a certificate.
+/// Reports the same status as the gRPC health service, without requiring a client certificate.
 fn serving(is_serving: bool) -> Told {
     match is_serving {
         true => (StatusCode::OK, "serving\n".to_owned()),
@@ -62,7 +62,7 @@ fn serving(is_serving: bool) -> Told {
     }
 }
 
-/// Opens the port; none is opened where none is configured. The task ends with the set.
+/// Opens the metrics port, if one is configured. Dropping the returned set stops the server.
 pub(crate) async fn serve(
     config: &Arc<Config>,
     certificates: &Arc<Certificates>,
@@ -95,7 +95,7 @@ pub(crate) async fn serve(
     Ok(task)
 }
 
-/// One request for each connection, answered by what `tell` says.
+/// Accepts connections and serves one request on each, with the response from `tell`.
 async fn accept<T, F>(listener: TcpListener, tell: T)
 where
     T: Fn(Asked) -> F + Clone + Send + Sync + 'static,
@@ -105,7 +105,7 @@ where
     let mut oldest_first: VecDeque<AbortHandle> = VecDeque::new();
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            // Out of descriptors, for a while.
+            // Probably out of file descriptors, so wait before retrying.
             tokio::time::sleep(Duration::from_millis(100)).await;
             continue;
         };
@@ -131,7 +131,7 @@ where
         .header_read_timeout(REQUEST_TIMEOUT)
         .keep_alive(false)
         .serve_connection(TokioIo::new(stream), answer);
-    // Whoever asked is gone or too slow: the next scrape asks again.
+    // The client disconnected or was too slow. The next scrape will retry.
     let _ = tokio::time::timeout(CONNECTION_TIMEOUT, served).await;
 }
 
@@ -163,7 +163,7 @@ mod tests {
 
     use super::*;
 
-    /// The address of a port that tells one line.
+    /// Starts a metrics port that serves one line, and returns its address.
     async fn port() -> std::net::SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let address = listener.local_addr().expect("bound");
@@ -229,7 +229,7 @@ mod tests {
         let mut answer = Vec::new();
         let closed =
             tokio::time::timeout(CONNECTION_TIMEOUT, stream.read_to_end(&mut answer)).await;
-        // Closed or reset, with an answer that says why or without.
+        // The connection may be closed or reset, with or without an error response.
         assert!(closed.is_ok(), "it kept its place");
     }
 }

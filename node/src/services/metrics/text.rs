@@ -1,4 +1,4 @@
-//! The numbers themselves. `deploy/prometheus` has rules that name them.
+//! Renders the metrics. The rules in `deploy/prometheus` refer to them by name.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -10,12 +10,12 @@ use crate::services::alarms::{self, Alarm, Code};
 use crate::services::quota::{Quotas, Resource};
 use crate::services::requests::{BOUNDS, Requests};
 
-/// Lines of one name and kind. By hand: all of the format is these 17 lines, for which
-/// `prometheus-client` 0.26 would bring three more crates.
+/// A writer for the Prometheus text format. It is hand-written because it takes 17 lines, whereas
+/// `prometheus-client` 0.26 would add three crates.
 struct Text(String);
 
 impl Text {
-    /// What the lines of a name mean; they follow.
+    /// Writes the HELP and TYPE lines that precede a metric's samples.
     fn about(&mut self, kind: &str, name: &str, help: &str) {
         // Writing to a String cannot fail.
         let _ = write!(self.0, "# HELP registry_{name} {help}\n# TYPE registry_{name} {kind}\n");
@@ -25,7 +25,7 @@ impl Text {
         let _ = writeln!(self.0, "registry_{name}{labels} {value}");
     }
 
-    /// One of the numbers, in its base unit.
+    /// Writes a metric with one unlabelled sample, in its base unit.
     fn put(&mut self, kind: &str, name: &str, help: &str, value: f64) {
         self.about(kind, name, help);
         self.line(name, "", value);
@@ -36,7 +36,7 @@ fn flag(value: bool) -> f64 {
     if value { 1.0 } else { 0.0 }
 }
 
-/// An age; -1 for what never was.
+/// Converts an age to seconds, or to -1 if the event never happened.
 fn seconds(age: Option<Duration>) -> f64 {
     age.map_or(-1.0, |age| age.as_secs_f64())
 }
@@ -53,7 +53,7 @@ pub(super) async fn of(
     let alarms = alarms::of(config, certificates, quotas, replica, &raft).await;
     let applied = replica.ledger().read().await.log_index;
     let mut text = Text(String::new());
-    text.about("gauge", "node_info", "This node.");
+    text.about("gauge", "node_info", "Identity and version of this node.");
     let node = &config.node;
     let labels = format!(
         "{{cluster_id=\"{}\",node=\"{}\",city=\"{}\",layout=\"{}\",version=\"{}\"}}",
@@ -76,21 +76,22 @@ pub(super) async fn of(
 
 fn of_quotas(text: &mut Text, quotas: &Quotas) {
     let label = |resource: Resource| format!("{{resource=\"{}\"}}", resource.name());
-    text.about("gauge", "client_resources_used", "What all callers hold on this node.");
+    text.about("gauge", "client_resources_used", "Resources in use by all callers on this node.");
     for resource in Resource::ALL {
         text.line("client_resources_used", &label(resource), quotas.total_used(resource) as f64);
     }
-    text.about("gauge", "client_resources_limit", "What all callers may hold on this node.");
+    text.about("gauge", "client_resources_limit", "Limit on the resources that all callers together may use on this node.");
     for resource in Resource::ALL {
         text.line("client_resources_limit", &label(resource), quotas.total_limit(resource) as f64);
     }
 }
 
-/// Every code has a line, so that a rule finds it before anything is wrong.
+/// Writes a sample for every alarm code, so that monitoring rules find the series before an alarm
+/// is raised.
 fn of_alarms(text: &mut Text, alarms: &[Alarm]) {
-    let help = "What a person should look at: cluster status tells it in words.";
+    let help = "Number of active alarms. `registryctl cluster status` describes them.";
     text.put("gauge", "alarms", help, alarms.len() as f64);
-    let alarm = "1 while there is such an alarm; `registryctl runbook CODE` says what to do.";
+    let alarm = "1 while the alarm is active. `registryctl runbook CODE` gives the remedy.";
     text.about("gauge", "alarm", alarm);
     for code in Code::ALL {
         let is_on = alarms.iter().any(|alarm| alarm.code == *code);
@@ -103,12 +104,13 @@ fn of_cluster(text: &mut Text, replica: &Replica, raft: &RaftStatus, applied: u6
     for (name, help, value) in [
         (
             "serving",
-            "1 while something was committed in the last seconds, and this node takes part.",
+            "1 while this node participates in the cluster and an entry was committed in the \
+             last few seconds.",
             flag(replica.is_serving()),
         ),
         (
             "membership_as_layout",
-            "0 is an alarm: the voters are not those that the ledger commands.",
+            "1 if the voters match the desired membership in the ledger. 0 is an alarm.",
             flag(raft.membership_as_layout),
         ),
         (
@@ -122,30 +124,31 @@ fn of_cluster(text: &mut Text, replica: &Replica, raft: &RaftStatus, applied: u6
             flag(raft.state == "leader" && !replica.is_cut_off()),
         ),
         ("term", "Raft term.", raft.term as f64),
-        ("recovery_epoch", "Of this node.", directory.recovery_epoch() as f64),
+        ("recovery_epoch", "Recovery epoch of this node.", directory.recovery_epoch() as f64),
         (
             "superseded_by_epoch",
-            "Not 0: the others recovered without this node.",
+            "Epoch of a recovery that excluded this node, or 0 if there was none.",
             directory.superseded_by().unwrap_or(0) as f64,
         ),
         (
             "members_fenced",
-            "Not 0: so many members, this one included, lost a part of the log that they had acknowledged.",
+            "Number of members, including this node, that lost log entries which they had \
+             acknowledged.",
             raft.lacking.len() as f64,
         ),
         (
             "quorum_age_seconds",
-            "Since a quorum was known to stand; -1 when never.",
+            "Time since this node last knew of a quorum, or -1 if it never has.",
             seconds(raft.quorum_age),
         ),
         (
             "commit_age_seconds",
-            "Since something was known to be committed; -1 when never.",
+            "Time since this node last learned of a commit, or -1 if it never has.",
             seconds(raft.commit_age),
         ),
-        ("last_log_index", "Of this node's log.", raft.last_log_index as f64),
-        ("applied_log_index", "Of the ledger.", applied as f64),
-        ("snapshot_log_index", "Of the newest snapshot.", raft.snapshot_log_index as f64),
+        ("last_log_index", "Index of the last entry in this node's Raft log.", raft.last_log_index as f64),
+        ("applied_log_index", "Index of the last log entry applied to the ledger.", applied as f64),
+        ("snapshot_log_index", "Log index of the newest snapshot.", raft.snapshot_log_index as f64),
     ] {
         text.put("gauge", name, help, value);
     }
@@ -156,27 +159,27 @@ fn of_node(text: &mut Text, config: &Config, certificates: &Certificates, starte
     let certificate_end_s = certificates.first_end_s().unwrap_or(0);
     let files_differ = certificates.served().iter().any(|of| of.files_differ);
     for (name, help, value) in [
-        ("rules_known", "Newest rules that this program applies.", f64::from(config.rules_known)),
+        ("rules_known", "Newest rules version that this binary supports.", f64::from(config.rules_known)),
         (
             "certificate_expiry_timestamp_seconds",
-            "When the first certificate in use expires.",
+            "Earliest expiry of a TLS certificate in use, as Unix time.",
             certificate_end_s as f64,
         ),
         (
             "certificate_files_differ",
-            "1 while certificates are in use that are not those in the files.",
+            "1 while the TLS certificates in use differ from the files on disk.",
             flag(files_differ),
         ),
-        ("disk_free_bytes", "For the data.", disk.map_or(0, |disk| disk.free_bytes) as f64),
-        ("disk_size_bytes", "For the data.", disk.map_or(0, |disk| disk.total_bytes) as f64),
+        ("disk_free_bytes", "Free space on the disk of the data folder.", disk.map_or(0, |disk| disk.free_bytes) as f64),
+        ("disk_size_bytes", "Size of the disk of the data folder.", disk.map_or(0, |disk| disk.total_bytes) as f64),
         (
             "process_resident_memory_bytes",
-            "Memory of this process; 0 when the system does not tell.",
+            "Resident memory of this process, or 0 if the operating system does not report it.",
             resident_bytes().unwrap_or(0) as f64,
         ),
         (
             "process_start_time_seconds",
-            "When this process began, since 1970.",
+            "Start time of this process, as Unix time.",
             started_at_ms as f64 / 1e3,
         ),
     ] {
@@ -187,33 +190,33 @@ fn of_node(text: &mut Text, config: &Config, certificates: &Certificates, starte
 fn of_copies(text: &mut Text, replica: &Replica) {
     let Replica::Member(consensus) = replica else { return };
     let copies = consensus.copies();
-    let help = "Since a backup was fetched whole from any node; -1 when never.";
+    let help = "Time since a complete backup was last fetched from any node, or -1 if never.";
     text.put("gauge", "backup_age_seconds", help, seconds(copies.backup_age()));
-    let help = "Since an archive had all of the log; -1 when never.";
+    let help = "Time since a log archive was last up to date, or -1 if never.";
     text.put("gauge", "archive_age_seconds", help, seconds(copies.archive_age()));
 }
 
 fn of_counters(text: &mut Text, raft: &RaftStatus) {
     let counters = &raft.counters;
     for (name, help, value) in [
-        ("log_fsyncs_total", "Of the log.", counters.log_fsyncs as f64),
-        ("log_fsync_seconds_total", "They took.", counters.log_fsync_total_us as f64 / 1e6),
-        ("log_appended_entries_total", "Of the log.", counters.log_appended_entries as f64),
-        ("log_appended_bytes_total", "Of the log.", counters.log_appended_bytes as f64),
-        ("proposals_total", "Log entries proposed here.", counters.proposals as f64),
-        ("commands_applied_total", "By the ledger.", counters.commands_applied as f64),
-        ("snapshots_installed_total", "From others.", counters.snapshots_installed as f64),
-        ("read_rounds_total", "For linearizable reads.", counters.read_rounds as f64),
-        ("read_round_seconds_total", "They took.", counters.read_round_total_us as f64 / 1e6),
+        ("log_fsyncs_total", "Fsyncs of the Raft log.", counters.log_fsyncs as f64),
+        ("log_fsync_seconds_total", "Time spent in fsyncs of the Raft log.", counters.log_fsync_total_us as f64 / 1e6),
+        ("log_appended_entries_total", "Entries appended to the Raft log.", counters.log_appended_entries as f64),
+        ("log_appended_bytes_total", "Bytes appended to the Raft log.", counters.log_appended_bytes as f64),
+        ("proposals_total", "Log entries proposed by this node.", counters.proposals as f64),
+        ("commands_applied_total", "Commands applied to the ledger.", counters.commands_applied as f64),
+        ("snapshots_installed_total", "Snapshots installed from other nodes.", counters.snapshots_installed as f64),
+        ("read_rounds_total", "Quorum rounds for linearizable reads.", counters.read_rounds as f64),
+        ("read_round_seconds_total", "Time spent in quorum rounds for linearizable reads.", counters.read_round_total_us as f64 / 1e6),
     ] {
         text.put("counter", name, help, value);
     }
 }
 
-/// Of methods that were called since the start.
+/// Writes the metrics of every method that has been called since the node started.
 fn of_requests(text: &mut Text, requests: &Requests) {
     const DURATION: &str = "request_duration_seconds";
-    text.about("histogram", DURATION, "Until the answer, or the first word of a stream.");
+    text.about("histogram", DURATION, "Time until the response, or until a response stream begins.");
     for method in requests.called() {
         let name = method.name;
         let cumulative = method.cumulative();
@@ -227,7 +230,8 @@ fn of_requests(text: &mut Text, requests: &Requests) {
         text.line(&format!("{DURATION}_count"), &labels, cumulative[BOUNDS.len()] as f64);
     }
     let help =
-        "refused: a no that the caller has to deal with; failed: the registry could not answer.";
+        "Calls that ended in an error. refused: the caller must deal with it. failed: the \
+         registry could not respond.";
     text.about("counter", "request_errors_total", help);
     for method in requests.called() {
         for (kind, count) in method.errors() {
@@ -237,7 +241,7 @@ fn of_requests(text: &mut Text, requests: &Requests) {
     }
 }
 
-/// Memory that this process has at the moment.
+/// Returns the current resident memory of this process.
 fn resident_bytes() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;

@@ -1,4 +1,5 @@
-//! Certificates, checkpoints and tiles; policies and participants' keys.
+//! The proof service: proof certificates, log checkpoints, tiles, signing policies and
+//! participants' keys.
 
 mod statement;
 mod tree;

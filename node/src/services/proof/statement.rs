@@ -1,4 +1,4 @@
-//! An account's period in sums, for its certificate.
+//! Totals an account's movements over a period, for a statement certificate.
 
 use std::collections::BTreeMap;
 
@@ -18,11 +18,11 @@ use crate::services::gateway::Gateway;
 use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::reading::Basis;
 
-/// What is summed up within the time of one attempt.
+/// Maximum entries in one statement, so that they can be totalled within one attempt's timeout.
 const ENTRIES_LIMIT: u64 = 100_000;
 const ENTRIES_PER_PAGE: usize = 10_000;
 
-/// Tonnes of an instrument, or money at a bank.
+/// The asset that a total refers to: an instrument, or money at a bank.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Of {
     Goods(InstrumentCode),
@@ -41,7 +41,7 @@ pub(super) async fn sum_up(
         let from = fields::date(&asked.from_date, "from_date")?;
         let to = fields::date(&asked.to_date, "to_date")?;
         if from > to {
-            let text = "the period ends before it begins; exchange from and to";
+            let text = "the period ends before it begins; swap from and to";
             return Err(Rejection::new(Reason::PeriodReversed, "to_date", text));
         }
         Ok((account, (from, to), ledger.journal().leaves(), ledger.ledger_time()))
@@ -74,7 +74,8 @@ fn summed(
         entries += page.entries.len() as u64;
         if entries > ENTRIES_LIMIT {
             let text =
-                format!("the period has more than {ENTRIES_LIMIT} entries; ask for its parts");
+                format!("the period has more than {ENTRIES_LIMIT} entries; split it into shorter \
+                     periods");
             return Err(Rejection::new(Reason::OutOfRange, "to_date", text).into());
         }
         for (of, net) in page.entries.iter().flat_map(|entry| netted(&entry.postings)) {
@@ -102,14 +103,14 @@ fn in_units<T>(sum: Movement<i64>, unit: fn(i64) -> T) -> Movement<T> {
 }
 
 fn totals(balances: &AccountBalances) -> impl Iterator<Item = (Of, i64)> {
-    // No holding is more than was issued, which is a quantity.
+    // A holding cannot overflow, because it never exceeds the issued quantity.
     let tonnes = |holding: &Holding| holding.total().map_or(i64::MAX, |total| total.0);
     let goods = balances.holdings.iter().map(move |(of, it)| (Of::Goods(*of), tonnes(it)));
     let cash = balances.cash.iter();
     goods.chain(cash.map(|(bank, it)| (Of::Cash(*bank), it.available.0 + it.pending_out.0)))
 }
 
-/// What only changes its position within the account neither comes nor goes.
+/// Nets the postings by asset, so that a move between the account's own positions counts as zero.
 fn netted(postings: &[Posting]) -> BTreeMap<Of, i64> {
     let mut nets = BTreeMap::new();
     for posting in postings {

@@ -1,4 +1,4 @@
-//! What is made of the tree over the events: proofs, checkpoints and tiles.
+//! Serves inclusion proofs, log checkpoints and tiles from the journal's Merkle tree.
 
 use std::sync::Arc;
 
@@ -18,7 +18,8 @@ use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::reading::Basis;
 use crate::services::status;
 
-/// Nearly everything is answered from this node's own state; what it lacks is looked for again.
+/// The consistency of most reads here. Anything missing from local state is looked up again after a
+/// quorum round.
 const OWN_STATE: i32 = proto::Consistency::StaleOk as i32;
 
 fn sees_every_event(caller: &Caller) -> bool {
@@ -54,7 +55,7 @@ pub(super) async fn proof(
     let look = |ledger: &Ledger| {
         let last = ledger.journal().leaves();
         if fields::number(number, "event")? > last {
-            let text = format!("event {number}: the last one is {last}");
+            let text = format!("event {number} does not exist: the last event is {last}");
             return Err(Rejection::new(Reason::PositionAhead, "event", text));
         }
         let set = ledger.signing_policies().find(|(event, _)| *event == number);
@@ -64,12 +65,12 @@ pub(super) async fn proof(
     let read =
         move |it: &LiveHistory| Ok((it.journal().event(number)?.bytes, it.event(number)?.salt));
     let (event, salt) = history(gateway).read_little(read).await?;
-    // Without a salt, trying bytes here would tell what an event says; so would the time that a
-    // comparison of the bytes themselves takes.
+    // A caller could guess an unsalted event by trying bytes here. Hashes are compared, because the
+    // timing of a byte comparison would also leak the content.
     let is_shown = salt.is_some() && leaf_hash(&asked.canonical) == leaf_hash(&event);
     if !(is_shown || handover.is_some() || (sees_every_event(caller) && asked.canonical.is_empty()))
     {
-        return Err(denied(caller, "have an event proven without showing its bytes"));
+        return Err(denied(caller, "request a proof of an event without presenting its bytes"));
     }
     let (signed, lacking) = match handover.and_then(|text| text.parse::<SignedCheckpoint>().ok()) {
         Some(signed) => (signed, String::new()),
@@ -101,8 +102,10 @@ pub(super) async fn checkpoint(gateway: &Gateway) -> Result<proto::GetCheckpoint
     })
 }
 
-/// Where the first tile begins in which nothing can be guessed. A registry that is founded now has
-/// events without a salt too, those that put the rules in force: they hide nothing.
+/// Returns the first leaf of the first tile whose events cannot be guessed from their hashes.
+///
+/// A new registry also has unsalted events, those that activate the rules at bootstrap. They are
+/// not confidential, so they do not count.
 fn first_public_leaf(history: &LiveHistory, size: u64) -> Result<u64, HistoryError> {
     let (mut unsalted, mut salted) = (0, size + 1);
     while salted - unsalted > 1 {
@@ -130,7 +133,7 @@ pub(super) async fn tile(
     let Some(tile) =
         level.zip(width).map(|(level, width)| Tile { level, index: asked.index, width })
     else {
-        let text = "a tile is 1 to 256 hashes wide, at a level from 0";
+        let text = "a tile's width must be 1 to 256 hashes, and its level 0 to 255";
         return Err(status::rejected(&Rejection::new(Reason::OutOfRange, "width", text)));
     };
     let look = |ledger: &Ledger| {

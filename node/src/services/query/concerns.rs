@@ -1,4 +1,4 @@
-//! Which open proposals are about an account, as far as their content tells.
+//! Finds the open proposals whose content concerns an account.
 
 use prost::Message as _;
 use registry_ledger::{
@@ -13,12 +13,13 @@ use registry_proto::registry::freeze_target::Target;
 use crate::operations::account_named;
 use crate::services::encode;
 
-/// Open proposals that one overview looks at.
+/// Maximum open proposals that one overview scans.
 const PROPOSALS: usize = 1_000;
-/// Their contents together; larger ones are books, which are about new accounts.
+/// Maximum total content that one overview scans. Larger proposals are imports of opening balances,
+/// which concern new accounts.
 const BYTES: usize = 1 << 20;
 
-/// Open proposals about the account, and whether not all could be looked at.
+/// Returns the open proposals about the account, and whether the scan stopped at a limit.
 pub(super) fn proposals(
     ledger: &Ledger,
     account: AccountId,
@@ -50,12 +51,12 @@ fn concerns(ledger: &Ledger, open: &Proposal, account: AccountId) -> bool {
         let trade = Date::parse(date).and_then(|date| ledger.trade(date, TradeNumber(number)));
         trade.is_some_and(|it| [it.trade.buyer, it.trade.seller].contains(&account))
     };
-    // It was decoded before it was proposed.
+    // The content was validated before it was proposed.
     let command = ControlledCommand::decode(&open.content[..]).ok().and_then(|c| c.command);
     if let Some(id) = command.as_ref().and_then(account_named) {
         return named(id);
     }
-    // What names it in another way.
+    // These commands refer to the account in other ways.
     match command {
         Some(Command::ReserveUse(cover)) => traded(&cover.date, cover.trade_number),
         Some(Command::TradeReversal(order)) => traded(&order.date, order.trade_number),

@@ -1,4 +1,4 @@
-//! The cursor of a statement: where the next page begins, and of which question.
+//! The paging cursor of a statement, which records the query and where the next page starts.
 
 use registry_core::ids::{hex, unhex};
 use registry_ledger::history::EntryPlace;
@@ -9,21 +9,21 @@ use sha2::{Digest as _, Sha256};
 const VERSION: u8 = 1;
 const CHECK_BYTES: usize = 4;
 
-/// Text that a client hands back as it got it. It grants nothing: who asks for
-/// the account is checked with every page.
+/// An opaque token that the client returns unchanged. It grants no access, because the caller is
+/// authorised again for every page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Cursor {
     pub(super) account: AccountId,
     pub(super) bank: Option<BankId>,
-    /// Of the period as it was asked for.
+    /// A hash of the requested period.
     pub(super) period: [u8; 8],
     pub(super) after_event: u64,
     pub(super) through_event: u64,
-    /// The last entry that was handed out.
+    /// The position of the last entry returned.
     pub(super) place: EntryPlace,
 }
 
-/// What tells one period asked for from another.
+/// Returns a short hash that identifies the requested period.
 pub(super) fn period(request: &GetPeriodStatementRequest) -> [u8; 8] {
     let mut hasher = Sha256::new();
     for moment in [&request.from, &request.to] {
@@ -50,7 +50,7 @@ impl Cursor {
         hex(&bytes)
     }
 
-    /// The request's cursor, which must be of the same question.
+    /// Parses the request's cursor, which must belong to the same account, bank and period.
     pub(super) fn of(
         request: &GetPeriodStatementRequest,
         account: AccountId,
@@ -58,7 +58,7 @@ impl Cursor {
     ) -> Result<Self, Rejection> {
         let refuse = |message| Err(Rejection::new(Reason::CursorMismatch, "cursor", message));
         let Some(cursor) = Self::read(&request.cursor) else {
-            return refuse("this is no cursor; give next_cursor of the page before");
+            return refuse("the cursor is not valid; pass next_cursor from the previous page");
         };
         let whole = request.from.is_none() && request.to.is_none();
         let same = (cursor.account, cursor.bank) == (account, bank)
@@ -66,11 +66,11 @@ impl Cursor {
         if same {
             return Ok(cursor);
         }
-        refuse("the cursor is of another account, bank or period; begin without a cursor")
+        refuse("the cursor belongs to another account, bank or period; start again without a cursor")
     }
 
     fn read(text: &str) -> Option<Self> {
-        // As it was handed out: capitals are refused.
+        // Accept only the exact text that was issued, so upper case is refused.
         let bytes = unhex(text).filter(|bytes| hex(bytes) == text)?;
         let (content, check) = bytes.split_last_chunk::<CHECK_BYTES>()?;
         let expected: [u8; 32] = Sha256::digest(content).into();

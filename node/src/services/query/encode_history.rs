@@ -1,4 +1,4 @@
-//! Histories, balances and overviews to proto.
+//! Converts histories, balances and overviews to proto messages.
 
 use crate::services::cash_flow::claim;
 use registry_ledger::amount::{format_price, format_yuan};
@@ -13,7 +13,7 @@ use registry_proto::registry::statement_entry::About as Shown;
 
 use crate::services::{encode, encode_event};
 
-/// Balances; of one bank only its own.
+/// Encodes balances. If `bank` is set, only the cash at that bank is included.
 pub(super) fn balances(found: &AccountBalances, bank: Option<BankId>) -> proto::Balances {
     let holdings = found.holdings.iter().filter(|_| bank.is_none());
     let cash = found.cash.iter().filter(|(of, _)| bank.is_none_or(|bank| **of == bank));
@@ -23,7 +23,8 @@ pub(super) fn balances(found: &AccountBalances, bank: Option<BankId>) -> proto::
     }
 }
 
-/// An entry; to a bank only what it moved there, and nothing when that is nothing.
+/// Encodes a statement entry. If `bank` is set, includes only cash postings at that bank, and
+/// returns `None` if there are none.
 pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto::StatementEntry> {
     let there = |posting: &&Posting| match (bank, posting) {
         (None, _) => true,
@@ -38,7 +39,8 @@ pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto:
         return None;
     }
     let about = about(entry, bank);
-    // Who asked for what is not shown may be whom the customer dealt with.
+    // If the details are hidden, hide the actor too, because it could be the customer's
+    // counterparty.
     let actor = if about.is_some() { entry.actor.clone() } else { String::new() };
     Some(proto::StatementEntry {
         event: entry.place.event,
@@ -53,7 +55,7 @@ pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto:
 
 fn about(entry: &AccountEntry, bank: Option<BankId>) -> Option<Shown> {
     Some(match &entry.about {
-        // Whom its customer dealt with is not the bank's to know.
+        // A bank must not learn its customer's counterparty.
         About::Event(EventKind::RepoOpened { .. } | EventKind::RepoReturned { .. })
             if bank.is_some() =>
         {
@@ -98,7 +100,8 @@ pub(super) fn step(step: &TradeStep) -> proto::TradeStep {
     }
 }
 
-/// An overview without proposals; to a bank only the money there.
+/// Encodes an overview without proposals. If `bank` is set, only the money at that bank is
+/// included.
 pub(super) fn overview(
     ledger: &Ledger,
     found: &AccountOverview,
@@ -150,7 +153,7 @@ fn value(value: &HoldingValue) -> proto::HoldingValue {
     }
 }
 
-/// Fen of more than one number's width; never negative here.
+/// Formats a non-negative amount in fen that may exceed `i64`.
 fn yuan(fen: i128) -> String {
     i64::try_from(fen)
         .map_or_else(|_| format!("{}.{:02}", fen / 100, fen % 100), |fen| format_yuan(Fen(fen)))
@@ -178,7 +181,7 @@ pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
     }
 }
 
-/// The positions have only their total.
+/// Encodes the totals as of the cut-off, without the breakdown by position.
 pub(super) fn published_totals(published: &InstrumentTotals) -> proto::InstrumentTotals {
     let instrument = published.code.to_string();
     let positions =

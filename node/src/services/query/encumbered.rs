@@ -1,14 +1,14 @@
-//! What of an account is pledged or frozen, for its overview.
+//! Adds an account's pledges and freezes to its overview.
 
 use registry_ledger::{AccountId, BankId, FreezeId, Ledger, PledgeFilter, PledgeId};
 use registry_proto::registry::{Freeze, GetOverviewReply, PledgeWithValue};
 
 use crate::services::encode_pledge;
 
-/// Pledges that one overview names.
+/// Maximum pledges in one overview.
 const PLEDGES: usize = 100;
 
-/// Adds open pledges and freezes; a bank sees what is pledged to it.
+/// Adds open pledges and freezes. A bank sees only the pledges to itself.
 pub(super) fn add(
     ledger: &Ledger,
     account: AccountId,

@@ -1,4 +1,4 @@
-//! What people ask: overviews, statements, what was, who holds what.
+//! The query service: overviews, statements, historical balances and lists of holders.
 
 mod concerns;
 mod cursor;
@@ -34,25 +34,25 @@ use crate::services::{encode, status};
 
 pub(super) use source::{HistoryError, LiveHistory};
 
-/// Accounts that one page of holders looks at.
+/// Maximum accounts scanned for one page of holders.
 const ACCOUNTS_PER_PAGE: u32 = 1 << 16;
 
 pub(super) struct Queries(pub(super) Gateway);
 
-/// Whose affairs are asked for.
+/// The account that a query is about.
 #[derive(Clone, Copy)]
 struct Asked {
     account: AccountId,
-    /// Only what concerns the account's money there.
+    /// If set, limits the query to the account's money at this bank.
     bank: Option<BankId>,
 }
 
-/// Which trade is asked for.
+/// The trade that a query is about.
 #[derive(Clone, Copy)]
 struct AskedTrade {
     date: Date,
     number: TradeNumber,
-    /// The account of a firm, which sees its own trades only.
+    /// The caller's account if it is a firm, which may see only its own trades.
     only_of: Option<u64>,
 }
 
@@ -65,7 +65,7 @@ impl QueryService for Queries {
         let message = *request.get_ref();
         let (account, bank) = (message.account_id, message.bank_id);
         let caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
-        // Who is about to be frozen must not be told by its own overview.
+        // A firm must not learn of a proposed freeze from its own overview.
         let sees_proposals = caller.scope == Scope::All;
         let (stamp, reply) = self
             .0
@@ -136,7 +136,7 @@ impl QueryService for Queries {
         let _caller = Caller::of(request.extensions())?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        // Past the greatest number an account can have there is nothing.
+        // A cursor above the largest possible account number gives an empty page.
         let after = u32::try_from(message.after_account_id).unwrap_or(u32::MAX);
         let (stamp, (instrument, page)) = self
             .0
@@ -268,14 +268,15 @@ impl Queries {
         };
         let steps = LiveHistory::of(&self.0, basis).read(look).await?;
         let steps: Vec<_> = steps.iter().filter(|step| step.event <= last).collect();
-        // Another's trade is as unknown to a firm as none.
+        // A firm gets the same rejection for another firm's trade as for a trade that does not
+        // exist.
         if let Some(account_id) = only_of {
             let own = |step: &&history::TradeStep| {
                 let trade = &step.trade.trade;
                 [trade.buyer, trade.seller].map(|of| u64::from(of.0)).contains(&account_id)
             };
             if steps.is_empty() || !steps.iter().all(own) {
-                let text = format!("trade {} is not one of account {account_id}", number.0);
+                let text = format!("account {account_id} has no trade {}", number.0);
                 let foreign = Rejection::new(Reason::UnknownTrade, "trade_number", text);
                 return Err(self.0.refused(basis, &foreign).await);
             }
@@ -287,7 +288,7 @@ impl Queries {
         })
     }
 
-    /// How far the registry has come, and who is asked about.
+    /// Returns the current end of the journal, and the validated account and bank.
     async fn present(
         &self,
         basis: Basis,
@@ -305,7 +306,8 @@ impl Queries {
     }
 }
 
-/// The account, which has money at the bank, or a pledge to it, if one is named.
+/// Validates the account. If a bank is given, the account must have money at that bank or a pledge
+/// to it.
 fn asked(ledger: &Ledger, account: u64, bank: u32) -> Result<Asked, Rejection> {
     let account = fields::account(account, "account_id")?;
     ledger.account(account).ok_or_else(|| unknown_account(account))?;
@@ -321,7 +323,7 @@ fn asked(ledger: &Ledger, account: u64, bank: u32) -> Result<Asked, Rejection> {
     Err(Rejection::new(Reason::UnknownAccount, "account_id", text))
 }
 
-/// A position that was asked for.
+/// Decodes a requested point in history.
 fn moment(given: Option<&proto::Moment>, field: &str) -> Result<history::Moment, Rejection> {
     let inside = |name: &str| format!("{field}.{name}");
     match given.and_then(|given| given.at.as_ref()) {

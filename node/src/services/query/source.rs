@@ -1,4 +1,4 @@
-//! What this node has applied, as histories read it.
+//! Gives historical queries access to this node's ledger and journal.
 
 use registry_ledger::history::Source;
 use registry_ledger::journal::{Event, Subject};
@@ -11,15 +11,15 @@ use crate::services::reading::Basis;
 use crate::services::status;
 use crate::storage::{Journal, StorageError};
 
-/// This node's ledger and journal. Reading blocks: see [`LiveHistory::read`].
+/// This node's ledger and journal. Reads block the thread, so use [`LiveHistory::read`].
 #[derive(Clone)]
 pub(in crate::services) struct LiveHistory {
     gateway: Gateway,
-    /// What the answer rests on: whether something missing may be denied.
+    /// The freshness of the read, which decides whether missing data may be reported as not found.
     basis: Basis,
 }
 
-/// Why a history has no answer.
+/// Why a historical query failed.
 #[derive(Debug)]
 pub(in crate::services) enum HistoryError {
     Refused(Rejection),
@@ -47,7 +47,8 @@ impl LiveHistory {
         self.gateway.replica.journal()
     }
 
-    /// Reads where waiting for disk and decoding hold up nobody, in its turn.
+    /// Waits for a long-read permit, then runs `read` on a blocking thread, where disk access and
+    /// decoding delay no other task.
     pub(in crate::services) async fn read<T: Send + 'static>(
         self,
         read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
@@ -60,7 +61,7 @@ impl LiveHistory {
         .await
     }
 
-    /// The same for what is short, and waits for no turn.
+    /// Runs a short `read` on a blocking thread, without waiting for a permit.
     pub(in crate::services) async fn read_little<T: Send + 'static>(
         self,
         read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,

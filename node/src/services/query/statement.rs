@@ -8,7 +8,7 @@ use super::cursor::{self, Cursor};
 use super::source::{HistoryError, LiveHistory};
 use super::{Asked, encode_history, moment};
 
-/// The page that is asked for, without a stamp.
+/// Returns the requested page, without a stamp.
 pub(super) fn page(
     source: &LiveHistory,
     request: &GetPeriodStatementRequest,
@@ -40,7 +40,7 @@ pub(super) fn page(
     })
 }
 
-/// Resolves the period; all later pages keep to it.
+/// Resolves the period to event numbers, which all later pages reuse.
 fn begin(
     source: &LiveHistory,
     request: &GetPeriodStatementRequest,
@@ -50,7 +50,7 @@ fn begin(
     let given = |field: &str, given: Option<_>| given.map(|at| moment(Some(at), field)).transpose();
     let from = given("from", request.from.as_ref())?.unwrap_or(Moment::Event(0));
     let to = given("to", request.to.as_ref())?.unwrap_or(Moment::Event(end.event));
-    // Neither reversed days nor reversed numbers are looked up.
+    // Reject reversed dates or numbers before looking them up.
     let both = request.from.is_some() && request.to.is_some();
     let reversed = match (from, to) {
         (Moment::Event(from), Moment::Event(to))
@@ -60,7 +60,7 @@ fn begin(
         _ => false,
     };
     let refuse = || {
-        let text = "the period ends before it begins; exchange from and to";
+        let text = "the period ends before it begins; swap from and to";
         Err(Rejection::new(Reason::PeriodReversed, "to", text).into())
     };
     if both && reversed {
@@ -88,7 +88,7 @@ fn go_on(
 ) -> Result<Cursor, HistoryError> {
     let cursor = Cursor::of(request, asked.account, asked.bank)?;
     if cursor.through_event > end.event {
-        let text = "this node does not know the whole period yet; retry";
+        let text = "this node has not caught up with the end of the period yet; retry";
         return Err(Rejection::new(Reason::PositionAhead, "cursor", text).into());
     }
     Ok(cursor)

@@ -1,4 +1,4 @@
-//! What an account owes and what waits for it, for its overview.
+//! Adds an account's obligations, debts and pending items to its overview.
 
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{AccountId, Ledger};
@@ -6,10 +6,10 @@ use registry_proto::registry::{GetOverviewReply, LockedProceeds, RecallOwed, Ton
 
 use crate::services::{encode_compliance, repo};
 
-/// Of each kind, in one overview.
+/// Maximum items of each kind in one overview.
 const MOST: usize = 100;
 
-/// Adds obligations, surrenders that wait, repos, debts of allowances and pending recalls.
+/// Adds obligations, pending surrenders, repos, allowances owed and pending recalls.
 pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply) {
     let obligations = ledger.obligations_of(account);
     to.obligations =

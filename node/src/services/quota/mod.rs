@@ -1,9 +1,8 @@
-//! Bounds what callers can hold on this node: connections, open calls, streams and buffered
-//! bytes, for each caller and in total. `docs/reference/limits.md` has the figures.
+//! Limits the resources that callers can use on this node: connections, open calls, streams and
+//! buffered bytes, per caller and in total. `docs/reference/limits.md` has the figures.
 //!
-//! Participants may fill three quarters of each total, and the market's own institutions
-//! fifteen sixteenths. The rest is reserved for operators, who must be able to reach a node
-//! that is full.
+//! Participants may fill three quarters of each total, and the market's own institutions fifteen
+//! sixteenths. The rest is reserved for operators, who must be able to reach a node that is full.
 
 mod body;
 mod connections;
@@ -31,7 +30,7 @@ const ALARM_DURATION: Duration = Duration::from_secs(60);
 /// Minimum time between two log lines about refusals.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Something that a caller holds on this node.
+/// A resource that callers use on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Resource {
     Connections,
@@ -158,7 +157,7 @@ impl Quotas {
         }
     }
 
-    /// Returns what all callers hold together.
+    /// Returns the amount of a resource in use by all callers together.
     pub(crate) fn total_used(&self, resource: Resource) -> u64 {
         self.state.lock().total[resource as usize]
     }
@@ -207,7 +206,7 @@ impl Quotas {
         Err(refusal)
     }
 
-    /// Reserves an amount whatever the limits say.
+    /// Reserves an amount regardless of the limits.
     fn acquire_anyway(
         self: &Arc<Self>,
         caller: &Identity,
