@@ -1,5 +1,7 @@
-//! What a node attests: that a document with some hash was there, and what the registry
-//! held then. Anybody checks it without a node, with the peer authority's certificate.
+//! Attestations: a node's signed statement that a document with a given hash existed, together with
+//! the registry's state at that time.
+//!
+//! An attestation can be verified offline with the peer CA's certificate.
 
 pub use registry_core::attestation::*;
 
@@ -10,11 +12,15 @@ use crate::error::ClientError;
 use crate::operator::OperatorClient;
 
 impl OperatorClient {
-    /// What one node signs of itself at a log index, 0 for the last that it has applied,
-    /// beside the SHA-256 of a document; `None` when it does not remember its state there.
+    /// Requests one node's signed attestation of a document's SHA-256 and of its own state at a log
+    /// index.
+    ///
+    /// Index 0 means the node's last applied entry. Returns `None` if the node does not retain its
+    /// state at that index.
     ///
     /// # Errors
-    /// Any [`ClientError`]; `Denied` by a node of an earlier version, which knows no such call.
+    /// Any [`ClientError`]. A node of an older release that does not have this RPC returns
+    /// `Denied`.
     pub async fn attest(
         &self,
         endpoint: &str,

@@ -1,4 +1,4 @@
-//! A settlement bank's side: what it needs to see, and what only it can say.
+//! The client of a settlement bank: its queries, and the operations that only a bank may perform.
 
 use registry_proto::registry::cash_service_client::CashServiceClient;
 use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
@@ -16,7 +16,7 @@ use crate::connect::Connector;
 use crate::error::ClientError;
 use crate::reads::ReadClient;
 
-/// Calls with a settlement bank's identity.
+/// Client for calls made with a settlement bank's identity.
 #[derive(Clone, Debug)]
 pub struct BankClient {
     connector: Connector,
@@ -29,53 +29,53 @@ impl BankClient {
     write_calls! { CashServiceClient:
         /// Under strict controls: credits money that the bank has received for an account.
         deposit(DepositRequest) -> DepositReply;
-        /// Under strict controls: books money whose owner is not known.
+        /// Under strict controls: books money of an unknown owner to the suspense account.
         deposit_to_suspense(DepositToSuspenseRequest) -> PotsReply;
         /// Under strict controls: books money that the bank has received for the reserve.
         fund_reserve(FundReserveRequest) -> PotsReply;
-        /// Says that a withdrawal was paid out.
+        /// Confirms that the bank has paid out a withdrawal.
         confirm_withdrawal(ConfirmWithdrawalRequest) -> WithdrawalReply;
-        /// Says that a withdrawal is not paid out, and why.
+        /// Reports that the bank will not pay out a withdrawal, with the reason.
         reject_withdrawal(RejectWithdrawalRequest) -> WithdrawalReply;
-        /// Says what the bank holds at the end of a day.
+        /// Reports the balance that the bank holds at the end of a day.
         report_balance(ReportBalanceRequest) -> ReportBalanceReply;
     }
 
     write_calls! { PledgeServiceClient:
-        /// Agrees to a pledge that was offered.
+        /// Accepts an offered pledge.
         accept_pledge(PledgeRequest) -> PledgeReply, signed as AcceptPledge;
-        /// Says no to it.
+        /// Declines an offered pledge.
         decline_pledge(PledgeRequest) -> PledgeReply;
-        /// Gives pledged tonnes back.
+        /// Releases pledged allowances to the pledgor.
         release_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePledge;
-        /// Takes other tonnes for those pledged.
+        /// Accepts substitute collateral in place of the pledged allowances.
         accept_substitution(PledgeRequest) -> PledgeReply, signed as AcceptSubstitution;
-        /// Says no to them.
+        /// Declines the offered substitute collateral.
         decline_substitution(PledgeRequest) -> PledgeReply;
-        /// Declares the default.
+        /// Declares that the pledgor is in default.
         declare_default(DeclareDefaultRequest) -> PledgeReply, signed as DeclareDefault;
-        /// Takes what sales of pledged tonnes have brought.
+        /// Collects the proceeds from sales of pledged allowances.
         take_proceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }
 
     write_calls! { InclusiveServiceClient:
-        /// Says that the bank took a voucher.
+        /// Records that the bank has redeemed a voucher.
         redeem_voucher(RedeemVoucherRequest) -> VoucherReply;
     }
 
-    /// All settlement banks; figures only of the caller's own.
+    /// Lists all settlement banks. Only the caller's own bank has its figures filled in.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`.
+    /// Any [`ClientError`] except `Unknown`.
     pub async fn banks(&self) -> Result<Vec<Bank>, ClientError> {
         let consistency = Consistency::Linearizable.into();
         Ok(self.reads.list_banks(ListBanksRequest { consistency }).await?.banks)
     }
 
-    /// One line of the price board.
+    /// Returns the price board's entry for an instrument and a date.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`.
+    /// Any [`ClientError`] except `Unknown`.
     pub async fn daily_price(
         &self,
         instrument: &str,
@@ -87,7 +87,7 @@ impl BankClient {
             consistency: Consistency::Linearizable.into(),
         };
         let reply = self.reads.get_daily_price(request).await?;
-        let nothing = || ClientError::Protocol("the answer holds no price".to_owned());
+        let nothing = || ClientError::Protocol("the response contains no price".to_owned());
         reply.price.ok_or_else(nothing)
     }
 }

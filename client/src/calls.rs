@@ -1,18 +1,19 @@
-//! Turns a line per RPC into a method with leader finding, retries and a deadline.
+//! Macros that turn one line per RPC into a method with leader discovery, retries and a deadline.
 //!
-//! The methods answer boxed futures: what an `async fn` does is compiled again by
-//! every program that calls it, and each of these has all of HTTP/2 in it.
+//! The methods return boxed futures. The body of an `async fn` is compiled again in every crate
+//! that calls it, and each of these bodies contains the whole HTTP/2 stack.
 
-/// Methods that send a write to the leader. An empty request id becomes a
-/// fresh one; every attempt carries the same id. One that is `signed as` an operation carries the
-/// caller's signature, if it has a key.
+/// Defines methods that send a write to the leader.
+///
+/// An empty request id is replaced with a new one, and every attempt uses the same id. A method
+/// marked `signed as` carries the caller's signature if the caller has a signing key.
 macro_rules! write_calls {
     ($stub:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)?;)+) => {
         $(
             $(#[$doc])+
             ///
             /// # Errors
-            /// Any [`crate::ClientError`]; `Unknown` names the request id to retry with.
+            /// Any [`crate::ClientError`]. `Unknown` contains the request id to retry with.
             pub fn $method(&self, mut request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
                 Box::pin(async move {
                     if request.request_id.is_empty() {
@@ -34,14 +35,16 @@ macro_rules! write_calls {
     };
 }
 
-/// The operation is named so that this stands only where there is one.
+/// Adds the signature header. The unused `$operation` makes the macro expand only for signed
+/// operations.
 macro_rules! signed {
     ($operation:ident, $message:ident, $signature:expr) => {
         crate::signer::with_header($message, $signature.as_ref())
     };
 }
 
-/// Methods that read from the nearest node that answers, or from the one that leads.
+/// Defines methods that read from the nearest responding node or, with `at Leader`, from the
+/// leader.
 macro_rules! read_calls {
     ($stub:ident: $($calls:tt)+) => {
         read_calls! { $stub at Any: $($calls)+ }
@@ -51,7 +54,7 @@ macro_rules! read_calls {
             $(#[$doc])+
             ///
             /// # Errors
-            /// Any [`crate::ClientError`] but `Unknown`.
+            /// Any [`crate::ClientError`] except `Unknown`.
             pub fn $method(&self, request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
                 Box::pin(async move {
                     let call = crate::leader::Call::read(stringify!($method));
@@ -67,29 +70,29 @@ macro_rules! read_calls {
     };
 }
 
-/// What every role's client has.
+/// Defines the methods that the clients of all roles share.
 macro_rules! role_client {
     ($client:ident) => {
         impl $client {
-            /// A client over these channels.
+            /// Creates a client that uses this connector.
             #[must_use]
             pub fn new(connector: crate::Connector) -> Self {
                 Self { reads: crate::ReadClient::new(connector.clone()), connector }
             }
 
-            /// The same client with another time per call.
+            /// Returns a copy of this client with a different call timeout.
             #[must_use]
             pub fn with_timeout(&self, call_timeout: std::time::Duration) -> Self {
                 Self::new(self.connector.with_timeout(call_timeout))
             }
 
-            /// Reads with the same identity.
+            /// Returns a read client with the same identity.
             #[must_use]
             pub fn reads(&self) -> &crate::ReadClient {
                 &self.reads
             }
 
-            /// The channels.
+            /// Returns the underlying connector.
             #[must_use]
             pub fn connector(&self) -> &crate::Connector {
                 &self.connector

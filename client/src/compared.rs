@@ -1,4 +1,4 @@
-//! Which nodes' states can be compared, and at which log index.
+//! Selects the nodes whose states can be compared, and the log index at which to compare them.
 
 use std::collections::BTreeSet;
 
@@ -6,22 +6,22 @@ use registry_proto::registry::GetStatusReply;
 
 use crate::operator::NodeStatus;
 
-/// Whether the others went on without the node: what it holds is not what they hold.
+/// Returns whether the cluster moved to a later recovery epoch without this node, so that its state
+/// has diverged.
 #[must_use]
 pub fn is_superseded(status: &GetStatusReply) -> bool {
     status.superseded_by_epoch > 0
 }
 
-/// Whether the node lost a part of the log that it had acknowledged, and takes no part any
-/// more: it counts as lost, though it answers.
+/// Returns whether the node lost log entries that it had acknowledged, and has stopped voting. A
+/// fenced node counts as lost even though it responds.
 #[must_use]
 pub fn is_fenced(status: &GetStatusReply) -> bool {
     status.lacks_log_index > 0
 }
 
-/// The answers whose states must be the same at one log index: of nodes that belong to
-/// the formed cluster. Left out are empty nodes that nobody added yet, superseded,
-/// fenced and retired ones.
+/// Returns the statuses of the nodes whose states must be equal at the same log index. Excludes
+/// empty nodes that were not added yet, and superseded, fenced and retired nodes.
 #[must_use]
 pub fn comparable(nodes: &[NodeStatus]) -> Vec<&GetStatusReply> {
     let answers = || nodes.iter().filter_map(|node| node.status.as_ref().ok());
@@ -39,7 +39,8 @@ pub fn comparable(nodes: &[NodeStatus]) -> Vec<&GetStatusReply> {
     answers().filter(belongs).filter(|of| !retired.contains(&of.node_id)).collect()
 }
 
-/// The greatest log index that all comparable nodes have applied; 0 when there is none.
+/// Returns the highest log index that all comparable nodes have applied, or 0 if there are no such
+/// nodes.
 #[must_use]
 pub fn common_log_index(nodes: &[NodeStatus]) -> u64 {
     comparable(nodes).into_iter().map(|of| of.applied_log_index).min().unwrap_or(0)

@@ -1,4 +1,4 @@
-//! Yearly compliance: what the registry and firms ask, and what everybody reads.
+//! Yearly compliance: the writes of the registry and of firms, and the related queries.
 
 use registry_proto::registry::compliance_service_client::ComplianceServiceClient;
 use registry_proto::registry::{
@@ -22,57 +22,59 @@ const PAGE_SIZE: u32 = 1_000;
 
 impl RegistryClient {
     write_calls! { ComplianceServiceClient:
-        /// Says to which province an account belongs.
+        /// Assigns an account to a province.
         assign_province(AssignProvinceRequest) -> AssignProvinceReply;
-        /// Enters a firm's verified emissions of a year.
+        /// Records a firm's verified emissions for a year.
         record_emissions(RecordEmissionsRequest) -> EmissionsReply;
-        /// Asks the firm's province to approve a surrender (清缴).
+        /// Applies to the firm's province for approval of a surrender (清缴).
         apply_surrender(ApplySurrenderRequest) -> SurrenderReply;
-        /// Gives tonnes up for good (自愿注销).
+        /// Cancels allowances or offsets voluntarily and permanently (自愿注销).
         cancel_units(CancelUnitsRequest) -> CancelUnitsReply;
     }
 }
 
 impl FirmClient {
     write_calls! { ComplianceServiceClient:
-        /// Asks another holder for allowances to surrender.
+        /// Requests allowances from another holder for the firm's surrender.
         ask_help(AskHelpRequest) -> SurrenderReply;
-        /// As that holder, sets them aside for the firm's province to approve.
+        /// Grants a request for help: reserves the allowances until the requesting firm's province
+        /// approves.
         give_help(GiveHelpRequest) -> SurrenderReply;
-        /// Says no to a request for help, or takes one's own back.
+        /// Declines a request for help, or withdraws the caller's own request.
         decline_help(DeclineHelpRequest) -> SurrenderReply;
     }
 }
 
 impl ReadClient {
     read_calls! { ComplianceServiceClient:
-        /// A province's own account and what it can allocate.
+        /// Returns a province's own account and the quantities that it can allocate.
         get_province(GetProvinceRequest) -> GetProvinceReply;
-        /// What a firm owes for a year.
+        /// Returns a firm's compliance obligation for a year.
         get_obligation(GetObligationRequest) -> GetObligationReply;
-        /// The same as a signed notice or certificate; [`crate::verify_compliance`] checks one.
+        /// Returns a firm's obligation as a signed notice or certificate. Verify it with
+        /// [`crate::verify_compliance`].
         get_compliance_document(GetComplianceDocumentRequest) -> GetComplianceDocumentReply;
-        /// One page of a year's shortfall report.
+        /// Returns one page of a year's shortfall report.
         list_obligations(ListObligationsRequest) -> ListObligationsReply;
-        /// One page of verified emissions.
+        /// Returns one page of verified emissions.
         list_emissions(ListComplianceRequest) -> ListEmissionsReply;
-        /// One page of applications to surrender.
+        /// Returns one page of surrender applications.
         list_surrenders(ListComplianceRequest) -> ListSurrendersReply;
-        /// One page of allocations and recalls.
+        /// Returns one page of allocations and recalls.
         list_allocations(ListComplianceRequest) -> ListAllocationsReply;
-        /// One page of carry-overs.
+        /// Returns one page of carry-overs.
         list_carry_overs(ListCarryOversRequest) -> ListCarryOversReply;
-        /// One page of the public register of cancellations.
+        /// Returns one page of the public register of cancellations.
         list_cancellations(ListCancellationsRequest) -> ListCancellationsReply;
-        /// One page of the public register of mergers, divisions and successions.
+        /// Returns one page of the public register of mergers, divisions and successions.
         list_reorganisations(ListReorganisationsRequest) -> ListReorganisationsReply;
     }
 
-    /// The whole shortfall report of a year, page by page: of a province, or of
-    /// all with 0; with a shortfall only, or all.
+    /// Fetches all pages of a year's shortfall report. `province` 0 means all provinces. With
+    /// `only_short`, only firms with a shortfall are returned.
     ///
     /// # Errors
-    /// As [`ReadClient::list_obligations`].
+    /// Same as [`ReadClient::list_obligations`].
     pub async fn all_obligations(
         &self,
         year: u32,
@@ -101,10 +103,10 @@ impl ReadClient {
         }
     }
 
-    /// The whole public register of cancellations, page by page.
+    /// Fetches all pages of the public register of cancellations.
     ///
     /// # Errors
-    /// As [`ReadClient::list_cancellations`].
+    /// Same as [`ReadClient::list_cancellations`].
     pub async fn all_cancellations(
         &self,
         consistency: Consistency,

@@ -1,4 +1,5 @@
-//! One channel per node, a guess which node leads, and which ones kept somebody waiting.
+//! Connections to a cluster: one channel per node, the presumed leader, and the nodes that were
+//! recently slow.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
@@ -17,62 +18,63 @@ use crate::shared_stream::SharedStreams;
 use crate::verify::Verifications;
 use registry_core::dial::{Dialler, NodeConnector};
 
-/// Name that every node's certificate on the client port carries.
+/// DNS name in every node's TLS certificate on the client port.
 pub const SERVER_NAME: &str = "carbon-registry";
 
-/// More addresses than this are not learnt from answers.
+/// Maximum number of known nodes. Further addresses in responses are ignored.
 const MAX_NODES: usize = 64;
 const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
-/// TLS sessions kept of one node.
+/// Number of TLS sessions cached per node.
 const SESSIONS: usize = 8;
 
-/// Where the cluster is and who calls. Fields may be changed before [`Cluster::connector`].
+/// A cluster's addresses, the caller's identity and the timeouts. Change the fields as needed
+/// before calling [`Cluster::connector`].
 ///
 /// # Time limits
 ///
-/// Whatever a node does or does not do, a call ends:
+/// These timeouts ensure that every call ends, however a node behaves:
 ///
-/// | limit | default | when it is over |
+/// | timeout | default | on expiry |
 /// |---|---|---|
-/// | `connect_timeout` | 2 s | name look-up and TCP took too long, or then TLS and the node's first word, which get up to 5 s at the next attempt: nothing was asked, another node is |
-/// | `attempt_timeout` | 5 s | the node has the question and says nothing: another one is asked, a write under the same request id |
-/// | `call_timeout` | 30 s | the call fails: [`ClientError::Unavailable`], or [`ClientError::Unknown`] for a write that a node may have |
-/// | `stream_stall_timeout` | 10 s | a stream brought nothing: it is opened anew, elsewhere, where it stopped |
+/// | `connect_timeout` | 2 s | DNS and TCP, or then TLS and the node's first bytes, took too long. No request was sent, and another node is tried. The next TLS handshake with this node gets up to 5 s. |
+/// | `attempt_timeout` | 5 s | The node has the request but has not responded. Another node is tried, and a write keeps its request id. |
+/// | `call_timeout` | 30 s | The call fails with [`ClientError::Unavailable`], or with [`ClientError::Unknown`] for a write that may have reached a node. |
+/// | `stream_stall_timeout` | 10 s | A stream delivered nothing. It is reopened at another node and resumes where it stopped. |
 ///
-/// A read that has no answer after 0.3 s is asked of a second node as well, and the first
-/// answer counts; a write never is. A node that kept a caller waiting is asked last for
-/// 10 s, unless all others name it as their leader. A connection on which nothing comes is
-/// asked every 2 s whether it lives, also while nobody calls, and is given up after 3 s more.
+/// A read that has no response after 0.3 s is also sent to a second node, and the first response is
+/// used. Writes are never hedged in this way. A node that was slow to respond is tried last for the
+/// next 10 s, unless all other nodes name it as the leader. A silent connection is pinged every 2
+/// s, even when idle, and is closed if the ping is not acknowledged within 3 s.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     /// Client addresses as `host:port`, the nearest first.
     pub endpoints: Vec<String>,
-    /// Certificate, key and trusted authority.
+    /// The caller's TLS certificate and key, and the trusted CA.
     pub identity: Identity,
-    /// The cluster that is meant: nodes of another one refuse every call. Unset, the
-    /// first answer's counts from then on.
+    /// Id of the intended cluster. Nodes of another cluster refuse every call. With `None`, the
+    /// client adopts the cluster id of the first response.
     pub cluster_id: Option<String>,
-    /// DNS name that the nodes' certificates must carry.
+    /// DNS name that the nodes' TLS certificates must contain.
     pub server_name: String,
-    /// Time for one call with all its attempts.
+    /// Timeout for one call, including all its attempts.
     pub call_timeout: Duration,
-    /// Time for one attempt; a node that is silent longer is taken for lost.
+    /// Timeout for one attempt. A node that does not respond in time is treated as unavailable.
     pub attempt_timeout: Duration,
-    /// Time for one connection: for name look-up and TCP, then for TLS and the node's
-    /// first word.
+    /// Timeout for each of the two phases of connecting: DNS lookup and TCP, then TLS and the
+    /// node's first bytes.
     pub connect_timeout: Duration,
-    /// Time without an answer after which a stream is opened anew.
+    /// Time without a response after which a stream is reopened.
     pub stream_stall_timeout: Duration,
-    /// Whether nodes that answers name are asked as well.
+    /// Whether the client also uses node addresses that it learns from responses.
     pub learns_nodes: bool,
-    /// How connections are made where that is not by TCP.
+    /// A custom transport that replaces TCP.
     pub dialler: Option<Dialler>,
 }
 
 impl Cluster {
-    /// A cluster with the default server name and timeouts: 30 s per call, 5 s
-    /// per attempt, 2 s per connection, 10 s per stream without an answer.
+    /// Creates a configuration with the default server name and timeouts: 30 s per call, 5 s per
+    /// attempt, 2 s per connection, and 10 s for a stalled stream.
     #[must_use]
     pub fn new(endpoints: impl IntoIterator<Item = impl Into<String>>, identity: Identity) -> Self {
         Self {
@@ -93,15 +95,15 @@ impl Cluster {
     /// tokio runtime but no reachable node.
     ///
     /// # Errors
-    /// `Setup` for an address or certificate that cannot be used, or no address at all.
+    /// `Setup` if an address or certificate is invalid, or if there are no endpoints.
     pub fn connector(self) -> Result<Connector, ClientError> {
         let credentials = Credentials::new(&self.identity, &self.server_name)?;
         Connector::new(&self, credentials)
     }
 }
 
-/// Channels to all nodes of one cluster. Cheap to clone; clones share channels
-/// and what was learnt about the leader.
+/// Channels to all nodes of one cluster. Cheap to clone: clones share the channels and the presumed
+/// leader.
 #[derive(Clone, Debug)]
 pub struct Connector {
     shared: Arc<Shared>,
@@ -123,9 +125,9 @@ struct Shared {
     reader: AtomicUsize,
     trade_streams: SharedStreams<SettleTradeRequest>,
     verifications: Verifications,
-    /// Latest recovery epoch that an answer named.
+    /// The highest recovery epoch seen in a response.
     recovery_epoch: AtomicU64,
-    /// Given, or as the first answer named it.
+    /// The configured cluster id, or else the id in the first response.
     cluster_id: OnceLock<MetadataValue<Ascii>>,
 }
 
@@ -138,9 +140,9 @@ struct Node {
 /// Which node a call should go to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Route {
-    /// Writes: only the leader takes them.
+    /// The leader, which is the only node that accepts writes.
     Leader,
-    /// Reads: any node answers; the nearest one that works is kept.
+    /// Any node, for reads. The client stays with the nearest node that works.
     Any,
 }
 
@@ -188,7 +190,7 @@ impl Connector {
         Self::plaintext_with(endpoints, call_timeout, Duration::from_secs(1))
     }
 
-    /// The same with another time per attempt.
+    /// Creates a connector without TLS, with a custom attempt timeout.
     #[cfg(test)]
     pub(crate) fn plaintext_with(
         endpoints: &[String],
@@ -201,7 +203,7 @@ impl Connector {
         Self::without_tls(&cluster)
     }
 
-    /// The same with another time per stream without an answer.
+    /// Creates a connector without TLS, with a custom stream stall timeout.
     #[cfg(test)]
     pub(crate) fn plaintext_stalling(endpoints: &[String], stall_timeout: Duration) -> Self {
         let mut cluster = Cluster::new(endpoints.iter().cloned(), Identity::none());
@@ -209,7 +211,7 @@ impl Connector {
         Self::without_tls(&cluster)
     }
 
-    /// The same for callers who say which cluster they mean.
+    /// Creates a connector without TLS that expects a specific cluster id.
     #[cfg(test)]
     pub(crate) fn plaintext_meaning(endpoints: &[String], cluster_id: &str) -> Self {
         let mut cluster = Cluster::new(endpoints.iter().cloned(), Identity::none());
@@ -222,15 +224,17 @@ impl Connector {
         Self::new(cluster, Credentials::none()).expect("addresses of a test")
     }
 
-    /// Calls with this identity from now on, for programs that outlive a certificate: new
-    /// connections are made with it, and what is under way ends over the old ones. All
-    /// clones of the connector follow.
+    /// Switches to a new identity, for programs that run longer than their TLS certificate is
+    /// valid.
     ///
-    /// The [revocation lists](Identity::checking_revocation) of the previous identity stay in
-    /// force until later editions replace them.
+    /// New connections use the new identity, and in-flight calls finish on the old connections. The
+    /// change applies to all clones of the connector.
+    ///
+    /// The [revocation lists](Identity::checking_revocation) of the previous identity stay in force
+    /// until later editions replace them.
     ///
     /// # Errors
-    /// `Setup` for a certificate, key or authority that cannot be used; the old ones stay.
+    /// `Setup` if the certificate, key or CA is invalid. The previous identity then stays in use.
     pub fn renew(&self, identity: &Identity) -> Result<(), ClientError> {
         let identity = identity.clone().with_revocation_lists(&self.credentials().revocation_lists);
         let renewed = Arc::new(Credentials::new(&identity, &self.shared.server_name)?);
@@ -245,25 +249,25 @@ impl Connector {
         Ok(())
     }
 
-    /// The same channels with another time per call.
+    /// Returns a connector that shares these channels but has a different call timeout.
     #[must_use]
     pub fn with_timeout(&self, call_timeout: Duration) -> Self {
         Self { shared: Arc::clone(&self.shared), call_timeout }
     }
 
-    /// Latest recovery epoch that an answer named.
+    /// Returns the highest recovery epoch seen in a response.
     #[must_use]
     pub fn recovery_epoch(&self) -> u64 {
         self.shared.recovery_epoch.load(Ordering::Relaxed)
     }
 
-    /// The cluster that is meant, once it is known.
+    /// Returns the id of the intended cluster, once it is known.
     pub(crate) fn cluster_id(&self) -> Option<MetadataValue<Ascii>> {
         self.shared.cluster_id.get().cloned()
     }
 
-    /// A call to one node alone, which says what every call says: which cluster is
-    /// meant, as far as it is known.
+    /// Builds a request for one specific node. Like every request, it carries the cluster id if
+    /// that is known.
     pub(crate) fn named<M>(&self, message: M) -> tonic::Request<M> {
         let mut request = tonic::Request::new(message);
         if let Some(cluster_id) = self.cluster_id() {
@@ -272,7 +276,7 @@ impl Connector {
         request
     }
 
-    /// Takes note of the cluster and the recovery epoch that an answer names.
+    /// Records the cluster id and the recovery epoch in a response's metadata.
     pub(crate) fn heard(&self, metadata: &tonic::metadata::MetadataMap) {
         if let Some(named) = metadata.get(crate::leader::CLUSTER_ID) {
             self.shared.cluster_id.get_or_init(|| named.clone());
@@ -280,29 +284,29 @@ impl Connector {
         let named = metadata.get(crate::leader::RECOVERY_EPOCH);
         let Some(epoch) = named.and_then(|value| value.to_str().ok()?.parse().ok()) else { return };
         if self.shared.recovery_epoch.fetch_max(epoch, Ordering::Relaxed) < epoch {
-            tracing::warn!(epoch, "the cluster was recovered; earlier nodes are asked no more");
+            tracing::warn!(epoch, "the cluster was recovered; nodes of earlier recovery epochs will not be used");
         }
     }
 
-    /// Addresses of all known nodes.
+    /// Returns the addresses of all known nodes.
     #[must_use]
     pub fn endpoints(&self) -> Vec<String> {
         self.nodes(|nodes| nodes.iter().map(|node| node.address.clone()).collect())
     }
 
-    /// Address of the node that the next write goes to.
+    /// Returns the address of the presumed leader, to which the next write goes.
     #[must_use]
     pub fn leader_guess(&self) -> String {
         let guess = self.shared.leader.load(Ordering::Relaxed);
         self.nodes(|nodes| nodes.get(guess).map(|node| node.address.clone()).unwrap_or_default())
     }
 
-    /// Who calls.
+    /// Returns the caller's current credentials.
     pub(crate) fn credentials(&self) -> Arc<Credentials> {
         self.shared.credentials()
     }
 
-    /// Which nodes kept somebody waiting.
+    /// Returns the set of nodes that were recently slow to respond.
     pub(crate) fn hanging(&self) -> &Hanging {
         &self.shared.hanging
     }
@@ -327,13 +331,13 @@ impl Connector {
         self.shared.stream_stall_timeout
     }
 
-    /// The node a call should go to now.
+    /// Returns the node to use for the next attempt.
     pub(crate) fn pick(&self, route: Route) -> (usize, Channel) {
         let guess = self.shared.guess(route).load(Ordering::Relaxed);
         self.nodes(|nodes| {
             let guess = guess % nodes.len();
             let index = match route {
-                // Who leads may be named by others although it was slow once.
+                // Other nodes may name a node as the leader even though it was recently slow.
                 Route::Leader => guess,
                 Route::Any if self.shared.hanging.has(guess) => {
                     let next = self.shared.hanging.after(guess, nodes.len());
@@ -346,7 +350,7 @@ impl Connector {
         })
     }
 
-    /// The node that is asked as well when this one keeps a read waiting.
+    /// Returns the node to send a hedged read to when `node` is slow.
     pub(crate) fn beside(&self, node: usize) -> Option<(usize, Channel)> {
         self.nodes(|nodes| {
             let other = self.shared.hanging.after(node, nodes.len());
@@ -354,7 +358,7 @@ impl Connector {
         })
     }
 
-    /// The channel to one address, which may be new.
+    /// Returns a channel to an address, which need not be a known node.
     pub(crate) fn channel_to(&self, address: &str) -> Result<Channel, ClientError> {
         let known = self.nodes(|nodes| {
             nodes.iter().find(|node| node.address == address).map(|node| node.channel.clone())
@@ -365,8 +369,8 @@ impl Connector {
         }
     }
 
-    /// Moves the guess away from `failed`: to `leader_address` if a node named
-    /// one, else to the next node. True if the guess now follows that name.
+    /// Moves the guess away from `failed`: to `leader_address` if a node named one, otherwise to
+    /// the next node. Returns whether that leader hint was followed.
     pub(crate) fn turn(&self, route: Route, failed: usize, leader_address: Option<&str>) -> bool {
         let named = leader_address.and_then(|address| self.shared.index_of(address));
         let next = match named {
@@ -377,7 +381,7 @@ impl Connector {
         named == Some(next)
     }
 
-    /// Takes note of where another node is.
+    /// Adds an address to the known nodes.
     pub(crate) fn learn(&self, address: &str) {
         self.shared.index_of(address);
     }
@@ -395,7 +399,7 @@ impl Shared {
         }
     }
 
-    /// Only the first of many calls that failed together turns the guess.
+    /// Changes the guess only if it is still `from`, so that concurrent failures move it only once.
     fn turn_guess(&self, route: Route, from: usize, to: usize) {
         let guess = self.guess(route);
         let _ = guess.compare_exchange(from, to, Ordering::Relaxed, Ordering::Relaxed);
@@ -405,7 +409,8 @@ impl Shared {
         Arc::clone(&self.credentials.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Index of a node's address; an address not seen before becomes a node.
+    /// Returns the index of the node at `address`. An unknown address is added if learning is
+    /// enabled and the limit allows it.
     fn index_of(&self, address: &str) -> Option<usize> {
         let mut nodes = self.nodes.write().unwrap_or_else(PoisonError::into_inner);
         if let Some(index) = nodes.iter().position(|node| node.address == address) {
@@ -422,7 +427,7 @@ impl Shared {
         let setup = |error: &dyn std::fmt::Display| {
             ClientError::Setup(format!("endpoint {address}: {error}"))
         };
-        // With TLS or without, it is the connector that does it.
+        // The scheme is always `http`, because `NodeConnector` performs the TLS handshake.
         let mut endpoint = Endpoint::from_shared(format!("http://{address}"))
             .map_err(|error| setup(&error))?
             .http2_keep_alive_interval(Duration::from_secs(2))
@@ -434,7 +439,8 @@ impl Shared {
             return Err(setup(&"must be host:port"));
         }
         let tls = self.credentials().tls.clone().map(|(mut config, name)| {
-            // All nodes have the same name, and each knows its own sessions only.
+            // Each node needs its own session cache: all nodes share one server name, but each can
+            // resume only its own sessions.
             config.resumption = Resumption::in_memory_sessions(SESSIONS);
             (Arc::new(config), name)
         });

@@ -10,24 +10,24 @@ use crate::connect::{Connector, Route};
 use crate::error::ClientError;
 use crate::leader::{Attempt, Attempts, Call};
 
-/// What was delivered, counted over the results that this call received.
+/// Summary of a delivery. The counts cover only the results that this call received.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DeliveryReport {
-    /// Trades of the day.
+    /// Total number of trades of the day.
     pub trade_count: u64,
     /// Last sequence number received.
     pub through_sequence: u64,
-    /// Results with status DELIVERED or RESERVE_COVERED.
+    /// Number of results with status `DELIVERED` or `RESERVE_COVERED`.
     pub delivered: u64,
-    /// Results with status HELD, in order.
+    /// The results with status `HELD`, in order.
     pub held: Vec<TradeResult>,
-    /// Results with status VOIDED: taken out before the clearing was confirmed.
+    /// Number of results with status `VOIDED`: trades removed before the clearing was confirmed.
     pub voided: u64,
-    /// Results with status FAILED: held until the top-up deadline passed.
+    /// Number of results with status `FAILED`: trades still held when the top-up deadline passed.
     pub failed: u64,
-    /// Times the stream had to be opened anew.
+    /// Number of times the stream was reopened.
     pub resumptions: u32,
-    /// Of the last answer.
+    /// Metadata of the last response.
     pub stamp: Stamp,
 }
 
@@ -38,7 +38,7 @@ pub(crate) async fn deliver_day(
     mut on_results: impl FnMut(&DeliverDayReply),
 ) -> Result<DeliveryReport, ClientError> {
     let mut report = DeliveryReport { through_sequence: after_sequence, ..Default::default() };
-    // The day's own cursor makes the call safe to repeat.
+    // The day's delivery cursor makes the call idempotent.
     let mut attempts = Attempts::new(connector, Call::idempotent("deliver_day"), Route::Leader);
     loop {
         let attempt = attempts.next().await?;
@@ -98,12 +98,12 @@ async fn run_stream(
 }
 
 impl DeliveryReport {
-    /// Counts each result once: the numbers must go on where the last reply ended.
+    /// Counts each result once. Fails unless the sequence numbers continue from the previous reply.
     fn take(&mut self, reply: &DeliverDayReply) -> Result<(), String> {
         let count = reply.results.len() as u64;
         if reply.through_sequence != self.through_sequence + count {
             return Err(format!(
-                "{count} results through {} do not follow {}",
+                "{count} results ending at sequence {} do not follow sequence {}",
                 reply.through_sequence, self.through_sequence
             ));
         }
@@ -118,7 +118,7 @@ impl DeliveryReport {
                 TradeStatus::Failed => self.failed += 1,
                 status @ (TradeStatus::Accepted | TradeStatus::Unspecified) => {
                     return Err(format!(
-                        "trade {} has {} for a result of delivery",
+                        "trade {} has status {}, which is not a delivery result",
                         result.trade_number,
                         status.as_str_name()
                     ));

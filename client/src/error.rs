@@ -1,4 +1,4 @@
-//! What can go wrong in a call, sorted by what the caller can do about it.
+//! Classifies the failures of a call as final or retryable.
 
 use std::error::Error as StdError;
 
@@ -17,53 +17,54 @@ const ERROR_DOMAIN: &str = "carbon-registry";
 /// One attempt's failure, as the retry loop sees it.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// A retry cannot help.
+    /// The failure is final, and a retry cannot help.
     Final(ClientError),
     /// Another attempt may help.
     Retry(Retry),
 }
 
-/// How far an attempt came.
+/// How far an attempt got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reach {
     /// No connection was made.
     Nothing,
-    /// The node or we do not take the other's certificate.
+    /// The node or the client rejected the other's TLS certificate.
     OtherCertificates,
-    /// The node had the request, or may have had it.
+    /// The request reached the node, or may have reached it.
     Node,
 }
 
-/// What is known after an attempt that may be repeated.
+/// Details of a failed attempt that can be retried.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Retry {
     pub(crate) reach: Reach,
     /// False when the attempt may have been applied.
     pub(crate) not_applied: bool,
-    /// Where the node says the leader is.
+    /// The leader's address according to the node.
     pub(crate) leader_address: Option<String>,
     /// Whether to retry at the same node.
     pub(crate) same_node: bool,
-    /// Whether the node cannot lead just now, whoever says that it does.
+    /// Whether the node currently cannot act as leader, even if other nodes name it as the leader.
     pub(crate) cannot_lead: bool,
-    /// Whether the node answered from its own state, which lacks what was asked for.
+    /// Whether the node responded from its own, possibly stale, state and did not find the
+    /// requested item.
     pub(crate) lacks_it: bool,
-    /// Whether the node took all the time that it had.
+    /// Whether the attempt timed out at this node.
     pub(crate) hangs: bool,
-    /// For the final error.
+    /// Description of the failure, for the final error.
     pub(crate) cause: String,
 }
 
-/// The only place where a `Status` becomes a decision.
+/// Decides whether a failed attempt is final or can be retried. No other code makes this decision.
 pub(crate) fn classify(status: &Status) -> Failure {
     let details = status.get_error_details();
     let info = details.error_info().filter(|info| info.domain == ERROR_DOMAIN);
     let reason = info.map_or("", |info| info.reason.as_str());
     let metadata = |key: &str| info.and_then(|info| info.metadata.get(key)).cloned();
 
-    // What broke on the way has a cause of its own, and a code that no node chose: whether
-    // the request was applied is not known then. Nor is it when what stands between refuses
-    // without a reason.
+    // A transport failure has a source error, and its status code was not chosen by a node. The
+    // outcome of the request is then unknown. The same applies when a proxy refuses the request
+    // without a reason code.
     let is_answer = StdError::source(status).is_none()
         && (status.code() != Code::ResourceExhausted || !reason.is_empty());
     match (status.code(), reason) {
@@ -129,12 +130,12 @@ fn reach(status: &Status, told: &str) -> Reach {
     }
 }
 
-/// A connection that was never made carried no request.
+/// Returns whether the connection was never established, so that no request was sent.
 fn never_sent(status: &Status) -> bool {
     source::<tonic::ConnectError>(status).is_some()
 }
 
-/// The cause of this kind, if the status has one.
+/// Returns the first error of type `E` in the status's source chain.
 fn source<E: StdError + 'static>(status: &Status) -> Option<&E> {
     let mut source = StdError::source(status);
     while let Some(error) = source {
@@ -183,8 +184,8 @@ fn or_code(reason: &str, code: Code) -> String {
         return reason.to_owned();
     }
     match code {
-        // Only tonic itself answers this without a reason, on either side. Answers to
-        // writes are small: a write that gets it was refused by the node.
+        // Only tonic itself, on either side, returns this code without a reason. Responses to
+        // writes are small, so for a write it means that the node refused the request.
         Code::OutOfRange => "MESSAGE_TOO_LARGE".to_owned(),
         other => format!("{other:?}").to_uppercase(),
     }
@@ -202,7 +203,8 @@ mod tests {
         Status::with_error_details(code, "message", details)
     }
 
-    /// As a stream ends that the other side reset; the code is made of HTTP/2's.
+    /// Builds the status of a stream that the peer reset. Its code is derived from the HTTP/2
+    /// error.
     fn broken(code: Code) -> Status {
         let mut status = Status::new(code, "h2 protocol error: stream error received");
         status.set_source(std::sync::Arc::new(std::io::Error::other("reset")));

@@ -1,29 +1,29 @@
-//! Money as text on the wire, as fen inside.
+//! Converts money between decimal yuan text (on the wire) and integer fen (in memory).
 
 use std::str::FromStr as _;
 
 use rust_decimal::Decimal;
 use rust_decimal::prelude::ToPrimitive as _;
 
-/// Text that is not an amount of yuan.
+/// Why a text is not a valid amount in yuan.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AmountError {
-    /// Not ASCII digits with at most one point between them.
+    /// The text is not ASCII digits with at most one decimal point between them.
     #[error("{0:?} is not a plain decimal number such as 43.65")]
     NotADecimal(String),
-    /// More than two decimals.
+    /// The text has more than two decimal places.
     #[error("{0:?} has more than two decimals; one fen is 0.01 yuan")]
     TooManyDecimals(String),
-    /// More than 92,233,720,368,547,758.07 yuan.
+    /// The amount exceeds 92,233,720,368,547,758.07 yuan.
     #[error("{0:?} is out of range")]
     OutOfRange(String),
 }
 
-/// Reads `43.65` as 4365 fen. Digits 0-9 and one point only: no sign, no
-/// exponent, no separators, at most two decimals.
+/// Parses yuan into fen: `43.65` is 4365. Accepts only digits and one decimal point, with at most
+/// two decimal places. Signs, exponents and separators are rejected.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// Fails if the text is malformed or the amount is out of range.
 pub fn parse_fen(text: &str) -> Result<i64, AmountError> {
     let digits = |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
     let decimals = match text.split_once('.') {
@@ -42,10 +42,10 @@ pub fn parse_fen(text: &str) -> Result<i64, AmountError> {
         .ok_or_else(out_of_range)
 }
 
-/// As [`parse_fen`], with a leading minus allowed: nets and balances.
+/// Parses yuan like [`parse_fen`], but allows a leading minus sign, for net amounts and balances.
 ///
 /// # Errors
-/// As [`parse_fen`].
+/// Same as [`parse_fen`].
 pub fn parse_signed_fen(text: &str) -> Result<i64, AmountError> {
     match text.strip_prefix('-') {
         Some(positive) => Ok(-parse_fen(positive)?),
@@ -53,7 +53,7 @@ pub fn parse_signed_fen(text: &str) -> Result<i64, AmountError> {
     }
 }
 
-/// Writes 4365 fen as `43.65`.
+/// Formats fen as yuan: 4365 is `43.65`.
 #[must_use]
 pub fn format_fen(fen: i64) -> String {
     Decimal::new(fen, 2).to_string()

@@ -1,17 +1,19 @@
-//! What a node attests: that a document with some hash was there, and what the registry
-//! held then. Anybody checks it without a node, with the peer authority's certificate.
+//! Attestations: a node's signed statement that a document with a given hash existed, together with
+//! the registry's state at that time.
+//!
+//! An attestation can be verified offline with the peer CA's certificate.
 
 use registry_proto::registry::{Attestation, SignedDocument};
 
 use crate::signed::{self, PeerAuthority, Statement, StatementError};
 
-/// What an attestation is signed as.
+/// Signature purpose of an attestation.
 pub const ATTESTATION_PURPOSE: &str = "attestation";
 
-/// What a node of this authority attested.
+/// Verifies an attestation against the peer CA and returns its content.
 ///
 /// # Errors
-/// When it is not what a node signed in its own name.
+/// Fails if the attestation is malformed or was not signed by the node that it names.
 pub fn verify_attestation(
     document: &SignedDocument,
     authority: &PeerAuthority,

@@ -1,19 +1,19 @@
-//! A firm's notice and certificate of a year, as a node signs them. Anybody checks one without a
-//! node, with the peer authority's certificate.
+//! A firm's yearly compliance notice and compliance certificate, signed by a node. Both can be
+//! verified offline with the peer CA's certificate.
 
 use registry_proto::registry::{ComplianceStatement, SignedDocument};
 
 use crate::signed::{self, PeerAuthority, Statement, StatementError};
 
-/// What both are signed as; the statement says which it is.
+/// Signature purpose of both notices and certificates. The statement itself specifies its kind.
 pub const COMPLIANCE_PURPOSE: &str = "compliance";
-/// Of the statements that nodes of this version sign.
+/// Format version of the compliance statements that this release signs.
 pub const COMPLIANCE_FORMAT: u32 = 1;
 
-/// What a node of this authority said of a firm's year.
+/// Verifies a firm's compliance statement against the peer CA and returns its content.
 ///
 /// # Errors
-/// When it is not what a node signed in its own name.
+/// Fails if the statement is malformed or was not signed by the node that it names.
 pub fn verify_compliance(
     document: &SignedDocument,
     authority: &PeerAuthority,

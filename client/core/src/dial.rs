@@ -1,6 +1,7 @@
-//! How a connection to a node is made: its name looked up, TCP, TLS, and the node's first
-//! word, none of which may take for ever. Where it is not TCP that connects, as in a
-//! simulated network, a [`Dialler`] does.
+//! Connects to a node, with a timeout on every step: DNS lookup, TCP, TLS and the node's first
+//! bytes.
+//!
+//! A [`Dialler`] replaces TCP, for example in a simulated network.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -22,30 +23,30 @@ use tokio_rustls::TlsConnector;
 use tonic::codegen::Service;
 use tonic::codegen::http::Uri;
 
-/// What TLS calls HTTP/2.
+/// The ALPN protocol id of HTTP/2.
 pub const HTTP_2: &[u8] = b"h2";
 
-/// So long a node waits for a handshake.
+/// How long a node waits for a client's handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
 type BoxError = Box<dyn StdError + Send + Sync>;
 
-/// Bytes to and from the other end.
+/// A bidirectional byte stream.
 pub trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 
-/// A connection of whatever kind.
+/// A type-erased connection.
 pub type BoxedDuplex = Box<dyn Duplex>;
 
 type Dial = dyn Fn(String) -> BoxFuture<'static, io::Result<BoxedDuplex>> + Send + Sync;
 
-/// Opens connections to `host:port` where TCP is not what does it.
+/// Opens connections to `host:port` over a transport other than TCP.
 #[derive(Clone)]
 pub struct Dialler(Arc<Dial>);
 
 impl Dialler {
-    /// Dials by calling this.
+    /// Creates a dialler that opens connections by calling `dial`.
     pub fn new(
         dial: impl Fn(String) -> BoxFuture<'static, io::Result<BoxedDuplex>> + Send + Sync + 'static,
     ) -> Self {
@@ -53,7 +54,7 @@ impl Dialler {
     }
 }
 
-/// As a connector of tonic's own channels.
+/// Allows a `Dialler` to be the connector of a tonic channel.
 impl Service<Uri> for Dialler {
     type Response = TokioIo<BoxedDuplex>;
     type Error = io::Error;
@@ -75,7 +76,7 @@ impl fmt::Debug for Dialler {
     }
 }
 
-/// The other end took the time for a connection and did not go on.
+/// A step of connection setup timed out.
 #[derive(Debug, thiserror::Error)]
 #[error("{step} within {} ms", within.as_millis())]
 pub struct Hangs {
@@ -83,27 +84,30 @@ pub struct Hangs {
     within: Duration,
 }
 
-/// Makes the connections of a channel.
+/// Opens the connections of a gRPC channel to a node.
 ///
-/// A node speaks first on every connection (the settings of HTTP/2), and only to whom it
-/// takes: in TLS 1.3 it looks at the client's certificate when the client's handshake is
-/// done already. So nothing is asked before that word has come: what fails until then
-/// was asked of nobody, and says why.
+/// In TLS 1.3, a node checks the client's certificate only after the client has completed its
+/// handshake. The node sends its HTTP/2 settings only to clients that it accepts, so the connector
+/// waits for these first bytes before any request is sent. A failure up to that point therefore
+/// means that no request reached the node, and the error gives the actual cause.
 #[derive(Clone)]
 pub struct NodeConnector {
     dialler: Option<Dialler>,
     tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
     within: Duration,
-    /// The last connection hung once TCP had connected. A node that is only slow would
-    /// never be reached if each attempt ended as early as the one before.
+    /// Whether the last attempt stalled after TCP had connected. The next attempt then gets a
+    /// longer timeout, because a merely slow node would otherwise never be reached.
     hung: Arc<AtomicBool>,
     is_patient: bool,
 }
 
 impl NodeConnector {
-    /// Connects to nodes whose certificate has this name; without TLS to anybody. TCP may
-    /// take so long, and then TLS and the node's first word together as long again; after
-    /// that was not enough, as long as a node waits for them.
+    /// Creates a connector that expects the server name in `tls`. Without TLS, the peer is not
+    /// authenticated.
+    ///
+    /// `within` limits the TCP connection, and separately the TLS handshake plus the node's first
+    /// bytes. After an attempt stalls in the second phase, that phase gets at least the node's own
+    /// handshake timeout (5 s).
     #[must_use]
     pub fn new(
         dialler: Option<Dialler>,
@@ -113,7 +117,7 @@ impl NodeConnector {
         Self { dialler, tls, within, hung: Arc::default(), is_patient: false }
     }
 
-    /// For TLS and the first word.
+    /// Returns the timeout for the TLS handshake plus the node's first bytes.
     fn patience(&self) -> Duration {
         match self.hung.load(Ordering::Relaxed) {
             true => self.within.max(HANDSHAKE_TIMEOUT),
@@ -121,7 +125,7 @@ impl NodeConnector {
         }
     }
 
-    /// The same with all the time from the first connection on.
+    /// Returns a connector that uses the longer handshake timeout from the first attempt on.
     #[must_use]
     pub fn patient(self) -> Self {
         Self { hung: Arc::new(AtomicBool::new(true)), is_patient: true, ..self }
@@ -132,18 +136,18 @@ impl NodeConnector {
         let Some((config, name)) = self.tls.clone() else { return Ok(stream) };
         let patience = self.patience();
         let begun = Instant::now();
-        // Known to be true while it is not finished: whoever asks may give up before.
+        // Set in advance, because the caller may drop this future before the handshake finishes.
         self.hung.store(true, Ordering::Relaxed);
         let handshake = TlsConnector::from(config).connect(name, stream);
-        let step = "it takes the connection and does not finish TLS";
+        let step = "it accepted the connection but did not complete the TLS handshake";
         let mut stream = within(step, patience, handshake).await?;
         if stream.get_ref().1.alpn_protocol() != Some(HTTP_2) {
-            return Err("it does not speak HTTP/2".into());
+            return Err("it does not support HTTP/2".into());
         }
         let left = patience.saturating_sub(begun.elapsed());
-        let said = within("it finishes TLS and says nothing", left, stream.fill_buf()).await?;
+        let said = within("it completed the TLS handshake but sent no data", left, stream.fill_buf()).await?;
         if said.is_empty() {
-            return Err("it closed the connection before it said anything".into());
+            return Err("it closed the connection without sending any data".into());
         }
         self.hung.store(self.is_patient, Ordering::Relaxed);
         Ok(Box::new(stream))
@@ -157,7 +161,8 @@ impl NodeConnector {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        // Shared out among the addresses of a name: one that is dead keeps no other waiting.
+        // The timeout is divided among a name's addresses, so a dead address does not block the
+        // others.
         tcp.set_connect_timeout(Some(self.within));
         poll_fn(|context| tcp.poll_ready(context)).await?;
         Ok(Box::new(tcp.call(uri).await?.into_inner()))
@@ -191,8 +196,9 @@ impl Service<Uri> for NodeConnector {
                 let (begun, least) = (Instant::now(), connector.within);
                 let longest = least + connector.patience();
                 let opened = connector.open(uri.clone()).await;
-                // It only goes on while somebody waits for the connection. What was left
-                // alone for long says nothing about now, and the other end has given it up.
+                // This future advances only while a caller polls it. If it was suspended for a long
+                // time, its result is stale and the peer has dropped the connection, so connect
+                // again.
                 if begun.elapsed() <= longest + least {
                     return opened.map(TokioIo::new);
                 }

@@ -1,13 +1,14 @@
-//! What a caller is told when a call has no answer.
+//! Errors returned by calls to the registry.
 
 use std::collections::BTreeMap;
 
 use tonic::Code;
 
-/// The node's code for what its own state lacks and the others may have.
+/// Reason code from a node whose possibly stale state does not contain an item that other nodes may
+/// have.
 pub const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
 
-/// Why a call did not give its answer.
+/// Why a call failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ClientError {
     /// The request was refused. With `log_index` in its metadata, the refusal is final for the
@@ -16,12 +17,12 @@ pub enum ClientError {
     /// `log_index`, the refusal says nothing about an earlier call with the same request id.
     #[error("{0}")]
     Rejected(Box<RejectedError>),
-    /// The certificate does not allow this call.
+    /// The caller's TLS certificate does not authorise this call.
     #[error("{reason}: {message}")]
     Denied {
         /// `NO_IDENTITY` or `NOT_AUTHORISED`.
         reason: String,
-        /// The node's sentence.
+        /// The node's error message.
         message: String,
     },
     /// The deadline passed without a response. If the call was a write, this call was not
@@ -30,11 +31,11 @@ pub enum ClientError {
     /// [`ClientError::is_not_known_here`].
     #[error("{call}: {}: {cause}", unanswered(*write, cause))]
     Unavailable {
-        /// RPC.
+        /// Name of the RPC.
         call: &'static str,
-        /// Whether it would have changed something.
+        /// Whether the call is a write.
         write: bool,
-        /// What the last attempt at each endpoint met.
+        /// The error of the last attempt at each endpoint.
         cause: String,
     },
     /// The write may or may not be applied: an attempt may have reached the log, and no later
@@ -42,17 +43,17 @@ pub enum ClientError {
     /// A retry with the same request id resolves it.
     #[error("{call}: outcome unknown; {}: {cause}", resolve(request_id))]
     Unknown {
-        /// RPC.
+        /// Name of the RPC.
         call: &'static str,
-        /// Id to retry with; empty for a call that has none.
+        /// The request id to retry with. Empty if the call has no request id.
         request_id: String,
-        /// What the last attempt at each endpoint met.
+        /// The error of the last attempt at each endpoint.
         cause: String,
     },
-    /// A node's answer contradicts the protocol.
+    /// A node's response violates the protocol.
     #[error("{0}")]
     Protocol(String),
-    /// The client is set up wrongly: address, certificate, key.
+    /// The client is misconfigured, for example with an invalid address, TLS certificate or key.
     #[error("{0}")]
     Setup(String),
 }
@@ -64,7 +65,7 @@ fn unanswered(write: bool, cause: &str) -> &'static str {
              earlier attempt with the same request id may still be applied"
         }
         false if cause.contains(NOT_KNOWN_HERE) => {
-            "whether there is such a thing nobody can tell now"
+            "no reachable node can currently tell whether the item exists"
         }
         false => "no node answered before the deadline",
     }
@@ -72,29 +73,29 @@ fn unanswered(write: bool, cause: &str) -> &'static str {
 
 fn resolve(request_id: &str) -> String {
     match request_id {
-        "" => "see whether it was done before you retry".to_owned(),
+        "" => "check whether it was applied before you retry".to_owned(),
         id => format!("retry with request id {id} and the same content"),
     }
 }
 
-/// A node's "no" with everything it said about it.
+/// A node's rejection, with all its details.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}{}: {message}", if field.is_empty() { String::new() } else { format!(" ({field})") })]
 pub struct RejectedError {
     /// Stable reason code, e.g. `PRICE_LIMIT`.
     pub reason: String,
-    /// Request field at fault; empty when none is.
+    /// The request field that caused the rejection. Empty if no single field did.
     pub field: String,
-    /// A sentence for a person.
+    /// Human-readable explanation.
     pub message: String,
     /// gRPC status code.
     pub code: Code,
-    /// Everything else the node attached, e.g. `log_index`.
+    /// Other metadata that the node attached, e.g. `log_index`.
     pub metadata: BTreeMap<String, String>,
 }
 
 impl ClientError {
-    /// The node's reason code, when a node said no.
+    /// Returns the node's reason code if the call was rejected or denied.
     #[must_use]
     pub fn reason(&self) -> Option<&str> {
         match self {
@@ -113,8 +114,8 @@ impl ClientError {
         matches!(self, Self::Rejected(rejected) if rejected.reason == reason)
     }
 
-    /// Whether nodes without a quorum had not heard of what was asked for. It may be there
-    /// all the same: retry later, or without accepting old answers.
+    /// Returns whether only nodes without a quorum responded, and did not know the requested item.
+    /// The item may still exist: retry later, or without accepting stale reads.
     #[must_use]
     pub fn is_not_known_here(&self) -> bool {
         matches!(self, Self::Unavailable { cause, .. } if cause.contains(NOT_KNOWN_HERE))

@@ -1,8 +1,7 @@
-//! Canonical bytes of a day's trades and clearing, and their SHA-256.
+//! Canonical encoding and SHA-256 of a day's trades and clearing.
 //!
-//! Computed here from the exchange's own trades and independently of the
-//! ledger, so that equal hashes mean equal books. The formats are fixed in
-//! `docs/formats.md`; all integers are big-endian.
+//! The hashes are computed from the exchange's own trades, independently of the ledger, so equal
+//! hashes mean equal books. `docs/formats.md` specifies the formats. All integers are big-endian.
 
 use std::collections::BTreeMap;
 
@@ -16,8 +15,8 @@ const CLEARING_PREFIX: &[u8] = b"registry.v1.clearing\0";
 const PAYMENTS_PREFIX: &[u8] = b"registry.v1.payments\0";
 const CREDIT_PREFIX: &[u8] = b"registry.v1.credit\0";
 
-/// SHA-256 over a batch of credits of the inclusive-platform instrument: each
-/// line a person's 16 bytes and the grams.
+/// Returns the SHA-256 of a batch of inclusive-platform credits. Each line is a person's 16-byte id
+/// and the credited grams.
 #[must_use]
 pub fn credit_sha256(batch_number: u64, lines: &[([u8; 16], i64)]) -> [u8; 32] {
     let mut sha256 = Sha256::new_with_prefix(CREDIT_PREFIX);
@@ -30,52 +29,52 @@ pub fn credit_sha256(batch_number: u64, lines: &[([u8; 16], i64)]) -> [u8; 32] {
     sha256.finalize().into()
 }
 
-/// A trade or date that has no canonical bytes.
+/// Why a trade or a date has no canonical encoding.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
-    /// Not `YYYY-MM-DD`.
+    /// The date is not of the form `YYYY-MM-DD`.
     #[error("{0:?} is not a date of the form YYYY-MM-DD")]
     Date(String),
-    /// A price that is no amount.
+    /// The price is not a valid amount.
     #[error("trade {trade_number}: {cause}")]
     Price {
         /// The exchange's number of the trade with that price.
         trade_number: u64,
-        /// What is wrong with it.
+        /// Why the price is invalid.
         cause: AmountError,
     },
-    /// An instrument code longer than 8 bytes.
+    /// The instrument code is longer than 8 bytes.
     #[error("trade {trade_number}: instrument {instrument:?} is longer than 8 bytes")]
     Instrument {
         /// The exchange's number of the trade with that code.
         trade_number: u64,
-        /// Its instrument.
+        /// The invalid instrument code.
         instrument: String,
     },
-    /// Of no known kind.
-    #[error("trade {0}: kind is neither LISTED nor BLOCK nor AUCTION")]
+    /// The trade with this number has an unknown kind.
+    #[error("trade {0}: kind is not LISTED, BLOCK or AUCTION")]
     Kind(u64),
-    /// Price x quantity, or a sum, is too large.
+    /// Price x quantity, or a total, overflows at the trade with this number.
     #[error("trade {0}: an amount or sum is out of range")]
     OutOfRange(u64),
 }
 
-/// Hash over the stream's trades in the order of acceptance, with their totals:
-/// what a manifest says.
+/// Computes the hash and totals for a day's manifest from the stream's trades, in order of
+/// acceptance.
 #[derive(Clone, Debug)]
 pub struct TradesHasher {
     sha256: Sha256,
     totals: TradeTotals,
 }
 
-/// Totals of a day's stream.
+/// Totals of a day's trade stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TradeTotals {
-    /// Trades.
+    /// Number of trades.
     pub trade_count: u64,
-    /// Sum of tonnes.
+    /// Total quantity in tonnes.
     pub quantity_tco2e: i64,
-    /// Sum of price x quantity.
+    /// Sum of price x quantity, in fen.
     pub amount_fen: i64,
 }
 
@@ -83,7 +82,7 @@ impl TradesHasher {
     /// Starts a day's hash.
     ///
     /// # Errors
-    /// `Date` for anything but `YYYY-MM-DD`.
+    /// `Date` if `date` is not of the form `YYYY-MM-DD`.
     pub fn new(date: &str) -> Result<Self, FormatError> {
         let mut sha256 = Sha256::new();
         sha256.update(TRADES_PREFIX);
@@ -94,7 +93,7 @@ impl TradesHasher {
     /// Adds the next trade.
     ///
     /// # Errors
-    /// What keeps the trade from having canonical bytes; nothing is added then.
+    /// Fails if the trade has no canonical encoding. The hasher is then unchanged.
     pub fn add(&mut self, trade: &Trade) -> Result<(), FormatError> {
         let kind = match trade.kind() {
             TradeKind::Listed => 1,
@@ -105,7 +104,7 @@ impl TradesHasher {
         self.add_read(&ReadTrade { kind, ..ReadTrade::of(trade)? })
     }
 
-    /// The same for a trade whose texts are read already.
+    /// Adds a trade that is already parsed.
     #[doc(hidden)]
     pub fn add_read(&mut self, trade: &ReadTrade) -> Result<(), FormatError> {
         let overflow = || FormatError::OutOfRange(trade.trade_number);
@@ -133,25 +132,25 @@ impl TradesHasher {
         Ok(())
     }
 
-    /// Totals of the trades added so far.
+    /// Returns the totals of the trades added so far.
     #[must_use]
     pub fn totals(&self) -> TradeTotals {
         self.totals
     }
 
-    /// The hash.
+    /// Returns the SHA-256.
     #[must_use]
     pub fn finish(self) -> [u8; 32] {
         self.sha256.finalize().into()
     }
 }
 
-/// A trade without texts.
+/// A trade whose text fields have been parsed.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct ReadTrade {
     pub trade_number: u64,
-    /// 1 for listed, 2 for block, 3 for auction; clearing does not look at it.
+    /// 1 for listed, 2 for block, 3 for auction. Clearing ignores the kind.
     pub kind: u8,
     pub instrument: [u8; 8],
     pub buyer_account: u64,
@@ -194,12 +193,12 @@ pub struct ClearingHasher {
     amounts: BTreeMap<(u64, u32), i64>,
 }
 
-/// What one bank receives and pays for its customers.
+/// The amounts that one bank receives and pays for its customers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BankTotals {
-    /// For its selling customers.
+    /// Amount that the bank receives for its selling customers, in fen.
     pub receives_fen: i64,
-    /// For its buying customers.
+    /// Amount that the bank pays for its buying customers, in fen.
     pub pays_fen: i64,
 }
 
@@ -207,7 +206,7 @@ impl ClearingHasher {
     /// Starts a day's clearing.
     ///
     /// # Errors
-    /// `Date` for anything but `YYYY-MM-DD`.
+    /// `Date` if `date` is not of the form `YYYY-MM-DD`.
     pub fn new(date: &str) -> Result<Self, FormatError> {
         Ok(Self {
             date: date_number(date)?,
@@ -220,12 +219,12 @@ impl ClearingHasher {
     /// Adds both sides of a trade.
     ///
     /// # Errors
-    /// What keeps the trade from being cleared; the sums are then useless.
+    /// Fails if the trade is malformed or a sum overflows. The sums are then invalid.
     pub fn add(&mut self, trade: &Trade) -> Result<(), FormatError> {
         self.add_read(&ReadTrade::of(trade)?)
     }
 
-    /// The same for a trade whose texts are read already.
+    /// Adds a trade that is already parsed.
     #[doc(hidden)]
     pub fn add_read(&mut self, trade: &ReadTrade) -> Result<(), FormatError> {
         let overflow = || FormatError::OutOfRange(trade.trade_number);
@@ -244,13 +243,13 @@ impl ClearingHasher {
         to_add(self.amounts.entry((buyer, trade.buyer_bank)).or_default(), -amount)
     }
 
-    /// Totals per bank, in order of bank id.
+    /// Returns the totals per bank, ordered by bank id.
     #[must_use]
     pub fn banks(&self) -> &BTreeMap<u32, BankTotals> {
         &self.banks
     }
 
-    /// The hash.
+    /// Returns the SHA-256.
     #[must_use]
     pub fn finish(&self) -> [u8; 32] {
         let mut sha256 = Sha256::new();
@@ -278,15 +277,15 @@ impl ClearingHasher {
     }
 }
 
-/// Hash over a bank's payment instructions of one day.
+/// Computes the hash of a bank's payment instructions for one day.
 #[derive(Clone, Debug)]
 pub struct PaymentsHasher(Sha256);
 
 impl PaymentsHasher {
-    /// Starts the hash of so many lines.
+    /// Starts the hash of `lines` payment instructions.
     ///
     /// # Errors
-    /// `Date` for anything but `YYYY-MM-DD`.
+    /// `Date` if `date` is not of the form `YYYY-MM-DD`.
     pub fn new(date: &str, bank_id: u32, lines: usize) -> Result<Self, FormatError> {
         let mut sha256 = Sha256::new();
         sha256.update(PAYMENTS_PREFIX);
@@ -296,20 +295,21 @@ impl PaymentsHasher {
         Ok(Self(sha256))
     }
 
-    /// Adds the next account, ascending, with what it receives less what it pays.
+    /// Adds an account with its net amount (receipts minus payments). Add accounts in ascending
+    /// order.
     pub fn add(&mut self, account_id: u64, net_fen: i64) {
         self.0.update(account_id.to_be_bytes());
         self.0.update(net_fen.to_be_bytes());
     }
 
-    /// The hash.
+    /// Returns the SHA-256.
     #[must_use]
     pub fn finish(self) -> [u8; 32] {
         self.0.finalize().into()
     }
 }
 
-/// `2021-12-16` as 20211216. The calendar itself is the registry's to check.
+/// Converts `2021-12-16` to 20211216. The registry checks whether the date exists.
 fn date_number(date: &str) -> Result<u32, FormatError> {
     let bad = || FormatError::Date(date.to_owned());
     let well_formed = date.len() == 10
@@ -341,7 +341,7 @@ fn instrument_bytes(trade: &Trade) -> Result<[u8; 8], FormatError> {
     Ok(bytes)
 }
 
-/// Lines are counted in 32 bits; a day has fewer accounts than that.
+/// Encodes a line count in 32 bits, which is enough for the accounts of any day.
 fn count(lines: usize) -> [u8; 4] {
     u32::try_from(lines).unwrap_or(u32::MAX).to_be_bytes()
 }

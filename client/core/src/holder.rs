@@ -1,35 +1,36 @@
-//! Whose a certificate is: read from it, without asking a node.
+//! Reads the holder's identity from a TLS certificate, without contacting a node.
 
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 
-/// What an identity's certificate says of its holder.
+/// The holder of a TLS certificate, as stated in the certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// E.g. `firm`.
+    /// The holder's role, e.g. `firm`.
     pub role: String,
     /// Name within the role, e.g. an account's number.
     pub name: String,
-    /// Who signed the certificate.
+    /// The certificate's issuer.
     pub issuer: String,
-    /// The certificate counts until then, Unix time.
+    /// Expiry time of the certificate, in Unix milliseconds.
     pub expires_at_ms: i64,
 }
 
-/// Whose a certificate in PEM is.
+/// Reads the holder of a PEM certificate.
 ///
 /// # Errors
-/// When it is none with one URI of a role, as nodes want it.
+/// Fails unless the input is a certificate with exactly one URI of the form
+/// `spiffe://carbon-registry/<role>/<name>`, as nodes require.
 pub fn from_pem(pem: &[u8]) -> Result<Holder, String> {
     let der = CertificateDer::from_pem_slice(pem).map_err(|error| error.to_string())?;
     from_der(&der)
 }
 
-/// Whose a DER certificate is.
+/// Reads the holder of a DER certificate.
 ///
 /// # Errors
-/// As [`from_pem`].
+/// Same as [`from_pem`].
 pub fn from_der(der: &[u8]) -> Result<Holder, String> {
     let (_, certificate) = X509Certificate::from_der(der).map_err(|error| error.to_string())?;
     let names = certificate.subject_alternative_name().map_err(|error| error.to_string())?;
@@ -39,7 +40,7 @@ pub fn from_der(der: &[u8]) -> Result<Holder, String> {
         _ => None,
     });
     let (Some(uri), None) = (uris.next(), uris.next()) else {
-        return Err("it has not exactly one URI".to_owned());
+        return Err("it does not have exactly one URI".to_owned());
     };
     let path = uri.strip_prefix("spiffe://carbon-registry/").and_then(|path| path.split_once('/'));
     let (role, name) =

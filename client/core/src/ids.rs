@@ -1,4 +1,4 @@
-//! Request ids: what makes a repeated write the same write.
+//! Request ids, which make retried writes idempotent, and random bytes.
 
 use std::cell::RefCell;
 use std::sync::LazyLock;
@@ -9,10 +9,11 @@ use rustls::crypto::SecureRandom;
 use crate::error::ClientError;
 use crate::random::Random;
 
-/// Longest request id a node takes.
+/// Maximum length of a request id that a node accepts.
 pub const MAX_REQUEST_ID_BYTES: usize = 64;
 
-/// Asked anew for every id: bytes kept in advance would be the same in a process that forks.
+/// The operating system's random source. It is queried for every id, because buffered bytes would
+/// be duplicated by a fork.
 static SYSTEM: LazyLock<&dyn SecureRandom> =
     LazyLock::new(|| rustls::crypto::ring::default_provider().secure_random);
 
@@ -20,24 +21,24 @@ thread_local! {
     static SEEDED: RefCell<Option<Random>> = const { RefCell::new(None) };
 }
 
-/// Lets this thread draw the same bytes for the same seed, or secret ones again. For
-/// simulations, in which nobody has a secret.
+/// Makes this thread's random bytes deterministic for `seed`. `None` restores the secure source.
+/// Use only in simulations, which have no secrets.
 pub fn seed_random_bytes(seed: Option<u64>) {
     SEEDED.set(seed.map(Random::of));
 }
 
-/// A fresh id: 128 random bits of the operating system as 32 hexadecimal digits.
+/// Returns a new request id: 128 random bits from the operating system as 32 hexadecimal digits.
 ///
 /// # Errors
-/// `Setup` if the operating system gives no random bytes.
+/// `Setup` if the operating system's random source fails.
 pub fn new_request_id() -> Result<String, ClientError> {
     random_bytes::<16>().map(|bytes| hex(&bytes))
 }
 
-/// Bytes that nobody can guess.
+/// Returns cryptographically secure random bytes.
 ///
 /// # Errors
-/// `Setup` when the operating system gives none.
+/// `Setup` if the operating system's random source fails.
 pub fn random_bytes<const N: usize>() -> Result<[u8; N], ClientError> {
     let mut bytes = [0_u8; N];
     let is_seeded = SEEDED.with_borrow_mut(|seeded| {
@@ -52,23 +53,23 @@ pub fn random_bytes<const N: usize>() -> Result<[u8; N], ClientError> {
     }
     SYSTEM
         .fill(&mut bytes)
-        .map_err(|_| ClientError::Setup("the operating system gives no random bytes".to_owned()))?;
+        .map_err(|_| ClientError::Setup("cannot get random bytes from the operating system".to_owned()))?;
     Ok(bytes)
 }
 
-/// Lower-case hexadecimal digits.
+/// Encodes bytes as lower-case hexadecimal digits.
 #[must_use]
 pub fn hex(bytes: &[u8]) -> String {
     HEXLOWER.encode(bytes)
 }
 
-/// The bytes of hexadecimal digits, two each; none for anything else.
+/// Decodes hexadecimal digits, two per byte. Returns `None` for invalid input.
 #[must_use]
 pub fn unhex(digits: &str) -> Option<Vec<u8>> {
     HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok()
 }
 
-/// Whether a node would take this text as a request id or a part of one.
+/// Returns whether a node would accept this text as a request id or as part of one.
 #[must_use]
 pub fn is_valid_request_id(text: &str) -> bool {
     (1..=MAX_REQUEST_ID_BYTES).contains(&text.len())

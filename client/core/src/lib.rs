@@ -1,7 +1,7 @@
-//! What nodes and clients of the registry have in common: how they reach a node, documents
-//! that nodes sign, backups and the archive of the log, ids and random bytes.
+//! Code shared by the registry's nodes and clients: connection setup, signed documents, backups,
+//! the log archive, ids and random bytes.
 //!
-//! Programs use `registry-client`, which has all of it that is theirs.
+//! Applications should depend on `registry-client`, which re-exports the parts that they need.
 
 #![warn(missing_docs)]
 

@@ -1,5 +1,5 @@
-//! SplitMix64 (Steele, Lea, Flood 2014): small, and fixed for ever, so that a
-//! seed gives the same sample day with every version of this crate.
+//! The `SplitMix64` generator (Steele, Lea, Flood 2014). Its output must never change, so that a
+//! seed gives the same sample day in every version of this crate.
 
 /// A stream of pseudo-random numbers. Not for secrets.
 #[derive(Debug, Clone)]
@@ -8,8 +8,8 @@ pub struct Random {
 }
 
 impl Random {
-    /// Streams of one seed for different purposes are independent: one more
-    /// block trade must not change the listed trades.
+    /// Creates a stream for a seed and a purpose. Streams for different purposes are independent,
+    /// so that adding a block trade, for example, does not change the listed trades.
     pub fn new(seed: u64, purpose: &str) -> Self {
         // FNV-1a of the purpose.
         let salt = purpose.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
@@ -20,12 +20,12 @@ impl Random {
         random
     }
 
-    /// The plain stream of a seed.
+    /// Creates the stream of a seed, without mixing in a purpose.
     pub fn of(seed: u64) -> Self {
         Self { state: seed }
     }
 
-    /// The next 64 bits.
+    /// Returns the next 64 bits.
     pub fn draw(&mut self) -> u64 {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.state;
@@ -34,13 +34,13 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// A number in `0..bound`; 0 for a bound of 0.
+    /// Returns a number in `0..bound`, or 0 if `bound` is 0.
     pub fn below(&mut self, bound: usize) -> usize {
         let scaled = (u128::from(self.draw()) * bound as u128) >> 64;
         scaled as usize
     }
 
-    /// A number in `low..=high`; `low` when they are the wrong way round.
+    /// Returns a number in `low..=high`, or `low` if `high` is less than `low`.
     pub fn between(&mut self, low: i64, high: i64) -> i64 {
         let span = (i128::from(high) - i128::from(low) + 1).max(0) as u128;
         let offset = (u128::from(self.draw()) * span) >> 64;

@@ -1,5 +1,5 @@
-//! What the survivors of a recovery say of it, each signed by itself: whether they
-//! say the same, and hold the same.
+//! Verifies the reports that the surviving nodes sign after a recovery: they must agree on the plan
+//! and on the state.
 
 use std::collections::BTreeSet;
 
@@ -8,58 +8,59 @@ use registry_proto::registry::{RecoveryPlan, RecoveryReport, SignedDocument, Sur
 
 use crate::signed::{self, PeerAuthority, SignedError, Statement, StatementError};
 
-/// What a report is signed as.
+/// Signature purpose of a recovery report.
 pub const REPORT_PURPOSE: &str = "recovery-report";
 
-/// Why reports do not prove a recovery.
+/// Why a set of reports does not prove a recovery.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReportError {
-    /// One is not what a node signed.
+    /// A report does not have a valid node signature.
     #[error("report {place}: {cause}")]
     Signed {
-        /// From 1.
+        /// Position of the report in the input, starting at 1.
         place: usize,
-        /// What is wrong.
+        /// Why the signature was refused.
         cause: SignedError,
     },
-    /// One does not decode, or is of a later version.
+    /// A report cannot be decoded, or has a newer format.
     #[error("report {place}: {why}")]
     Malformed {
-        /// From 1.
+        /// Position of the report in the input, starting at 1.
         place: usize,
-        /// How it shows.
+        /// Description of the defect.
         why: String,
     },
-    /// They do not say the same, or not what a recovery is.
+    /// The reports contradict each other, or do not describe a valid recovery.
     #[error("{0}")]
     Contradiction(String),
-    /// Not even a majority of the survivors signed.
-    #[error("there is no report of {0}, which survived: a majority of the survivors must sign")]
+    /// The signers are not a majority of the survivors. Contains the names of the survivors without
+    /// a report.
+    #[error("no report from surviving node {0}: a majority of the survivors must sign")]
     Missing(String),
 }
 
 /// A recovery that a majority of its survivors signed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VerifiedRecovery {
-    /// As maker and checker approved it.
+    /// The recovery plan that maker and checker approved.
     pub plan: RecoveryPlan,
-    /// Those people.
+    /// The people who approved the plan.
     pub approved_by: Vec<String>,
-    /// Where the states were compared.
+    /// Log index at which the states were compared.
     pub log_index: u64,
-    /// Of every survivor there.
+    /// State digest that every signer had at `log_index`.
     pub state_digest: Vec<u8>,
-    /// Node ids of those who signed.
+    /// Node ids of the signers.
     pub signed_by: Vec<u64>,
-    /// Names of survivors whose report is not there.
+    /// Names of the survivors whose report is missing.
     pub not_signed: Vec<String>,
 }
 
-/// Checks that nodes of this authority signed the reports, survivors of one plan and a
-/// majority of them, and that all held the same.
+/// Checks that the reports were signed by nodes of this CA, that the signers are a majority of one
+/// plan's survivors, and that they all had the same state.
 ///
 /// # Errors
-/// The first thing that is not so.
+/// Returns the first check that fails.
 pub fn verify_reports(
     documents: &[SignedDocument],
     authority: &PeerAuthority,
@@ -75,7 +76,7 @@ pub fn verify_reports(
     let plan = RecoveryPlan::decode(&first.plan[..])
         .map_err(|e| ReportError::Malformed { place: 1, why: format!("its plan: {e}") })?;
     for report in &reports {
-        let said = |what: &str| format!("{} says another {what}", report.node_name);
+        let said = |what: &str| format!("{} reports a different {what}", report.node_name);
         if report.plan != first.plan {
             return contradiction(said("plan"));
         }
@@ -87,7 +88,7 @@ pub fn verify_reports(
             return contradiction(said("state"));
         }
         if report.approved_by.iter().collect::<BTreeSet<_>>().len() < 2 {
-            return contradiction(format!("{} names no two people", report.node_name));
+            return contradiction(format!("{} does not name two approvers", report.node_name));
         }
     }
     let signed_by: BTreeSet<u64> = reports.iter().map(|report| report.node_id).collect();
@@ -98,12 +99,13 @@ pub fn verify_reports(
     }
     let survived = |id: &u64| plan.survivors.iter().any(|of: &Survivor| of.node_id == *id);
     if let Some(other) = signed_by.iter().find(|id| !survived(id)) {
-        return contradiction(format!("node {other} signed and is no survivor of the plan"));
+        return contradiction(format!("node {other} signed but is not a survivor in the plan"));
     }
     let held = plan.last_log_index();
     if first.log_index < held {
         return contradiction(format!(
-            "the states are of log index {}, the survivors held {held}",
+            "the states were compared at log index {}, but the survivors had entries up to \
+             {held}",
             first.log_index
         ));
     }

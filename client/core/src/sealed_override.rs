@@ -1,4 +1,4 @@
-//! A sealed override as the nodes of both cities signed it: whether they say the same.
+//! Verifies a sealed failover override: the statements that nodes of both cities signed must agree.
 
 use std::collections::BTreeSet;
 
@@ -6,50 +6,51 @@ use registry_proto::registry::{OverrideStatement, SignedDocument};
 
 use crate::signed::{self, PeerAuthority, SignedError, Statement, StatementError};
 
-/// What a statement is signed as.
+/// Signature purpose of an override statement.
 pub const OVERRIDE_PURPOSE: &str = "sealed-override";
-/// Format of statements that this version reads.
+/// The override statement format that this release reads.
 pub const OVERRIDE_FORMAT: u32 = 1;
 
-/// Why statements do not make a sealed override.
+/// Why a set of statements is not a valid sealed override.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum OverrideError {
-    /// Nobody signed.
-    #[error("no node signed it: after the second approval, `registryctl failover seal FILE`")]
+    /// No node has signed the override.
+    #[error("no node has signed it: after the second approval, run `registryctl failover seal FILE`")]
     NotSealed,
-    /// One is not what a node signed.
+    /// A statement does not have a valid node signature.
     #[error("signature {place}: {cause}")]
     Signed {
-        /// From 1.
+        /// Position of the statement in the input, starting at 1.
         place: usize,
-        /// What is wrong.
+        /// Why the signature was refused.
         cause: SignedError,
     },
-    /// One does not decode, is of a later version, or says something else.
+    /// A statement cannot be decoded, has a newer format, or differs from the first statement.
     #[error("signature {place}: {why}")]
     Contradiction {
-        /// From 1.
+        /// Position of the statement in the input, starting at 1.
         place: usize,
-        /// How it shows.
+        /// Description of the defect.
         why: String,
     },
 }
 
-/// An override that nodes signed.
+/// An override whose node signatures have been verified.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VerifiedOverride {
-    /// What all of them say; node and city are those of the first.
+    /// The statement on which all signers agree. Its node id and city are those of the first
+    /// signer.
     pub statement: OverrideStatement,
-    /// Ids of those who signed.
+    /// Node ids of the signers.
     pub signed_by: BTreeSet<u64>,
-    /// Where they stand, as they say.
+    /// Cities of the signers, according to their own statements.
     pub cities: BTreeSet<String>,
 }
 
-/// Checks that nodes of this authority signed the statements, and say the same.
+/// Checks that nodes of this CA signed the statements, and that the statements agree.
 ///
 /// # Errors
-/// The first thing that is not so.
+/// Returns the first check that fails.
 pub fn verify_override(
     documents: &[SignedDocument],
     authority: &PeerAuthority,
@@ -62,7 +63,7 @@ pub fn verify_override(
     for (place, statement) in (1..).zip(&statements) {
         let OverrideStatement { node_id, node_city, .. } = statement.clone();
         if *statement != (OverrideStatement { node_id, node_city, ..first.clone() }) {
-            let why = format!("node {node_id} says something else than node {}", first.node_id);
+            let why = format!("the statement of node {node_id} differs from that of node {}", first.node_id);
             return Err(OverrideError::Contradiction { place, why });
         }
     }

@@ -1,5 +1,4 @@
-//! Documents that a node answers for: who signed them, checked against the
-//! authority of the peer port.
+//! Verifies documents signed by a node against the CA of the peer port.
 
 use std::path::Path;
 use std::time::Duration;
@@ -14,57 +13,58 @@ use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
 
 use crate::holder;
 
-/// Why a document is not what a node signed.
+/// Why a document's node signature is not valid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SignedError {
-    /// The authority's file cannot be used.
-    #[error("authority {path}: {why}")]
+    /// The CA's certificate file cannot be used.
+    #[error("CA certificate {path}: {why}")]
     Authority {
-        /// Where the authority's certificate was looked for.
+        /// Path of the CA's certificate file.
         path: String,
-        /// What kept it from being read or trusted.
+        /// Why the file could not be read or used.
         why: String,
     },
-    /// It was signed as something else.
+    /// The document was signed for another purpose.
     #[error("it is signed as {found:?}, not as {expected:?}")]
     Purpose {
-        /// What it must be.
+        /// The required purpose.
         expected: String,
-        /// What it is.
+        /// The document's actual purpose.
         found: String,
     },
-    /// The certificate is not of a node of this authority.
+    /// The signer's certificate is not a node certificate issued by this CA.
     #[error("its signer's certificate: {0}")]
     Certificate(String),
-    /// The bytes are not those that were signed.
-    #[error("the signature does not fit what is signed: it was changed after it was signed")]
+    /// The signature does not match the content.
+    #[error("the signature does not match the content: it was changed after it was signed")]
     Signature,
 }
 
-/// What a node says in a document: whose word it is stands in it, too.
+/// The content of a signed document, which also names the node that issued it.
 pub trait Statement: Message + Default {
-    /// Of its content.
+    /// Returns the format version of the content.
     fn format(&self) -> u32;
 
-    /// Who says it.
+    /// Returns the id of the issuing node.
     fn node_id(&self) -> u64;
 }
 
-/// Format of the statements that this version reads.
+/// The statement format that this release reads.
 const FORMAT: u32 = 1;
 
-/// Why a document is no node's word.
+/// Why a document is not a valid signed statement.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StatementError {
-    /// It is not what a node signed.
+    /// The document does not have a valid node signature.
     #[error(transparent)]
     Signed(#[from] SignedError),
-    /// It does not decode, is of a later version, or another node's word than its signer's.
+    /// The content cannot be decoded, has an unsupported format, or names a node other than the
+    /// signer.
     #[error("{0}")]
     Malformed(String),
 }
 
-/// Who nodes are certified by on the peer port.
+/// The CA that issues the nodes' TLS certificates for the peer port.
 #[derive(Clone, Debug)]
 pub struct PeerAuthority {
     certificates: Vec<CertificateDer<'static>>,
@@ -75,7 +75,7 @@ impl PeerAuthority {
     /// Reads a PEM file of one certificate or several.
     ///
     /// # Errors
-    /// `Authority` when it cannot be read or holds none.
+    /// `Authority` if the file cannot be read or contains no certificate.
     pub fn from_file(path: &Path) -> Result<Self, SignedError> {
         let name = path.display().to_string();
         match std::fs::read(path) {
@@ -84,16 +84,16 @@ impl PeerAuthority {
         }
     }
 
-    /// Takes the content of such a file, which `name` stands for where something is wrong.
+    /// Parses the content of a PEM file. `name` identifies the file in error messages.
     ///
     /// # Errors
-    /// As [`PeerAuthority::from_file`].
+    /// Same as [`PeerAuthority::from_file`].
     pub fn from_pem(name: String, pem: &[u8]) -> Result<Self, SignedError> {
         let unusable = |why: String| SignedError::Authority { path: name.clone(), why };
         let certificates = CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
         let certificates = certificates.map_err(|e| unusable(e.to_string()))?;
         if certificates.is_empty() {
-            return Err(unusable("it holds no PEM certificate".to_owned()));
+            return Err(unusable("it contains no PEM certificate".to_owned()));
         }
         Ok(Self { certificates, name })
     }
@@ -109,17 +109,19 @@ impl PeerAuthority {
 /// The node that signed a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Signer {
-    /// As in its certificate.
+    /// The node id in the signer's certificate.
     pub node_id: u64,
-    /// By its own clock.
+    /// Time of signing by the node's own clock, in Unix milliseconds.
     pub signed_at_ms: i64,
 }
 
-/// Finds out who signed `document` as `purpose`. The certificate must have been
-/// valid when it was signed; it may have expired since, as backups are kept long.
+/// Verifies that `document` was signed for `purpose`, and returns the signer.
+///
+/// The certificate must have been valid at the time of signing. It may have expired since, because
+/// backups are retained for a long time.
 ///
 /// # Errors
-/// What is wrong with purpose, certificate or signature.
+/// Fails if the purpose, the certificate or the signature is wrong.
 pub fn verify(
     document: &SignedDocument,
     purpose: &str,
@@ -132,7 +134,7 @@ pub fn verify(
     let refused = |why: String| SignedError::Certificate(why);
     let mut certificates =
         document.certificates.iter().map(|der| CertificateDer::from(der.to_vec()));
-    let leaf = certificates.next().ok_or_else(|| refused("there is none".to_owned()))?;
+    let leaf = certificates.next().ok_or_else(|| refused("it is missing".to_owned()))?;
     let intermediates: Vec<CertificateDer<'_>> = certificates.collect();
     let certificate = EndEntityCert::try_from(&leaf).map_err(|e| refused(e.to_string()))?;
     let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
@@ -147,7 +149,7 @@ pub fn verify(
         None,
         None,
     );
-    path.map_err(|e| refused(format!("it is none of the authority {}: {e}", authority.name)))?;
+    path.map_err(|e| refused(format!("it does not verify against the CA {}: {e}", authority.name)))?;
     let bytes = signed_bytes(purpose, document.signed_at_ms, &document.content);
     if !fits(&certificate, algorithms, document, &bytes) {
         return Err(SignedError::Signature);
@@ -155,14 +157,15 @@ pub fn verify(
     let holder = holder::from_der(&leaf).map_err(refused)?;
     match (holder.role.as_str(), holder.name.parse()) {
         ("node", Ok(node_id)) => Ok(Signer { node_id, signed_at_ms: document.signed_at_ms }),
-        _ => Err(refused(format!("it is {}/{}'s, not a node's", holder.role, holder.name))),
+        _ => Err(refused(format!("it belongs to {}/{}, not to a node", holder.role, holder.name))),
     }
 }
 
-/// What a node signed as `purpose`, in its own name.
+/// Verifies a statement that a node signed in its own name for `purpose`, and returns its content.
 ///
 /// # Errors
-/// As [`verify`]; and when the content is not what it should be.
+/// Same as [`verify`]. Also fails if the content is malformed, has an unsupported format, or names
+/// another node.
 pub fn verify_statement<S: Statement>(
     document: &SignedDocument,
     purpose: &str,
@@ -198,7 +201,7 @@ fn fits(
     })
 }
 
-/// Domain, time, content: docs/formats.md.
+/// Builds the bytes that are signed: domain separator, time and content. See `docs/formats.md`.
 fn signed_bytes(purpose: &str, signed_at_ms: i64, content: &[u8]) -> Vec<u8> {
     let mut bytes = format!("twin-city-registry/{purpose}/v1\n").into_bytes();
     bytes.extend(signed_at_ms.to_be_bytes());

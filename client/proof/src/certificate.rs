@@ -1,4 +1,5 @@
-//! An event with its way to a signed root (c2sp.org/tlog-proof).
+//! Proof certificates: an event with its inclusion proof and a signed log checkpoint
+//! (c2sp.org/tlog-proof).
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,35 +11,37 @@ use crate::{Malformed, base64, from_base64, hash_from_base64, number};
 
 const FIRST_LINE: &str = "c2sp.org/tlog-proof@v1";
 
-/// Says that an event is in a log. What the event means is for its reader to say.
+/// A proof certificate, which proves that an event is in a log. This crate does not interpret the
+/// event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
-    /// Its canonical bytes.
+    /// The event's canonical encoding.
     pub event: Vec<u8>,
-    /// Its number less one.
+    /// The event's leaf index, which is its event number minus 1.
     pub index: u64,
-    /// The siblings from its leaf up.
+    /// The inclusion proof: the sibling hashes from the leaf up to the root.
     pub path: Vec<Hash>,
-    /// Where they lead.
+    /// The signed log checkpoint whose root the inclusion proof leads to.
     pub signed: SignedCheckpoint,
 }
 
-/// Why a certificate proves nothing.
+/// Why a proof certificate is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// Its checkpoint is not to be believed.
+    /// The log checkpoint does not satisfy the policy.
     #[error(transparent)]
     Unmet(#[from] Unmet),
-    /// Event, index or path do not lead to the root.
+    /// The event, index and inclusion proof do not lead to the signed root.
     #[error("its event is not in the tree that was signed: the text was changed")]
     NotInTree,
 }
 
 impl Certificate {
-    /// Who has signed a tree with this event, if the policy is content with them.
+    /// Verifies the inclusion proof and checks the signatures against `policy`. Returns the
+    /// witnesses that cosigned.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Fails if the inclusion proof is wrong or the signatures do not satisfy the policy.
     pub fn verify(&self, policy: &Policy) -> Result<Vec<Cosigned>, Refusal> {
         let checkpoint = &self.signed.checkpoint;
         let root = root_above(leaf_hash(&self.event), self.index, checkpoint.size, &self.path);
@@ -70,7 +73,7 @@ impl FromStr for Certificate {
         let (head, note) = text.split_once("\n\n").unwrap_or((text, ""));
         let mut lines = head.split('\n');
         if lines.next() != Some(FIRST_LINE) {
-            return Err(Malformed("it is no certificate: those begin with c2sp.org/tlog-proof@v1"));
+            return Err(Malformed("it is not a proof certificate, which begins with c2sp.org/tlog-proof@v1"));
         }
         let mut named = |name| lines.next()?.strip_prefix(name);
         let event = named("extra ").and_then(from_base64);
@@ -78,7 +81,7 @@ impl FromStr for Certificate {
         let index = named("index ").and_then(number);
         let index = index.ok_or(Malformed("its third line, the index, is damaged"))?;
         let path = lines.map(hash_from_base64).collect::<Option<_>>();
-        let path = path.ok_or(Malformed("a line of its hashes is damaged"))?;
+        let path = path.ok_or(Malformed("one of its hash lines is damaged"))?;
         Ok(Self { event, index, path, signed: note.parse()? })
     }
 }

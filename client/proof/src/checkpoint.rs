@@ -1,4 +1,4 @@
-//! The head of a tree, and who signed it (c2sp.org/tlog-checkpoint).
+//! Log checkpoints: the signed size and root of a Merkle tree (c2sp.org/tlog-checkpoint).
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,26 +7,26 @@ use crate::merkle::Hash;
 use crate::note::NoteSignature;
 use crate::{Malformed, base64, hash_from_base64, number};
 
-/// Lines of signatures that are read.
+/// Maximum number of signature lines in a log checkpoint.
 const SIGNATURES_LIMIT: usize = 100;
 
-/// What is signed; its text is three lines.
+/// The signed part of a log checkpoint. Its text form has three lines: origin, size and root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
     /// The log's name.
     pub origin: String,
-    /// Events.
+    /// Number of events in the tree.
     pub size: u64,
-    /// Over all of them.
+    /// Merkle root of those events.
     pub root: Hash,
 }
 
-/// A checkpoint with signatures that nobody has checked: [`crate::Policy::check`] does.
+/// A log checkpoint with unverified signatures. Verify them with [`crate::Policy::check`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedCheckpoint {
-    /// What they are of.
+    /// The checkpoint that is signed.
     pub checkpoint: Checkpoint,
-    /// In any order.
+    /// The signatures, in any order.
     pub signatures: Vec<NoteSignature>,
 }
 
@@ -47,7 +47,7 @@ impl FromStr for Checkpoint {
             let (size, root) = (number(size)?, hash_from_base64(root)?);
             is_origin.then(|| Self { origin: origin.to_owned(), size, root })
         };
-        read().ok_or(Malformed("its checkpoint is not three lines of origin, size and root"))
+        read().ok_or(Malformed("its checkpoint does not consist of three lines: origin, size and root"))
     }
 }
 

@@ -1,8 +1,8 @@
-//! What proves an event to somebody who trusts neither city: the files of
-//! [C2SP](https://c2sp.org) as of its commit 5ba5ee8, and participants' signatures.
+//! Proofs of events for a party that trusts neither city: the [C2SP](https://c2sp.org) formats as
+//! of commit 5ba5ee8, and participants' request signatures.
 //!
-//! Nothing here reads a file, a clock or the network. Nodes sign with it, and `registryctl`
-//! verifies with it; `docs/market/proofs.md` says what is proven.
+//! This crate uses no files, clock or network. Nodes sign with it, and `registryctl` verifies with
+//! it. `docs/market/proofs.md` describes the guarantees.
 
 #![warn(missing_docs)]
 
@@ -22,12 +22,12 @@ pub use note::{KeyKind, NamedKey, NoteSignature};
 pub use policy::{Cosigned, POLICY_BYTES_LIMIT, Policy, PolicyError, Unmet, Witness};
 pub use tiles::{TILE_WIDTH, Tile, TiledTree, Tiles};
 
-/// A text is not in its format.
+/// A text does not have the expected format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Malformed(&'static str);
 
-/// A number as these formats write it: digits alone, without a zero in front.
+/// Parses a canonical decimal number: digits only, with no leading zero.
 fn number(text: &str) -> Option<u64> {
     text.parse().ok().filter(|number: &u64| number.to_string() == text)
 }
@@ -36,12 +36,13 @@ fn base64(bytes: &[u8]) -> String {
     data_encoding::BASE64.encode(bytes)
 }
 
-/// Only of the one text that these bytes have; other tools refuse padding in the middle.
+/// Decodes canonical base64 only, because other tools refuse padding in the middle.
 fn from_base64(text: &str) -> Option<Vec<u8>> {
     from_joined_base64(text).filter(|bytes| base64(bytes) == text)
 }
 
-/// Also of several padded texts in a row: a key of a policy that is in a log may be written so.
+/// Decodes base64, including several padded texts in a row. A policy that is already in a log may
+/// contain a key in that form.
 fn from_joined_base64(text: &str) -> Option<Vec<u8>> {
     data_encoding::BASE64.decode(text.as_bytes()).ok()
 }

@@ -1,11 +1,11 @@
-//! The hashes of RFC 6962, and the checks of its two proofs.
+//! RFC 6962 Merkle tree hashes, and verification of inclusion and consistency proofs.
 
 use sha2::{Digest as _, Sha256};
 
-/// SHA-256.
+/// A SHA-256 hash.
 pub type Hash = [u8; 32];
 
-/// Of an event's bytes.
+/// Returns the leaf hash of an encoded event.
 #[must_use]
 pub fn leaf_hash(event: &[u8]) -> Hash {
     Sha256::new().chain_update([0]).chain_update(event).finalize().into()
@@ -15,12 +15,12 @@ pub(crate) fn node_hash(left: &Hash, right: &Hash) -> Hash {
     Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
 }
 
-/// How many of two or more leaves are left of the root.
+/// Returns the number of leaves in the left subtree of a tree with at least two leaves.
 pub(crate) fn left_of(leaves: u64) -> u64 {
     1 << (leaves - 1).ilog2()
 }
 
-/// The root over hashes of one height.
+/// Returns the Merkle root of hashes that are all at the same height.
 #[must_use]
 pub fn root_of(hashes: &[Hash]) -> Hash {
     match hashes {
@@ -33,8 +33,8 @@ pub fn root_of(hashes: &[Hash]) -> Hash {
     }
 }
 
-/// The root that a path leads to from the leaf at `index`, in a tree of `size` leaves; none when
-/// no such leaf has a path of this length.
+/// Computes the root from the leaf at `index` and its inclusion proof, in a tree of `size` leaves.
+/// Returns `None` if the index or the proof's length is impossible for that size.
 #[must_use]
 pub fn root_above(leaf: Hash, index: u64, size: u64, path: &[Hash]) -> Option<Hash> {
     if size <= 1 {
@@ -47,16 +47,16 @@ pub fn root_above(leaf: Hash, index: u64, size: u64, path: &[Hash]) -> Option<Ha
     })
 }
 
-/// Whether a proof shows that the later tree begins with all leaves of the earlier one. Each is
-/// its size and its root.
+/// Verifies a consistency proof: that the later tree begins with all leaves of the earlier tree.
+/// Each tree is given as its size and root.
 #[must_use]
 pub fn extends(earlier: (u64, Hash), later: (u64, Hash), proof: &[Hash]) -> bool {
     (1..=later.0).contains(&earlier.0)
         && both_roots(earlier.0, later.0, Some(earlier.1), proof) == Some((earlier.1, later.1))
 }
 
-/// Of the first `old` leaves, and of all. A proof leaves out the earlier root, which is `known`
-/// as long as this subtree begins with the first leaf.
+/// Computes the roots of the first `old` leaves and of all leaves. A proof omits the earlier root,
+/// which is passed as `known` while this subtree starts at the first leaf.
 fn both_roots(old: u64, size: u64, known: Option<Hash>, proof: &[Hash]) -> Option<(Hash, Hash)> {
     if old == size {
         return match (known, proof) {

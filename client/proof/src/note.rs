@@ -1,5 +1,4 @@
-//! Keys with names, and the lines of their signatures (c2sp.org/signed-note,
-//! c2sp.org/tlog-cosignature).
+//! Named keys and signature lines (c2sp.org/signed-note, c2sp.org/tlog-cosignature).
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,16 +9,16 @@ use sha2::{Digest as _, Sha256};
 use crate::key::{PublicKey, SecretKey};
 use crate::{Malformed, base64, from_base64, from_joined_base64};
 
-/// What a key signs.
+/// The role of a key, which determines the bytes that it signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyKind {
-    /// The text alone: the log's own key.
+    /// The log's own key, which signs only the text.
     Log = 1,
-    /// The text and the time: a node's key, or an outside witness's.
+    /// The key of a node or an external witness, which signs the text and a timestamp.
     Cosigner = 4,
 }
 
-/// A public key as a policy names it: `name+id+key`.
+/// A public key in the form that a policy uses: `name+id+key`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NamedKey {
     name: String,
@@ -27,7 +26,7 @@ pub struct NamedKey {
     public: PublicKey,
 }
 
-/// One line below a text.
+/// One signature line of a signed note.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoteSignature {
     name: String,
@@ -40,30 +39,30 @@ fn is_name(name: &str) -> bool {
 }
 
 impl NamedKey {
-    /// A key under a name.
+    /// Creates a named key.
     ///
     /// # Errors
-    /// For a name that cannot stand in a line.
+    /// Fails if the name is empty or contains whitespace, a control character or `+`.
     pub fn new(name: &str, kind: KeyKind, public: PublicKey) -> Result<Self, Malformed> {
         match is_name(name) {
             true => Ok(Self { name: name.to_owned(), kind, public }),
-            false => Err(Malformed("the name of a key must not be empty, nor have a space or a +")),
+            false => Err(Malformed("the name of a key must not be empty or contain a space or a +")),
         }
     }
 
-    /// Of the log's key it is the origin.
+    /// Returns the key's name. For a log's key, this is the log's origin.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// What it signs.
+    /// Returns whether this is a log's key or a cosigner's key.
     #[must_use]
     pub fn kind(&self) -> KeyKind {
         self.kind
     }
 
-    /// The key itself.
+    /// Returns the public key.
     #[must_use]
     pub fn public(&self) -> PublicKey {
         self.public
@@ -79,7 +78,8 @@ impl NamedKey {
         std::array::from_fn(|at| hash[at])
     }
 
-    /// Signs a text with the secret half of this key; a log's signature has no time.
+    /// Signs a text with `secret`, the private half of this key. A log's signature ignores
+    /// `time_s`.
     #[must_use]
     pub fn sign(&self, secret: &SecretKey, text: &str, time_s: u64) -> NoteSignature {
         let bytes = match self.kind {
@@ -91,13 +91,14 @@ impl NamedKey {
         NoteSignature { name: self.name.clone(), key_id: self.id(), bytes }
     }
 
-    /// Whether a line claims to be of this key.
+    /// Returns whether a signature line has this key's name and id. Does not verify the signature.
     #[must_use]
     pub fn is_named_by(&self, signature: &NoteSignature) -> bool {
         signature.name == self.name && signature.key_id == self.id()
     }
 
-    /// When this key signed the text, 0 of a log's; none if it did not.
+    /// Verifies a signature and returns its time in Unix seconds (0 for a log's key). Returns
+    /// `None` if this key did not sign the text.
     #[must_use]
     pub fn signed_at_s(&self, text: &str, signature: &NoteSignature) -> Option<u64> {
         if !self.is_named_by(signature) {
@@ -136,18 +137,18 @@ impl FromStr for NamedKey {
             let key = Self::new(name, kind?, PublicKey(public.try_into().ok()?)).ok()?;
             (HEXLOWER.encode(&key.id()) == id).then_some(key)
         };
-        read().ok_or(Malformed("the key is damaged, or is not one of Ed25519"))
+        read().ok_or(Malformed("the key is damaged or is not an Ed25519 key"))
     }
 }
 
-/// Without its end of line.
+/// Writes the signature line without a trailing newline.
 impl fmt::Display for NoteSignature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "— {} {}", self.name, base64(&[&self.key_id[..], &self.bytes].concat()))
     }
 }
 
-/// Of any algorithm: who does not know the key passes over the line.
+/// Accepts signatures of any algorithm, because a verifier ignores the lines of unknown keys.
 impl FromStr for NoteSignature {
     type Err = Malformed;
 
@@ -159,6 +160,6 @@ impl FromStr for NoteSignature {
             let signature = Self { name: name.to_owned(), key_id: *key_id, bytes: bytes.to_vec() };
             (is_name(name) && !bytes.is_empty()).then_some(signature)
         };
-        read().ok_or(Malformed("a line of its signatures is damaged"))
+        read().ok_or(Malformed("one of its signature lines is damaged"))
     }
 }

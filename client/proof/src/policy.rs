@@ -1,7 +1,7 @@
-//! Whose signatures are enough (c2sp.org/tlog-policy).
+//! Policies, which define the signatures that a log checkpoint needs (c2sp.org/tlog-policy).
 //!
-//! Nodes read the policies of their log with this, old entries too: what it took once it must
-//! take for ever.
+//! Nodes use this parser for the policies in their Raft log, including old entries. It must
+//! therefore keep accepting every text that it has ever accepted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
@@ -10,17 +10,17 @@ use crate::checkpoint::SignedCheckpoint;
 use crate::note::{KeyKind, NamedKey};
 use crate::{Malformed, number};
 
-/// Room for about a hundred keys.
+/// Maximum size of a policy, which is enough for about a hundred keys.
 pub const POLICY_BYTES_LIMIT: usize = 16 << 10;
 
-/// Who cosigns.
+/// A cosigner of log checkpoints: a node or an external witness.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Witness {
-    /// As the policy's groups call it.
+    /// The name by which the policy's groups refer to the witness.
     pub name: String,
-    /// What its signatures are checked with.
+    /// The key that verifies the witness's signatures.
     pub key: NamedKey,
-    /// Where one from outside is asked; a node has none.
+    /// The URL of an external witness. `None` for a node.
     pub url: Option<String>,
 }
 
@@ -31,48 +31,49 @@ struct Group {
     members: Vec<String>,
 }
 
-/// The keys of one log and of its witnesses, and how many of these must agree.
+/// The keys of one log and of its witnesses, and the quorum of witnesses that must cosign.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Policy {
-    /// At least one, all of one name.
+    /// The log's keys. There is at least one, and all have the same name.
     logs: Vec<NamedKey>,
     witnesses: Vec<Witness>,
-    /// Each behind its members.
+    /// The groups, each listed after its members.
     groups: Vec<Group>,
     quorum: String,
 }
 
-/// Why a text is no policy.
+/// Why a text is not a valid policy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyError {
-    /// Of one line, counted from 1.
+    /// An error in one line. Lines are numbered from 1.
     #[error("line {0}: {1}")]
     Line(usize, Malformed),
-    /// Of the whole.
+    /// An error in the policy as a whole.
     #[error(transparent)]
     Whole(Malformed),
 }
 
-/// Why a checkpoint is not to be believed.
+/// Why a log checkpoint does not satisfy a policy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unmet {
-    /// Its origin, and the policy's.
-    #[error("it is of the log {0}, and the policy is of the log {1}")]
+    /// The checkpoint belongs to another log. Contains the checkpoint's origin and the policy's
+    /// origin.
+    #[error("it belongs to the log {0}, but the policy is for the log {1}")]
     OtherLog(String, String),
-    /// A line names a key of the policy, which did not sign this.
-    #[error("the signature of {0} does not fit: the text was changed")]
+    /// A signature line names a key of the policy, but the signature is invalid.
+    #[error("the signature of {0} does not match: the text was changed")]
     Forged(String),
-    /// No key of the log signed it.
+    /// None of the log's keys signed the checkpoint.
     #[error("the log's key in this policy did not sign it")]
     NotByLog,
-    /// The first group that is needed and falls short.
-    #[error("too few have signed it: {group} has {has} of the {needs} signatures needed")]
+    /// Too few witnesses signed. Describes the first required group that is short of signatures.
+    #[error("too few signatures: {group} has {has} of the {needs} signatures needed")]
     TooFew {
-        /// Its name.
+        /// The group's name.
         group: String,
-        /// Members that signed.
+        /// Number of members that signed.
         has: usize,
-        /// Members that must.
+        /// Number of members that must sign.
         needs: usize,
     },
 }
@@ -80,35 +81,37 @@ pub enum Unmet {
 /// A witness that signed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cosigned {
-    /// As the policy calls it.
+    /// The witness's name in the policy.
     pub witness: String,
-    /// By its own clock, s since 1970-01-01 UTC.
+    /// Time of signing by the witness's own clock, in Unix seconds.
     pub at_s: u64,
 }
 
 impl Policy {
-    /// The log's name.
+    /// Returns the log's name.
     #[must_use]
     pub fn origin(&self) -> &str {
         self.logs.first().map_or("", NamedKey::name)
     }
 
-    /// Any of them signs for the log.
+    /// Returns the log's keys. A signature by any one of them is sufficient for the log.
     #[must_use]
     pub fn log_keys(&self) -> &[NamedKey] {
         &self.logs
     }
 
-    /// All of them, needed or not.
+    /// Returns all witnesses, whether or not the quorum needs them.
     #[must_use]
     pub fn witnesses(&self) -> &[Witness] {
         &self.witnesses
     }
 
-    /// Who has signed a checkpoint, if the log has, and enough of them.
+    /// Checks that the log and a quorum of witnesses signed a checkpoint. Returns the witnesses
+    /// that cosigned.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Fails if the checkpoint is from another log, a signature is invalid, or required signatures
+    /// are missing.
     pub fn check(&self, signed: &SignedCheckpoint) -> Result<Vec<Cosigned>, Unmet> {
         let origin = &signed.checkpoint.origin;
         if origin != self.origin() {
@@ -132,10 +135,10 @@ impl Policy {
         Ok(cosigned)
     }
 
-    /// Whether these witnesses are enough.
+    /// Checks whether these witnesses form a quorum.
     ///
     /// # Errors
-    /// [`Unmet::TooFew`].
+    /// [`Unmet::TooFew`] if they do not.
     pub fn is_met_by(&self, witnesses: &BTreeSet<&str>) -> Result<(), Unmet> {
         let mut met = witnesses.clone();
         let has = |group: &Group, met: &BTreeSet<&str>| {
@@ -161,7 +164,7 @@ impl Policy {
         })
     }
 
-    /// How few witnesses can be enough.
+    /// Returns the smallest number of witnesses that can form a quorum.
     #[must_use]
     pub fn fewest_witnesses(&self) -> usize {
         let mut fewest = BTreeMap::new();
@@ -181,20 +184,20 @@ impl Policy {
 
     fn new_name(&self, name: &str) -> Result<String, Malformed> {
         match name == "none" || self.is_defined(name) {
-            true => Err(Malformed("this name is taken")),
+            true => Err(Malformed("this name is already in use")),
             false => Ok(name.to_owned()),
         }
     }
 
-    /// One holder of a key must not count twice.
+    /// Parses a key and refuses duplicates, so that one key holder cannot count twice.
     fn new_key(&self, text: &str, kind: KeyKind) -> Result<NamedKey, Malformed> {
         let key: NamedKey = text.parse()?;
         if key.kind() != kind {
-            return Err(Malformed("the keys of a log and of a witness are of different kinds"));
+            return Err(Malformed("the key is of the wrong kind: log keys and witness keys are not interchangeable"));
         }
         let mut all = self.logs.iter().chain(self.witnesses.iter().map(|it| &it.key));
         match all.any(|known| known.public() == key.public()) {
-            true => Err(Malformed("this key stands in the policy already")),
+            true => Err(Malformed("this key is already in the policy")),
             false => Ok(key),
         }
     }
@@ -206,15 +209,15 @@ impl Policy {
             digits => number(digits).and_then(|needs| usize::try_from(needs).ok()),
         };
         let needs = needs.filter(|needs| (1..=members.len()).contains(needs));
-        let needs = needs.ok_or(Malformed("a group needs all, any, or a number of its members"))?;
+        let needs = needs.ok_or(Malformed("a group's threshold must be all, any, or a number from 1 to its member count"))?;
         let mut group = Group { name: self.new_name(name)?, needs, members: Vec::new() };
         for member in members {
             if !self.is_defined(member) {
-                return Err(Malformed("a member of the group is not named in a line above"));
+                return Err(Malformed("a member of the group is not defined in an earlier line"));
             }
             let has_it = |it: &Group| it.members.iter().any(|known| known == member);
             if has_it(&group) || self.groups.iter().any(has_it) {
-                return Err(Malformed("a member of the group is in a group already"));
+                return Err(Malformed("a member of the group is already in a group"));
             }
             group.members.push((*member).to_owned());
         }
@@ -229,7 +232,7 @@ impl Policy {
             ["log", key] | ["log", key, _] => {
                 let key = self.new_key(key, KeyKind::Log)?;
                 if !self.logs.is_empty() && key.name() != self.origin() {
-                    return Err(Malformed("a policy is of one log, and this is another"));
+                    return Err(Malformed("a policy covers one log, and this key belongs to another"));
                 }
                 self.logs.push(key);
             }
@@ -243,15 +246,16 @@ impl Policy {
                 name.clone_into(&mut self.quorum);
             }
             ["quorum", ..] => {
-                return Err(Malformed("one line names the quorum: a witness or a group above it"));
+                return Err(Malformed("there must be one quorum line, which names a witness or group defined \
+                     above it"));
             }
-            _ => return Err(Malformed("it is no line of a log, a witness, a group or the quorum")),
+            _ => return Err(Malformed("it is not a valid log, witness, group or quorum line")),
         }
         Ok(())
     }
 }
 
-/// `quorum none` is refused: the log's key, which every node has, proves nothing alone.
+/// Refuses `quorum none`: every node has the log's key, so its signature alone proves nothing.
 impl FromStr for Policy {
     type Err = PolicyError;
 
@@ -266,7 +270,7 @@ impl FromStr for Policy {
             policy.add(&words).map_err(|why| PolicyError::Line(number, why))?;
         }
         match policy.logs.is_empty() || policy.quorum.is_empty() {
-            true => Err(PolicyError::Whole(Malformed("it lacks the line of a log or the quorum"))),
+            true => Err(PolicyError::Whole(Malformed("it has no log line or no quorum line"))),
             false => Ok(policy),
         }
     }

@@ -1,35 +1,35 @@
-//! A participant's signature of a request: `docs/formats.md` has the bytes.
+//! Participants' signatures of requests. `docs/formats.md` specifies the signed bytes.
 
 use sha2::{Digest as _, Sha256};
 
 use crate::key::{PublicKey, SecretKey};
 use crate::merkle::Hash;
 
-/// The header of a call that carries one.
+/// The gRPC metadata key that carries a request's signature.
 pub const HEADER: &str = "signature-bin";
 
-/// What can be signed, by its number in `storage.v1.LogCommand`.
+/// An operation that can be signed. The value is its field number in `storage.v1.LogCommand`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Operation {
-    /// A chunk of the day's trades: its bytes alone are the request.
+    /// A chunk of the day's trades. Only the chunk's bytes are signed as the request.
     SubmitTrades = 19,
     /// The day's manifest.
     SubmitManifest = 20,
-    /// A checker's yes.
+    /// A checker approves a proposal.
     Approve = 41,
-    /// A bank takes a pledge.
+    /// A bank accepts a pledge.
     AcceptPledge = 51,
-    /// A bank gives pledged tonnes back.
+    /// A bank releases pledged allowances.
     ReleasePledge = 54,
-    /// A bank takes other tonnes instead.
+    /// A bank accepts substitute collateral.
     AcceptSubstitution = 56,
     /// A bank declares a default.
     DeclareDefault = 58,
 }
 
 impl Operation {
-    /// The one with this number.
+    /// Returns the operation with this number, if there is one.
     #[must_use]
     pub fn of_number(number: u32) -> Option<Self> {
         let all = [
@@ -44,7 +44,8 @@ impl Operation {
         all.into_iter().find(|operation| *operation as u32 == number)
     }
 
-    /// Of a request of this kind, as Protocol Buffers encode it.
+    /// Returns the digest to sign for a request of this operation. `request` is its Protocol
+    /// Buffers encoding.
     #[must_use]
     pub fn digest(self, request: &[u8]) -> Hash {
         let number = (self as u32).to_be_bytes();
@@ -52,16 +53,17 @@ impl Operation {
     }
 }
 
-/// Who signed, and what they made of it.
+/// A signature of a request, with the signer's public key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestSignature {
-    /// The ledger says whose it is.
+    /// The signer's public key. The ledger records which participant owns it.
     pub key: PublicKey,
-    /// Ed25519.
+    /// The Ed25519 signature.
     pub signature: [u8; 64],
 }
 
-/// The cluster is named, so that what was signed for a rehearsal is worth nothing elsewhere.
+/// Builds the signed message. It includes the cluster id, so that a signature made for a rehearsal
+/// cluster is invalid in any other cluster.
 fn message(cluster_id: &str, digest: &Hash) -> Vec<u8> {
     [format!("twin-city-registry/request/v1\n{cluster_id}\n").as_bytes(), digest].concat()
 }
@@ -73,19 +75,19 @@ impl RequestSignature {
         Self { key: secret.public(), signature: secret.sign(&message(cluster_id, digest)) }
     }
 
-    /// Whether it is of this request to this cluster.
+    /// Returns whether the signature is valid for this request digest and this cluster.
     #[must_use]
     pub fn fits(&self, cluster_id: &str, digest: &Hash) -> bool {
         self.key.verifies(&message(cluster_id, digest), &self.signature)
     }
 
-    /// The key, then the signature: 96 bytes.
+    /// Encodes the key followed by the signature, 96 bytes in total.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         [&self.key.0[..], &self.signature].concat()
     }
 
-    /// None for bytes of another length.
+    /// Decodes a key and a signature. Returns `None` unless there are exactly 96 bytes.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (key, signature) = bytes.split_first_chunk()?;

@@ -1,34 +1,37 @@
-//! A tree in tiles of 256 hashes (c2sp.org/tlog-tiles), and the proofs that are made of them.
+//! A Merkle tree stored in tiles of 256 hashes (c2sp.org/tlog-tiles), and the proofs built from the
+//! tiles.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::merkle::{Hash, left_of, node_hash, root_of};
 
-/// Hashes of a full tile.
+/// Number of hashes in a full tile.
 pub const TILE_WIDTH: u16 = 256;
-/// Heights of the tree that one level of tiles spans.
+/// Number of tree levels that one level of tiles spans.
 const HEIGHT: u32 = TILE_WIDTH.ilog2();
 
-/// Neighbouring hashes: of leaves at level 0, above that of full tiles of the level below.
+/// A run of adjacent hashes. At level 0 they are leaf hashes. At higher levels they are the roots
+/// of the full tiles one level below.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Tile {
-    /// 0 to 7.
+    /// The tile's level, 0 to 7.
     pub level: u8,
-    /// Its place in the level, from 0.
+    /// The tile's position within its level, starting at 0.
     pub index: u64,
-    /// How many hashes it has, 1 to 256.
+    /// Number of hashes in the tile, 1 to 256.
     pub width: u16,
 }
 
 impl Tile {
-    /// How many hashes a tree of so many leaves has at a level.
+    /// Returns the number of hashes at `level` in a tree of `size` leaves.
     #[must_use]
     pub fn hashes_at(level: u8, size: u64) -> u64 {
         size.checked_shr(HEIGHT * u32::from(level)).unwrap_or(0)
     }
 
-    /// As wide as a tree of so many leaves has it; none when it has nothing of it.
+    /// Returns the tile at `level` and `index` with the width that it has in a tree of `size`
+    /// leaves, or `None` if that tree has no such tile.
     #[must_use]
     pub fn of_tree(size: u64, level: u8, index: u64) -> Option<Self> {
         let before = index.checked_mul(TILE_WIDTH.into())?;
@@ -36,19 +39,19 @@ impl Tile {
         Some(Self { level, index, width: u16::try_from(left).unwrap_or(u16::MAX).min(TILE_WIDTH) })
     }
 
-    /// Whether it has all its hashes.
+    /// Returns whether the tile has all 256 hashes.
     #[must_use]
     pub fn is_full(self) -> bool {
         self.width == TILE_WIDTH
     }
 
-    /// The same tile once it has all its hashes.
+    /// Returns the full-width tile at the same position.
     #[must_use]
     pub fn full(self) -> Self {
         Self { width: TILE_WIDTH, ..self }
     }
 
-    /// Below the log's address, such as `tile/0/x001/234.p/8`.
+    /// Returns the tile's path relative to the log's URL, such as `tile/0/x001/234.p/8`.
     #[must_use]
     pub fn path(self) -> String {
         let (mut path, mut rest) = (format!("{:03}", self.index % 1_000), self.index / 1_000);
@@ -60,7 +63,8 @@ impl Tile {
         format!("tile/{}/{path}{part}", self.level)
     }
 
-    /// Its hashes, of its own file or of the full tile's; none for bytes of another length.
+    /// Extracts the tile's hashes from its own file or from the full tile's file. Returns `None` if
+    /// `bytes` has any other length.
     #[must_use]
     pub fn hashes_in(self, bytes: &[u8]) -> Option<Vec<Hash>> {
         let (hashes, rest) = bytes.as_chunks::<32>();
@@ -70,19 +74,19 @@ impl Tile {
     }
 }
 
-/// Where tiles come from.
+/// A source of tiles.
 pub trait Tiles {
-    /// Why one does not.
+    /// Why a tile is unavailable.
     type Error;
 
-    /// Exactly as many hashes as the tile is wide.
+    /// Returns the tile's hashes, exactly `tile.width` of them.
     ///
     /// # Errors
-    /// When it cannot be had.
+    /// Fails if the tile is unavailable.
     fn hashes(&self, tile: Tile) -> Result<Vec<Hash>, Self::Error>;
 }
 
-/// Those that were fetched so far; the error is the one to fetch next.
+/// A cache of the tiles fetched so far. The error is the tile to fetch next.
 impl Tiles for BTreeMap<Tile, Vec<Hash>> {
     type Error = Tile;
 
@@ -91,28 +95,28 @@ impl Tiles for BTreeMap<Tile, Vec<Hash>> {
     }
 }
 
-/// The tree over the first `size` leaves. Nothing that it says is checked: a proof is, against a
+/// The tree of the first `size` leaves. Its results are unverified: check each proof against a
 /// signed root.
 pub struct TiledTree<'a, T> {
-    /// Only those of a tree of this size are asked for.
+    /// The source of tiles. Only tiles of a tree of `size` leaves are requested.
     pub tiles: &'a T,
-    /// Leaves.
+    /// Number of leaves.
     pub size: u64,
 }
 
 impl<T: Tiles> TiledTree<'_, T> {
-    /// The root that the tree had with so many leaves, or with all that it has.
+    /// Returns the root of the first `size` leaves, or of the whole tree if it has fewer.
     ///
     /// # Errors
-    /// Those of the tiles.
+    /// Fails if a tile is unavailable.
     pub fn root_at(&self, size: u64) -> Result<Hash, T::Error> {
         self.root_over(0..size.min(self.size))
     }
 
-    /// The siblings from a leaf up to the root.
+    /// Returns the inclusion proof of a leaf: the sibling hashes from the leaf up to the root.
     ///
     /// # Errors
-    /// Those of the tiles.
+    /// Fails if a tile is unavailable.
     pub fn path_of(&self, index: u64) -> Result<Vec<Hash>, T::Error> {
         let (mut around, mut path) = (0..self.size, Vec::new());
         while around.end - around.start > 1 {
@@ -125,10 +129,11 @@ impl<T: Tiles> TiledTree<'_, T> {
         Ok(path)
     }
 
-    /// The proof that it goes on from its first `old` leaves; empty for none of them, or all.
+    /// Returns the consistency proof from the first `old` leaves to the whole tree. It is empty if
+    /// `old` is 0 or the tree's size.
     ///
     /// # Errors
-    /// Those of the tiles.
+    /// Fails if a tile is unavailable.
     pub fn proof_from(&self, old: u64) -> Result<Vec<Hash>, T::Error> {
         let (mut around, mut proof) = (0..self.size, Vec::new());
         while around.start < old && old < around.end {
@@ -144,7 +149,7 @@ impl<T: Tiles> TiledTree<'_, T> {
         Ok(proof)
     }
 
-    /// Of a subtree.
+    /// Returns the root of the subtree that covers `leaves`.
     fn root_over(&self, leaves: Range<u64>) -> Result<Hash, T::Error> {
         let count = leaves.end - leaves.start;
         if count > 1 && !count.is_power_of_two() {

@@ -1,4 +1,4 @@
-//! The calls of a backup, each to the node that keeps the checkpoint.
+//! The RPCs of a backup. Each goes to the node that holds the backup's RocksDB checkpoint.
 
 use std::time::Duration;
 
@@ -13,24 +13,24 @@ use tonic::{Status, Streaming};
 use crate::connect::Connector;
 use crate::error::{ClientError, Failure, Reach, classify};
 
-/// A node hashes what it is about to give out.
+/// Timeout for starting a backup. It is long because the node first hashes all files.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(3_600);
 const WAIT: Duration = Duration::from_millis(250);
 
-/// Backups with an operator's identity.
+/// Client for backups. Requires an operator's identity.
 #[derive(Clone, Debug)]
 pub struct BackupClient {
     connector: Connector,
 }
 
 impl BackupClient {
-    /// A client over these channels.
+    /// Creates a client that uses this connector.
     #[must_use]
     pub fn new(connector: Connector) -> Self {
         Self { connector }
     }
 
-    /// The channels.
+    /// Returns the underlying connector.
     #[must_use]
     pub fn connector(&self) -> &Connector {
         &self.connector
@@ -48,8 +48,8 @@ impl BackupClient {
         Ok(BackupServiceClient::new(self.connector.channel_to(endpoint)?))
     }
 
-    /// The signed manifest of the backup of this id, which the node begins unless it
-    /// keeps it already.
+    /// Starts the backup with this id, unless the node already has it, and returns its signed
+    /// manifest.
     pub(crate) async fn begin(
         &self,
         endpoint: &str,
@@ -63,7 +63,7 @@ impl BackupClient {
             match tokio::time::timeout(BEGIN_TIMEOUT, begun).await {
                 Ok(Ok(reply)) => {
                     return reply.into_inner().manifest.ok_or_else(|| {
-                        ClientError::Protocol("a backup without a manifest".to_owned())
+                        ClientError::Protocol("the response to a backup request has no manifest".to_owned())
                     });
                 }
                 Ok(Err(status)) => patience.again("begin_backup", endpoint, &status).await?,
@@ -81,26 +81,27 @@ impl BackupClient {
         Ok(Box::pin(stub.fetch_backup(self.connector.named(request))).await?.into_inner())
     }
 
-    /// Lets the node's checkpoint go; it does so by itself later if this fails.
+    /// Releases the node's RocksDB checkpoint. If this fails, the node releases it automatically
+    /// later.
     pub(crate) async fn end(&self, endpoint: &str, backup_id: &str) {
         let request = EndBackupRequest { backup_id: backup_id.to_owned() };
         let Ok(mut stub) = self.stub(endpoint) else { return };
         let ended = Box::pin(stub.end_backup(self.connector.named(request)));
         match tokio::time::timeout(self.connector.attempt_timeout(), ended).await {
             Ok(Ok(_)) => {}
-            failed => tracing::debug!(?failed, backup_id, "the checkpoint was not let go"),
+            failed => tracing::debug!(?failed, backup_id, "failed to release the backup's RocksDB checkpoint"),
         }
     }
 }
 
-/// How long to retry at a node that does not answer.
+/// The deadline for retrying calls to an unresponsive node.
 pub(super) struct Patience<'a> {
     connector: &'a Connector,
     deadline: Instant,
 }
 
 impl Patience<'_> {
-    /// Something came: the time starts anew.
+    /// Restarts the deadline after data has arrived.
     pub(super) fn progressed(&mut self) {
         self.deadline = Instant::now() + self.connector.call_timeout();
     }
@@ -108,7 +109,8 @@ impl Patience<'_> {
     /// Waits before another attempt.
     ///
     /// # Errors
-    /// What ends the call: a refusal, certificates that do not fit, the deadline.
+    /// Fails if the call must end: on a rejection, on mismatched TLS certificates, or at the
+    /// deadline.
     pub(super) async fn again(
         &mut self,
         call: &'static str,
@@ -122,7 +124,7 @@ impl Patience<'_> {
         if retry.reach == Reach::OtherCertificates {
             let files = &self.connector.credentials().files;
             return Err(ClientError::Setup(format!(
-                "{endpoint} cannot be talked to with {files}: {}",
+                "cannot communicate with {endpoint} using {files}: {}",
                 retry.cause
             )));
         }
@@ -135,12 +137,12 @@ impl Patience<'_> {
         Ok(())
     }
 
-    /// The node was silent for a while.
+    /// Handles an attempt that timed out. Fails if the deadline has passed.
     pub(super) fn late(&self, call: &'static str, endpoint: &str) -> Result<(), ClientError> {
         if Instant::now() < self.deadline {
             return Ok(());
         }
-        let cause = format!("{endpoint}: no answer in time");
+        let cause = format!("{endpoint}: no response in time");
         Err(ClientError::Unavailable { call, write: false, cause })
     }
 }

@@ -1,5 +1,5 @@
-//! Fetches a backup: into a folder beside the wanted one, which gets its name
-//! when all of it is there. What was fetched before an interruption is kept.
+//! Downloads a backup into a staging folder next to the target, and renames it when it is complete.
+//! An interrupted download can be resumed.
 
 use std::fs::{self, File, Permissions};
 use std::io::{Seek as _, Write as _};
@@ -19,41 +19,42 @@ use super::throttle::Throttle;
 use registry_core::ids::is_valid_request_id;
 use registry_core::signed::PeerAuthority;
 
-/// The id that an unfinished backup is asked for under.
+/// The file that stores the backup id of an unfinished download.
 const ID_FILE: &str = "backup.id";
-/// As errors name the call.
+/// Name of the RPC in error messages.
 const FETCH: &str = "fetch_backup";
-/// Room to be left on the disk.
+/// Free space that must remain on the disk after the download.
 const SPARE_BYTES: u64 = 64 << 20;
 
-/// How a backup is fetched.
+/// Options for downloading a backup.
 #[derive(Clone, Debug)]
 pub struct CreateOptions {
-    /// The folder to make.
+    /// The folder to create. It must not exist.
     pub out: PathBuf,
-    /// Bytes per second at most.
+    /// Download rate limit in bytes per second.
     pub limit_bytes_per_s: u64,
-    /// Whose nodes may sign; unchecked without.
+    /// The peer CA against which the manifest's signature is verified. With `None`, the signature
+    /// is not checked.
     pub authority: Option<PeerAuthority>,
 }
 
 /// A complete backup.
 #[derive(Clone, Debug)]
 pub struct CreatedBackup {
-    /// What the node says of it.
+    /// The backup's manifest.
     pub manifest: BackupManifest,
-    /// Of all files but the manifest.
+    /// Total size in bytes of all files except the manifest.
     pub bytes: u64,
     /// Bytes that an earlier attempt had fetched.
     pub resumed_bytes: u64,
 }
 
-/// Fetches a backup from the node at `endpoint`.
+/// Downloads a backup from the node at `endpoint`.
 ///
 /// # Errors
-/// When the node refuses or is away for longer than a call may take, when there is
-/// no room, or when it sends other bytes than it signed. What was fetched stays
-/// beside `out`, under its name with `.partial`; the same call again goes on there.
+/// Fails if the node rejects the request or is unreachable for longer than the call timeout, if the
+/// disk is too full, or if a file does not match the signed manifest. The partial download stays in
+/// `<out>.partial`, and repeating the call resumes it.
 pub async fn create(
     client: &BackupClient,
     endpoint: &str,
@@ -75,8 +76,8 @@ pub async fn create(
     }
 }
 
-/// As typed a path may end with a slash: what is to lie beside it would then lie within, and
-/// a folder that is fetched could not get its name.
+/// Removes a trailing slash. Otherwise the `.partial` folder would be created inside the target,
+/// and could not be renamed to it.
 fn without_slash(path: &Path) -> PathBuf {
     path.components().collect()
 }
@@ -84,7 +85,7 @@ fn without_slash(path: &Path) -> PathBuf {
 struct Staging {
     folder: PathBuf,
     backup_id: String,
-    /// Keeps another command out.
+    /// Prevents another command from using the folder.
     _lock: File,
 }
 
@@ -97,7 +98,7 @@ impl Staging {
         let lock = lock(&folder)?;
         // An older release may have started this download in a folder that everybody can read.
         if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(0o700)) {
-            tracing::warn!(%error, folder = %folder.display(), "the folder's mode cannot be set");
+            tracing::warn!(%error, folder = %folder.display(), "cannot set the folder's mode");
         }
         let path = folder.join(ID_FILE);
         let backup_id = match fs::read_to_string(&path) {
@@ -105,7 +106,7 @@ impl Staging {
             Err(e) if e.kind() != std::io::ErrorKind::NotFound => {
                 return Err(failed("read", &path)(e));
             }
-            // None yet, or one that a power cut took half of.
+            // There is no id yet, or a power failure truncated it.
             _ => {
                 let id = crate::new_request_id()?;
                 private_file()
@@ -123,7 +124,7 @@ impl Staging {
         Ok(Self { folder, backup_id, _lock: lock })
     }
 
-    /// Nothing was fetched: nothing is left behind.
+    /// Removes the staging folder if nothing was downloaded.
     fn remove_if_unused(&self) {
         let others = fs::read_dir(&self.folder)
             .map(|items| items.flatten().filter(|item| item.file_name() != ID_FILE).count());
@@ -168,7 +169,8 @@ impl Staging {
         Ok(CreatedBackup { manifest, bytes, resumed_bytes })
     }
 
-    /// That the backup is one, and fits; answers what is there of it already.
+    /// Validates the manifest and checks the disk space. Returns the manifest and the number of
+    /// bytes already downloaded.
     fn prepare(
         &self,
         document: &SignedDocument,
@@ -186,7 +188,7 @@ impl Staging {
         Ok((manifest, resumed_bytes))
     }
 
-    /// What an earlier backup of this folder had and this one has not.
+    /// Removes files left by an earlier download that are not in this manifest.
     fn remove_others(&self, manifest: &BackupManifest) -> Result<(), BackupError> {
         for item in fs::read_dir(&self.folder).map_err(failed("list", &self.folder))? {
             let item = item.map_err(failed("list", &self.folder))?;
@@ -199,7 +201,7 @@ impl Staging {
         Ok(())
     }
 
-    /// Bytes of a file that are there.
+    /// Returns how many bytes of a file are already downloaded.
     fn present(&self, file: &BackupFile) -> u64 {
         let length = fs::metadata(self.folder.join(&file.name)).map_or(0, |found| found.len());
         length.min(file.length_bytes)
@@ -207,11 +209,11 @@ impl Staging {
 
     fn enough_space(&self, needed_bytes: u64) -> Result<(), BackupError> {
         let disk = rustix::fs::statvfs(&self.folder)
-            .map_err(|e| failed("look at the disk of", &self.folder)(e.into()))?;
+            .map_err(|e| failed("check the free space of", &self.folder)(e.into()))?;
         fits(&self.folder, needed_bytes, disk.f_bavail.saturating_mul(disk.f_frsize))
     }
 
-    /// Durable first, then under its name.
+    /// Makes the backup durable, then renames its folder to `out`.
     fn complete(&self, document: &SignedDocument, out: &Path) -> Result<(), BackupError> {
         let path = self.folder.join(BACKUP_MANIFEST);
         private_file()
@@ -260,8 +262,8 @@ struct Download<'a, P> {
 }
 
 impl<P: FnMut(u64, u64) + Send> Download<'_, P> {
-    /// One file whole and durable. What was there may be of another backup: then it
-    /// is fetched anew.
+    /// Downloads, syncs and verifies one file. A resumed file that fails verification may be from
+    /// another backup, and is downloaded again from the start.
     async fn file(&mut self, file: &BackupFile) -> Result<(), BackupError> {
         let resumed = self.staging.present(file) > 0;
         let before = self.done;
@@ -305,7 +307,7 @@ impl<P: FnMut(u64, u64) + Send> Download<'_, P> {
         target.sync_all().map_err(failed("sync", &path))
     }
 
-    /// Adds what one stream brings, until the file is whole or the stream ends.
+    /// Appends the data of one stream until the file is complete or the stream ends.
     async fn stream(
         &mut self,
         file: &BackupFile,
@@ -326,7 +328,7 @@ impl<P: FnMut(u64, u64) + Send> Download<'_, P> {
             let chunk = match tokio::time::timeout(stall, chunks.message()).await {
                 Ok(Ok(Some(chunk))) => chunk.data,
                 Ok(Ok(None)) => {
-                    let short = tonic::Status::unavailable("the node's file is shorter");
+                    let short = tonic::Status::unavailable("the node's file is shorter than the manifest states");
                     return Ok(Ended::ByStatus(short));
                 }
                 Ok(Err(status)) => return Ok(Ended::ByStatus(status)),

@@ -1,5 +1,5 @@
-//! Follows the log of a running cluster into an archive: across broken streams,
-//! leaders that change, nodes that purge, and all nodes replaced one by one.
+//! Streams the Raft log of a running cluster into an archive. It continues across broken streams,
+//! leader changes, log purges on single nodes, and the gradual replacement of all nodes.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -18,66 +18,64 @@ use crate::error::{ClientError, Failure, RejectedError, classify};
 use crate::leader::{Attempt, Attempts, Call};
 use crate::operator::OperatorClient;
 
-/// Entries of one message are bounded by the node; one alone may be large.
+/// Maximum size of a message. The node limits each batch of entries, but a single entry may be
+/// large.
 const MESSAGE_BYTES: usize = 64 << 20;
-/// How often members that were added since are looked for, besides whenever a
-/// stream ends.
+/// How often to check for new cluster members. They are also checked whenever a stream ends.
 const LEARN_INTERVAL: Duration = Duration::from_secs(3_600);
-/// The node's code for another cluster or recovery epoch than the archive's.
+/// Reason code of a node whose cluster or recovery epoch differs from the archive's.
 const OTHER_CLUSTER: &str = "OTHER_CLUSTER";
-/// The node's code for a log that has not begun: of a node that was just added.
+/// Reason code of a node whose log is still empty because it was just added.
 const NOT_BOOTSTRAPPED: &str = "NOT_BOOTSTRAPPED";
-/// The node's code for entries that its log no longer has.
+/// Reason code of a node that has purged the requested entries.
 const LOG_PURGED: &str = "LOG_PURGED";
 
-/// What is archived, and how far.
+/// Options for archiving the log.
 #[derive(Clone, Debug)]
 pub struct FollowOptions {
-    /// The archive's folder; made when there is none.
+    /// The archive's folder. It is created if it does not exist.
     pub out: PathBuf,
-    /// The backup that a new archive begins behind; from the log's first entry
-    /// without.
+    /// The backup after which a new archive starts. With `None`, it starts at the log's first
+    /// entry.
     pub from_backup: Option<BackupManifest>,
-    /// End when everything is archived that the asked node had applied at the
-    /// beginning.
+    /// Whether to stop after archiving all entries that the node had applied at the start.
     pub once: bool,
-    /// Size at which another file is begun.
+    /// Size in bytes at which a new segment file is started.
     pub segment_bytes: u64,
 }
 
 impl FollowOptions {
-    /// Follows until told to stop, from the log's first entry.
+    /// Returns options that archive from the log's first entry until stopped.
     #[must_use]
     pub fn new(out: PathBuf) -> Self {
         Self { out, from_backup: None, once: false, segment_bytes: ArchiveWriter::SEGMENT_BYTES }
     }
 }
 
-/// What was archived until the end.
+/// Summary of an archiving run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FollowReport {
-    /// Of this cluster.
+    /// Id of the archived cluster.
     pub cluster_id: String,
-    /// Entries added this time.
+    /// Number of entries added by this run.
     pub entries: u64,
     /// Log index that the next entry would have.
     pub next_index: u64,
-    /// Hash over all entries of the archive.
+    /// Chained hash of all entries in the archive.
     pub chain_sha256: [u8; 32],
-    /// Times the stream was opened anew.
+    /// Number of times the stream was reopened.
     pub resumptions: u32,
 }
 
-/// Adds entries to an archive as they are applied, until `stop` resolves or, with
-/// `once`, until it has caught up. Every entry is on the disk before the next
-/// message is read.
+/// Appends entries to an archive as they are applied, until `stop` resolves or, with `once`, until
+/// it has caught up. Every entry is on disk before the next message is read.
 ///
 /// # Errors
-/// `Gap` when no node has the next entry any more, `Recovered` when the cluster has
-/// gone on in another recovery epoch: nothing helps then but a new backup. `Client`
-/// when all nodes are of another cluster or of an earlier recovery epoch, or none answers
-/// within a call's time at the beginning or with `once`; otherwise it waits until one
-/// answers again.
+/// - `Gap` if no node still has the next entry. Make a new backup.
+/// - `Recovered` if the cluster has moved to a later recovery epoch. Make a new backup.
+/// - `Client` if all nodes belong to another cluster or an earlier recovery epoch.
+/// - `Client` if no node responds within the call timeout, either before the first entry is
+///   archived or with `once`. Otherwise the function waits until a node responds again.
 pub async fn follow(
     client: &BackupClient,
     options: &FollowOptions,
@@ -122,8 +120,8 @@ fn joins(archive: &ArchiveWriter, backup: &BackupManifest, out: &Path) -> Result
             from_index: archive.next_index(),
             begins_at: backup.log_index + 1,
             why: format!(
-                "{} ends before the backup; follow without --from-backup to fetch them, or begin \
-                 another archive",
+                "{} ends before the backup; follow without --from-backup to fetch them, or \
+                 start a new archive",
                 out.display()
             ),
         });
@@ -138,12 +136,12 @@ struct Following<'a, P> {
     /// The cluster id and recovery epoch for a new archive that has no backup to take them from.
     latest_epoch: Option<(String, u64)>,
     entries: u64,
-    /// With `once`: the last entry wanted.
+    /// With `once`, the index of the last entry to archive.
     target: Option<u64>,
-    /// What the node asked last had applied.
+    /// The highest applied log index that a node has reported.
     applied: u64,
     resumptions: u32,
-    /// When members were looked for.
+    /// When the member list was last checked.
     learnt_at: Option<Instant>,
     on_progress: P,
 }
@@ -164,7 +162,8 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         }
         let call = Call::read("follow_log");
         let mut attempts = Attempts::new(self.connector, call.clone(), Route::Any);
-        // Nodes that no longer have the next entry, and where the first log begins.
+        // The nodes that have purged the next entry, and the lowest index at which one of their
+        // logs starts.
         let mut purged = BTreeSet::new();
         let mut begins_at = u64::MAX;
         let mut empty = BTreeSet::new();
@@ -176,7 +175,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
                 Err(_) if !purged.is_empty() => return Err(self.gap(begins_at)),
                 Err(error) if self.options.once || self.entries == 0 => return Err(error.into()),
                 Err(error) => {
-                    tracing::warn!(%error, "nobody answers; trying on");
+                    tracing::warn!(%error, "no node responds; retrying");
                     attempts = Attempts::new(self.connector, call.clone(), Route::Any);
                     continue;
                 }
@@ -253,7 +252,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         (refusal.reason == OTHER_CLUSTER && self.ended_by(&refusal).is_none()).then_some(refusal)
     }
 
-    /// Looks for members that were added since.
+    /// Discovers newly added members, at most once per `LEARN_INTERVAL`.
     async fn learn(&mut self) {
         if self.learnt_at.is_some_and(|at| at.elapsed() < LEARN_INTERVAL) {
             return;
@@ -272,7 +271,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         BackupError::Gap {
             from_index: self.next_index(),
             begins_at,
-            why: "no node that answered has them any more".to_owned(),
+            why: "all nodes that responded have purged them".to_owned(),
         }
     }
 
@@ -280,14 +279,14 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         self.ended_by(&no).unwrap_or_else(|| ClientError::Rejected(Box::new(no)).into())
     }
 
-    /// Returns the end of the archive if the refusal comes from a later recovery epoch.
+    /// Returns the `Recovered` error if the refusal comes from a later recovery epoch.
     fn ended_by(&self, no: &RejectedError) -> Option<BackupError> {
         let epoch = no.metadata.get("recovery_epoch")?.parse().ok()?;
         let cluster_id = no.metadata.get("cluster_id").filter(|_| no.reason == OTHER_CLUSTER)?;
         self.recovered(cluster_id, epoch)
     }
 
-    /// The end of the archive, if the cluster is its own in a later recovery epoch.
+    /// Returns the `Recovered` error if this is the archive's cluster in a later recovery epoch.
     fn recovered(&self, cluster_id: &str, epoch: u64) -> Option<BackupError> {
         let (_, archived_epoch) =
             self.cluster().filter(|(own, archived)| *own == cluster_id && *archived < epoch)?;
@@ -300,13 +299,13 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         })
     }
 
-    /// Of the entry wanted next.
+    /// Returns the log index of the next entry to archive.
     fn next_index(&self) -> u64 {
         let new = self.options.from_backup.as_ref().map_or(0, |backup| backup.log_index + 1);
         self.archive.as_ref().map_or(new, ArchiveWriter::next_index)
     }
 
-    /// What the archive is of, or is to be of.
+    /// Returns the cluster id and recovery epoch of the existing or planned archive, if known.
     fn cluster(&self) -> Option<(&str, u64)> {
         match (&self.archive, &self.options.from_backup) {
             (Some(archive), _) => Some((archive.cluster_id(), archive.recovery_epoch())),
@@ -355,13 +354,13 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
     fn take(&mut self, reply: &FollowLogReply) -> Result<(), BackupError> {
         let of_node = (reply.cluster_id.as_str(), reply.recovery_epoch);
         if self.cluster().is_some_and(|own| own != of_node) {
-            let error = "a node follows the log of another cluster".to_owned();
+            let error = "a node sent the log of another cluster".to_owned();
             let ended = self.recovered(of_node.0, of_node.1);
             return Err(ended.unwrap_or_else(|| ClientError::Protocol(error).into()));
         }
         if reply.first_index != self.next_index() {
             let error = format!(
-                "entry {} came where entry {} was asked for",
+                "received entry {} instead of the requested entry {}",
                 reply.first_index,
                 self.next_index()
             );
@@ -390,7 +389,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
 
     fn report(self) -> Result<FollowReport, BackupError> {
         let archive = self.archive.ok_or_else(|| {
-            let cause = "stopped before a node answered".to_owned();
+            let cause = "stopped before any node responded".to_owned();
             ClientError::Unavailable { call: "follow_log", write: false, cause }
         })?;
         Ok(FollowReport {
@@ -419,7 +418,7 @@ mod tests {
     use super::*;
     use crate::fake_node::status;
 
-    /// What following ends with when a node refuses an archive of `carbon`, epoch 1.
+    /// Returns the error that ends archiving when a node refuses an archive of `carbon`, epoch 1.
     fn ended(cluster_id: &str, recovery_epoch: &str) -> BackupError {
         let connector = Connector::plaintext(&["127.0.0.1:1".to_owned()], Duration::from_secs(1));
         let mut options = FollowOptions::new(PathBuf::from("log"));

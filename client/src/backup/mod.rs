@@ -1,5 +1,5 @@
-//! Copies of the whole registry: a backup of its records with a manifest that a
-//! node signed, and an archive of the log behind it. `docs/operation/backup.md`.
+//! Copies of the whole registry: a backup of its records with a node-signed manifest, and an
+//! archive of the log entries after it. See `docs/operation/backup.md`.
 
 mod calls;
 mod create;

@@ -1,4 +1,4 @@
-//! Has a node's program make its data folder of a backup, on this machine.
+//! Runs the node binary on this machine to build a data folder from a backup.
 
 use std::path::{Path, PathBuf};
 
@@ -7,33 +7,31 @@ use tokio::process::Command;
 
 use registry_core::backup::{BackupError, failed};
 
-/// Name of the program that makes data folders.
+/// Name of the node binary.
 const PROGRAM: &str = "registry-node";
 
-/// What is to be restored, and for which node.
+/// The backup to restore, and the node to restore it for.
 #[derive(Clone, Debug)]
 pub struct RestoreOptions {
-    /// Made by [`create`](super::create()).
+    /// The backup's folder, as written by [`create`](super::create()).
     pub from: PathBuf,
-    /// PEM file of the authority that the nodes of the backup's cluster are
-    /// certified by on their peer port.
+    /// PEM file of the CA that issued the peer-port certificates of the backed-up cluster.
     pub peer_ca: PathBuf,
-    /// Made by [`follow`](super::follow()).
+    /// The log archive to replay after the backup, as written by [`follow`](super::follow()).
     pub archive: Option<PathBuf>,
-    /// The last log entry wanted; the last there is without.
+    /// The last log index to restore. Default: the last available entry.
     pub to_position: Option<u64>,
-    /// Configuration of the new cluster's node: its id, its cluster's, its data
-    /// folder.
+    /// Configuration file of the new cluster's node. It provides the node id, the cluster id and
+    /// the data folder.
     pub node_config: PathBuf,
-    /// `registry-node`; beside this program, or where programs are looked for,
-    /// without.
+    /// Path of `registry-node`. Default: next to this executable, or else on the `PATH`.
     pub node_program: Option<PathBuf>,
 }
 
-/// Restores; what was made, as the node's program tells it.
+/// Restores a backup into a data folder, and returns the node binary's JSON report.
 ///
 /// # Errors
-/// `NotRestored` with the node's reason; the data folder is as it was then.
+/// `NotRestored` with the node binary's reason code. The data folder is then unchanged.
 pub async fn restore(options: &RestoreOptions) -> Result<Value, BackupError> {
     let program = options.node_program.clone().unwrap_or_else(beside_this_program);
     let mut command = Command::new(&program);
@@ -54,7 +52,7 @@ pub async fn restore(options: &RestoreOptions) -> Result<Value, BackupError> {
     let text = |key: &str| told["refused"][key].as_str().map(str::to_owned);
     let (reason, message) = match (text("reason"), text("message")) {
         (Some(reason), Some(message)) => (reason, message),
-        // A configuration that cannot be used, or a program that was killed.
+        // The configuration is invalid, or the process was killed.
         _ => ("OTHER".to_owned(), said(&program, &ended)),
     };
     Err(BackupError::NotRestored { reason, message })
@@ -62,7 +60,7 @@ pub async fn restore(options: &RestoreOptions) -> Result<Value, BackupError> {
 
 fn said(program: &Path, ended: &std::process::Output) -> String {
     let text = String::from_utf8_lossy(&ended.stderr);
-    let last = text.trim().lines().last().unwrap_or("without a word").to_owned();
+    let last = text.trim().lines().last().unwrap_or("no output").to_owned();
     format!("{} ended with {}: {last}", program.display(), ended.status)
 }
 

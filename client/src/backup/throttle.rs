@@ -1,16 +1,16 @@
-//! Slows a download down, so that the node's disk and network are there for the
-//! registry.
+//! Limits the rate of a download, so that it leaves the node enough disk and network capacity for
+//! the registry.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// After a pause no more than this is made up for.
+/// Maximum idle time that is credited as a burst after a pause.
 const BURST: Duration = Duration::from_millis(200);
 
 pub(super) struct Throttle {
     bytes_per_s: u64,
-    /// When what was taken so far may have been taken.
+    /// The earliest time at which the bytes transferred so far are within the rate limit.
     free_at: Instant,
 }
 
@@ -19,7 +19,7 @@ impl Throttle {
         Self { bytes_per_s: bytes_per_s.max(1), free_at: Instant::now() }
     }
 
-    /// Waits until so many bytes more are within the rate.
+    /// Waits until `bytes` more bytes are within the rate limit.
     pub(super) async fn take(&mut self, bytes: usize) {
         tokio::time::sleep_until(self.due(bytes, Instant::now())).await;
     }

@@ -1,9 +1,11 @@
-//! The other registry's words as a line that the ledger keeps and a terminal may show.
+//! Sanitizes text from the CCER registry into one line that the ledger accepts and a terminal can
+//! display safely.
 
 const LINE_BYTES: usize = 200;
 const WITHOUT_WORDS: &str = "(empty)";
 
-/// A line that is one already stays as it is.
+/// Replaces invisible characters and truncates to `LINE_BYTES`. A text that is already valid is
+/// returned unchanged.
 pub(super) fn line(text: &str) -> String {
     let seen: String = text.chars().map(|c| if is_unseen(c) { ' ' } else { c }).collect();
     if seen.trim().is_empty() {
@@ -16,7 +18,7 @@ pub(super) fn line(text: &str) -> String {
     fitting.map(|(_, c)| c).collect()
 }
 
-/// What a node refuses as `BAD_CHARACTER`.
+/// Returns whether a node would reject the character with `BAD_CHARACTER`.
 fn is_unseen(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{ad}' | '\u{61c}' | '\u{180e}' | '\u{feff}')

@@ -1,8 +1,9 @@
-//! The bridge to the registry of CCER: frozen items come over it, instructions go back.
+//! The bridge to the CCER registry. It imports frozen items from that registry and sends
+//! instructions back.
 //!
-//! Whatever is still to do, one of the two registries lists, and every call is safe to repeat.
-//! So the bridge stores nothing, may be killed at any moment, and two may run at once. An error
-//! or a timeout decides nothing: the next round finds the same work.
+//! All pending work is listed by one of the two registries, and every call is idempotent. The
+//! bridge therefore stores nothing, can be killed at any time, and can run in two instances
+//! concurrently. An error or a timeout changes nothing, because the next round finds the same work.
 
 mod line;
 mod notice;
@@ -24,29 +25,33 @@ pub use self::other::{OtherRegistry, OtherTls};
 use crate::error::ClientError;
 use crate::market::BridgeClient;
 
-/// Items or instructions under way at once: one that gets no answer keeps no other waiting.
+/// Number of items or instructions processed concurrently, so that one slow call does not block the
+/// others.
 const IN_FLIGHT: usize = 16;
 const PAGE_SIZE: u32 = 1_000;
-/// What was refused rests for so many rounds: each refusal is an entry of the log.
+/// Number of rounds before a rejected item or instruction is retried. Each rejection costs a log
+/// entry.
 const RESTING_ROUNDS: u64 = 12;
-/// So many notices are remembered; beyond that one may be told twice.
+/// Maximum number of notices remembered for deduplication. Beyond it, a notice may be reported
+/// twice.
 const REMEMBERED: usize = 100_000;
 
-/// What a bridge did. What it did again, or another bridge too, counts each time.
+/// Counters of a bridge's work. Work that is repeated, or that another bridge also did, counts each
+/// time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BridgeReport {
-    /// Items that are recorded here and acknowledged there.
+    /// Items recorded in this registry and acknowledged to the CCER registry.
     pub recorded: u64,
-    /// Instructions whose answer is recorded.
+    /// Instructions whose response has been recorded.
     pub answered: u64,
-    /// Items and instructions that a registry did not take; they wait for a person.
+    /// Items and instructions that either registry rejected. They need a person's attention.
     pub refused: u64,
-    /// Calls that failed or took too long.
+    /// Calls that failed or timed out.
     pub unanswered: u64,
 }
 
-/// Carries the messages between this registry and the other.
+/// Relays messages between this registry and the CCER registry.
 #[derive(Debug)]
 pub struct Bridge {
     ends: Ends,
@@ -59,15 +64,15 @@ struct Ends {
     other: OtherRegistry,
 }
 
-/// Only spares people and nodes repetitions: nothing is lost with it.
+/// In-memory state that only avoids repeated calls and notices. Losing it loses no work.
 #[derive(Debug, Default)]
 struct Memory {
     report: BridgeReport,
     round: u64,
-    /// With the round in which each is tried again.
+    /// Rejected items and instructions, each with the round in which it is retried.
     resting: HashMap<Subject, u64>,
     told: HashSet<Notice>,
-    /// With the last round in which a call failed there.
+    /// The registries that are failing, each with the last round in which a call to it failed.
     failing: HashMap<Side, u64>,
 }
 
@@ -83,35 +88,36 @@ enum Side {
     There,
 }
 
-/// Why an item or an instruction is not done.
+/// Why an item or an instruction was not completed.
 #[derive(Debug)]
 enum Setback {
     Refused(Notice),
     Unanswered(Side, String),
-    /// No round can go better.
+    /// Access was denied, so later rounds would fail too.
     Denied(ClientError),
 }
 
-/// Done, perhaps with something to tell.
+/// Result of processing one item or instruction. Success may come with a notice to report.
 type Step = Result<Option<Notice>, Setback>;
 type Tell<'t> = &'t mut (dyn FnMut(&Notice) + Send);
 
 impl Bridge {
-    /// The client has the certificate `bridge/<name>`.
+    /// Creates a bridge. `registry` must use a TLS certificate with the identity `bridge/<name>`.
     #[must_use]
     pub fn new(registry: BridgeClient, other: OtherRegistry) -> Self {
         Self { ends: Ends { registry, other }, memory: Memory::default() }
     }
 
-    /// What it has done so far.
+    /// Returns the counters of the work done so far.
     #[must_use]
     pub fn report(&self) -> BridgeReport {
         self.memory.report
     }
 
-    /// Round after round, with a pause between two. Dropping it ends it, at any moment.
+    /// Runs rounds indefinitely, waiting for `pause` between them. The future can safely be dropped
+    /// at any time.
     ///
-    /// Answers only when this registry does not take the certificate for a bridge's.
+    /// Returns only if this registry does not accept the TLS certificate as a bridge's.
     pub async fn run(
         &mut self,
         pause: Duration,
@@ -125,13 +131,15 @@ impl Bridge {
         }
     }
 
-    /// Records what the other registry lists, then carries the open instructions over.
+    /// Runs one round: records the items that the CCER registry lists, then sends it the open
+    /// instructions.
     ///
     /// # Errors
-    /// `Denied` when the certificate is not a bridge's. All else is told, and counted.
+    /// `Denied` if the TLS certificate is not a bridge's. All other failures are passed to `tell`
+    /// and counted.
     pub async fn round(&mut self, mut tell: impl FnMut(&Notice) + Send) -> Result<(), ClientError> {
         self.memory.begin_round();
-        // In this order an item that cannot be used is given back in the round in which it came.
+        // In this order, an unusable item is returned in the same round in which it arrived.
         Box::pin(self.bring_items(&mut tell)).await?;
         Box::pin(self.carry_instructions(&mut tell)).await?;
         self.memory.end_round(&mut tell);
@@ -169,7 +177,8 @@ impl Bridge {
                 only_open: true,
                 after_id,
                 page_size: PAGE_SIZE,
-                // What is cancelled there is gone for good: no node's own word is enough for it.
+                // Cancellation in the CCER registry is permanent, so it must never rely on a stale
+                // read.
                 consistency: Consistency::Linearizable.into(),
             };
             let mut page = match ends.registry.reads().list_offset_instructions(request).await {
@@ -192,8 +201,8 @@ impl Bridge {
     }
 }
 
-/// Every write has a fresh request id: under an earlier one a refusal would be repeated after
-/// its cause is gone. The ledger knows items and answers by their content.
+/// Every write uses a new request id, because an earlier id would replay a rejection whose cause is
+/// gone. The ledger deduplicates items and responses by their content.
 impl Ends {
     async fn bring(&self, item: OffsetItem) -> Step {
         let (reference, shown) = (item.reference.clone(), line(&item.reference));
@@ -227,7 +236,8 @@ impl Ends {
             Err(failed) if failed.is_refusal => return Err(refused(failed.cause)),
             Err(failed) => return Err(there(&failed)),
         };
-        // What is done there must be recorded here, however it is worded.
+        // The CCER registry's action must be recorded here, whatever characters its response
+        // contains.
         let answer = line(&reply.answer);
         let request = AnswerInstructionRequest {
             request_id: String::new(),
@@ -251,7 +261,7 @@ impl Ends {
 fn here(error: ClientError) -> Setback {
     match error {
         ClientError::Denied { .. } => Setback::Denied(error),
-        // Its own words would ask somebody to retry under the request id.
+        // Use only the cause: the full message would tell the reader to retry with the request id.
         ClientError::Unknown { cause, .. } => Setback::Unanswered(Side::Here, cause),
         _ => Setback::Unanswered(Side::Here, error.to_string()),
     }
@@ -319,7 +329,8 @@ impl Memory {
         self.told.insert(notice);
     }
 
-    /// Each round asks both registries, so one without a failure has heard from both.
+    /// Reports recovery after a round without failures. Every round calls both registries, so both
+    /// have responded.
     fn end_round(&mut self, tell: Tell<'_>) {
         if !self.failing.is_empty() && self.failing.values().all(|round| *round < self.round) {
             self.failing.clear();
@@ -332,7 +343,8 @@ impl Memory {
 mod tests {
     use super::*;
 
-    /// What is told in a round with these steps; those that rest are left out.
+    /// Runs a round with these steps and returns its notices. Steps that are waiting for a retry
+    /// are skipped.
     fn round(memory: &mut Memory, steps: Vec<(Subject, Step)>) -> Vec<Notice> {
         let mut told = Vec::new();
         let mut tell = |notice: &Notice| told.push(notice.clone());

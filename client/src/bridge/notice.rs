@@ -1,66 +1,68 @@
-//! What a bridge has to tell whoever runs it.
+//! Notices that a bridge reports to its operator.
 
-/// Each is told once. What the other registry wrote has become one line in it.
+/// A notice for the bridge's operator. Each notice is reported once. Text from the CCER registry is
+/// sanitized into a single line.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum Notice {
-    /// An item was not recorded, or its acknowledgement not taken.
-    #[error("item {reference} waits and is tried again: {why}")]
+    /// An item was not recorded, or its acknowledgement was rejected.
+    #[error("item {reference} is pending and will be retried: {why}")]
     ItemWaits {
-        /// The other registry's.
+        /// The item's reference in the CCER registry.
         reference: String,
-        /// The refusal.
+        /// The reason for the rejection.
         why: String,
     },
-    /// An item names a wrong account, and is released.
-    #[error("item {reference} is given back: no emitter has its account number and credit code")]
+    /// An item names the wrong account, and is released.
+    #[error("item {reference} is returned: no emitter matches its account number and credit code")]
     NotBound {
-        /// The other registry's.
+        /// The item's reference in the CCER registry.
         reference: String,
     },
-    /// An item is of an emitter's project, and is released.
-    #[error("item {reference} is given back: the owner of its project is an emitter")]
+    /// An item comes from a project that an emitter owns, and is released.
+    #[error("item {reference} is returned: the owner of its project is an emitter")]
     EmittersProject {
-        /// The other registry's.
+        /// The item's reference in the CCER registry.
         reference: String,
     },
-    /// The other registry did not take an instruction, or this one its answer.
+    /// The CCER registry did not accept an instruction, or this registry did not accept the
+    /// response.
     #[error(
-        "instruction {instruction_id} for item {reference} stays open and is tried again: {why}"
+        "instruction {instruction_id} for item {reference} stays open and will be retried: {why}"
     )]
     InstructionWaits {
-        /// Its number here.
+        /// The instruction's id in this registry.
         instruction_id: u64,
-        /// Of its item.
+        /// The reference of the instruction's item.
         reference: String,
-        /// The refusal.
+        /// The reason for the rejection.
         why: String,
     },
-    /// The other registry's answer is no, and is recorded.
+    /// The CCER registry declined an instruction, and its response has been recorded.
     #[error(
-        "the registry of CCER refuses instruction {instruction_id} for item {reference}: {why}"
+        "the CCER registry declined instruction {instruction_id} for item {reference}: {why}"
     )]
     Declined {
-        /// Its number here.
+        /// The instruction's id in this registry.
         instruction_id: u64,
-        /// Of its item.
+        /// The reference of the instruction's item.
         reference: String,
-        /// Its reason.
+        /// The CCER registry's reason.
         why: String,
     },
-    /// Calls to the other registry begin to fail.
-    #[error("the registry of CCER does not answer: {cause}")]
+    /// Calls to the CCER registry have started to fail.
+    #[error("the CCER registry does not respond: {cause}")]
     OtherFails {
-        /// What the first of them met.
+        /// The error of the first failed call.
         cause: String,
     },
-    /// Calls to this registry begin to fail.
-    #[error("this registry does not answer the bridge: {cause}")]
+    /// Calls to this registry have started to fail.
+    #[error("this registry does not respond to the bridge: {cause}")]
     RegistryFails {
-        /// What the first of them met.
+        /// The error of the first failed call.
         cause: String,
     },
-    /// A round has passed in which no call failed.
-    #[error("both registries answer again")]
+    /// After an outage, a round has completed without a failed call.
+    #[error("both registries are responding again")]
     Mended,
 }

@@ -1,4 +1,4 @@
-//! The way to the registry of CCER: one attempt per call, and a deadline for each.
+//! Client for the CCER registry. Each call makes a single attempt and has a deadline.
 
 use std::error::Error as StdError;
 use std::net::SocketAddr;
@@ -16,47 +16,50 @@ use super::line::line;
 use crate::error::ClientError;
 use crate::identity::Identity;
 
-/// A connection that died without a word is found out while a call waits on it. Servers close
-/// one that is asked much more often.
+/// HTTP/2 keepalive interval, which detects a dead connection while a call waits on it. Servers
+/// close connections that ping much more often.
 const KEEP_ALIVE: Duration = Duration::from_secs(60);
 
-/// How the bridge and the other registry know each other.
+/// Mutual TLS settings for the connection to the CCER registry.
 #[derive(Clone, Debug)]
 pub struct OtherTls {
-    /// The authority of the other registry's certificate, and what the bridge shows there.
+    /// The CA of the CCER registry's certificate, and the bridge's own certificate and key for that
+    /// registry.
     pub identity: Identity,
-    /// DNS name that its certificate must carry.
+    /// DNS name that the CCER registry's certificate must contain.
     pub server_name: String,
 }
 
-/// The registry of CCER, as `ccer.v1.ReductionRegistry` describes it.
+/// Client for the CCER registry's `ccer.v1.ReductionRegistry` service.
 #[derive(Clone, Debug)]
 pub struct OtherRegistry {
     client: ReductionRegistryClient<Channel>,
     timeout: Duration,
 }
 
-/// Decides nothing: the call may have been carried out, or may still be.
+/// A failed call. Its outcome is unknown: it may have been executed, or may still be.
 #[derive(Debug)]
 pub(super) struct NoAnswer {
-    /// It is about this item or instruction, and no waiting heals it.
+    /// Whether the failure is specific to this item or instruction, so that waiting will not fix
+    /// it.
     pub(super) is_refusal: bool,
     pub(super) cause: String,
 }
 
 impl OtherRegistry {
-    /// At `host:port`, with so much time for each call. Connects at the first one, so it needs
-    /// a tokio runtime but nobody who listens.
+    /// Creates a client for `host:port` with a timeout per call. It connects on the first call, so
+    /// it needs a tokio runtime but no reachable server.
     ///
     /// # Errors
-    /// `Setup` for an address or certificate that cannot be used, and without TLS for all but a
-    /// loopback address: whoever answers there makes obligations fall.
+    /// `Setup` if the address or certificate is invalid, or if `tls` is `None` for an address other
+    /// than loopback. TLS is required because this server's responses reduce compliance
+    /// obligations.
     pub fn new(
         address: &str,
         tls: Option<&OtherTls>,
         timeout: Duration,
     ) -> Result<Self, ClientError> {
-        let setup = |why: &str| ClientError::Setup(format!("registry of CCER at {address}: {why}"));
+        let setup = |why: &str| ClientError::Setup(format!("CCER registry at {address}: {why}"));
         let scheme = if tls.is_some() { "https" } else { "http" };
         let endpoint = Endpoint::from_shared(format!("{scheme}://{address}")).ok();
         let endpoint = endpoint.filter(|endpoint| endpoint.uri().port().is_some());
@@ -76,7 +79,7 @@ impl OtherRegistry {
                 endpoint.map_err(|error| setup(&with_causes(error.to_string(), &error)))?
             }
             None if is_loopback(address) => endpoint,
-            None => return Err(setup("without TLS only a loopback address is called")),
+            None => return Err(setup("TLS is required except for a loopback address")),
         };
         Ok(Self { client: ReductionRegistryClient::new(endpoint.connect_lazy()), timeout })
     }
@@ -111,20 +114,21 @@ impl OtherRegistry {
         match tokio::time::timeout(self.timeout, call).await {
             Ok(answered) => answered.map(Response::into_inner).map_err(|status| no_answer(&status)),
             Err(_) => {
-                let cause = format!("it has said nothing for {} ms", self.timeout.as_millis());
+                let cause = format!("no response within {} ms", self.timeout.as_millis());
                 Err(NoAnswer { is_refusal: false, cause })
             }
         }
     }
 }
 
-/// A name is none: it may lead anywhere tomorrow.
+/// Returns whether the address is a loopback IP address. A host name never counts, because it may
+/// later resolve to any address.
 fn is_loopback(address: &str) -> bool {
     address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
 }
 
 fn no_answer(status: &Status) -> NoAnswer {
-    // What broke on the way has a cause of its own, and a code that nobody chose.
+    // A transport failure has a source error, and its status code was not chosen by the server.
     let is_refusal = status.source().is_none()
         && matches!(
             status.code(),

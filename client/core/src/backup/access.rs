@@ -25,7 +25,7 @@ pub fn private_file() -> OpenOptions {
 /// follow the umask, because other users may keep their own files there.
 ///
 /// # Errors
-/// When the file system refuses.
+/// Fails if the file system returns an error.
 pub fn create_private_folder(folder: &Path) -> io::Result<()> {
     folder.parent().map_or(Ok(()), fs::create_dir_all)?;
     DirBuilder::new().recursive(true).mode(PRIVATE_FOLDER_MODE).create(folder)
@@ -36,7 +36,7 @@ pub fn create_private_folder(folder: &Path) -> io::Result<()> {
 /// group bits were meant for other people.
 ///
 /// # Errors
-/// When the file system refuses to change the mode.
+/// Fails if the mode cannot be changed.
 pub fn inherit_access(file: &File, predecessor: &Metadata) -> io::Result<()> {
     let own = file.metadata()?;
     let has_group =

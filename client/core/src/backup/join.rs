@@ -1,4 +1,4 @@
-//! Whether an archive goes on where a backup ends.
+//! Checks that an archive continues from the end of a backup.
 
 use std::path::Path;
 
@@ -7,11 +7,11 @@ use registry_proto::registry::BackupManifest;
 use super::archive::{ArchiveReport, EntryId, verify_archive};
 use super::{BackupError, broken, cluster_name};
 
-/// Verifies an archive and that it has every entry behind the backup's last one.
+/// Verifies an archive, and checks that it continues from the backup's last entry without a gap.
 ///
 /// # Errors
-/// As [`verify_archive`]; `Gap` when entries between the two are missing,
-/// `OtherCluster` or `Broken` when they are not of one history.
+/// Same as [`verify_archive`]. Also `Gap` if entries between backup and archive are missing, and
+/// `OtherCluster` or `Broken` if the two do not share one history.
 pub fn verify_join(
     backup: &BackupManifest,
     archive: &Path,
@@ -40,7 +40,7 @@ pub fn verify_join(
     let (index, term, leader_node_id) = (backup.log_index, backup.term, backup.leader_node_id);
     let last = EntryId { index, term, leader_node_id };
     if report.looked_up.is_some_and(|archived| archived != last) {
-        let why = format!("its entry {index} is not the one that the backup ends with");
+        let why = format!("its entry {index} differs from the backup's last entry");
         return Err(broken(archive, why));
     }
     if report.first.is_some_and(|first| first.index == behind && first.term < term) {

@@ -1,4 +1,4 @@
-//! A backup on disk: its manifest, and whether it is what the node signed.
+//! Reads a backup's manifest and verifies the backup against it.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -15,21 +15,21 @@ use super::{
 };
 use crate::signed::{self, PeerAuthority, SignedError, Signer};
 
-/// A backup whose bytes are those that a node signed.
+/// A backup whose files match a manifest that a node signed.
 #[derive(Clone, Debug)]
 pub struct VerifiedBackup {
-    /// What the node says of it.
+    /// The backup's manifest.
     pub manifest: BackupManifest,
-    /// The node.
+    /// The node that signed the manifest.
     pub signer: Signer,
-    /// Of all files but the manifest.
+    /// Total size in bytes of all files except the manifest.
     pub bytes: u64,
 }
 
-/// Reads a backup's manifest as it lies there, whoever wrote it.
+/// Reads a backup's manifest without verifying its signature.
 ///
 /// # Errors
-/// When it is missing, is none, or is of a later version.
+/// Fails if the manifest is missing, malformed, or in an unsupported format.
 pub fn read_manifest(folder: &Path) -> Result<(BackupManifest, SignedDocument), BackupError> {
     let path = folder.join(BACKUP_MANIFEST);
     let bytes = fs::read(&path).map_err(failed("read", &path))?;
@@ -37,11 +37,11 @@ pub fn read_manifest(folder: &Path) -> Result<(BackupManifest, SignedDocument), 
     Ok((decode_manifest(&document, &path)?, document))
 }
 
-/// Reads a backup's manifest and finds out which node of this authority signed it.
-/// The other files are not looked at.
+/// Reads a backup's manifest, verifies it against the peer CA and returns it with its signer. Does
+/// not check the other files.
 ///
 /// # Errors
-/// As [`read_manifest`]; `Signed` when no node of the authority did.
+/// Same as [`read_manifest`]. Also `Signed` if no node of this CA signed the manifest.
 pub fn verify_manifest(
     folder: &Path,
     authority: &PeerAuthority,
@@ -51,7 +51,7 @@ pub fn verify_manifest(
     Ok((manifest, signer))
 }
 
-/// The manifest that a document holds.
+/// Decodes the manifest in a signed document, without verifying the signature.
 pub fn decode_manifest(
     document: &SignedDocument,
     path: &Path,
@@ -65,13 +65,14 @@ pub fn decode_manifest(
     let mut names = BTreeSet::new();
     for file in &manifest.files {
         if !is_plain(&file.name) || !names.insert(file.name.as_str()) {
-            return Err(broken(path, format!("it names a file {:?}", file.name)));
+            return Err(broken(path, format!("it lists an invalid or duplicate file name {:?}", file.name)));
         }
     }
     Ok(manifest)
 }
 
-/// Nothing that leads out of the folder or stands for the manifest itself.
+/// Returns whether a file name is safe: it cannot escape the folder or refer to the manifest
+/// itself.
 fn is_plain(name: &str) -> bool {
     let known = |b: u8| b.is_ascii_alphanumeric() || b"._-".contains(&b);
     (1..=100).contains(&name.len())
@@ -80,7 +81,7 @@ fn is_plain(name: &str) -> bool {
         && name.bytes().all(known)
 }
 
-/// Who signed a manifest: the node that it says it is of.
+/// Verifies that a manifest was signed by the node that it names, and returns that signer.
 pub fn signer_of(
     manifest: &BackupManifest,
     document: &SignedDocument,
@@ -91,17 +92,17 @@ pub fn signer_of(
         if signer.node_id == manifest.node_id {
             return Ok(signer);
         }
-        let why = format!("it is node {}'s, not node {}'s", signer.node_id, manifest.node_id);
+        let why = format!("it belongs to node {}, not to node {}", signer.node_id, manifest.node_id);
         Err(SignedError::Certificate(why))
     });
     signer.map_err(|cause| BackupError::Signed { path: path.to_owned(), cause })
 }
 
-/// Checks that a folder holds exactly what a node of this authority signed. Files that a desktop
-/// or a file system added, such as `.DS_Store`, are ignored.
+/// Checks that a folder contains exactly the files of a manifest signed by a node of this CA. Files
+/// that a desktop or a file system added, such as `.DS_Store`, are ignored.
 ///
 /// # Errors
-/// The first thing that is not so.
+/// Returns the first check that fails.
 pub fn verify_folder(
     folder: &Path,
     authority: &PeerAuthority,
@@ -126,7 +127,7 @@ pub fn verify_folder(
     Ok(VerifiedBackup { manifest, signer, bytes: total })
 }
 
-/// That a file is what the manifest says.
+/// Checks a file's length and SHA-256 against its manifest entry.
 pub fn verify_file(
     folder: &Path,
     file: &BackupFile,
@@ -139,7 +140,7 @@ pub fn verify_file(
         return Err(broken(&path, why));
     }
     if sha256[..] != file.sha256[..] {
-        return Err(broken(&path, "its SHA-256 is not that of the manifest"));
+        return Err(broken(&path, "its SHA-256 does not match the manifest"));
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! What is written of a registry for later: the manifest of a backup and the archive of the
-//! log behind it. `docs/operation/backup.md`.
+//! Backup manifests, and the archive of the log entries after a backup. See
+//! `docs/operation/backup.md`.
 
 mod access;
 pub mod archive;
@@ -21,122 +21,123 @@ pub use stray::is_stray;
 use crate::error::ClientError;
 use crate::signed::SignedError;
 
-/// The signed manifest beside a backup's other files.
+/// File name of the signed manifest in a backup's folder.
 pub const BACKUP_MANIFEST: &str = "backup.manifest";
-/// What a manifest is signed as.
+/// Signature purpose of a manifest.
 pub const MANIFEST_PURPOSE: &str = "backup-manifest";
-/// Format of manifests that this version reads.
+/// The manifest format that this release reads.
 pub const MANIFEST_FORMAT: u32 = 1;
 
 /// Why an unknown file in a backup is refused. RocksDB might read it if the backup is served.
-const NOT_IN_MANIFEST: &str = "the manifest does not name it: a backup holds nothing else";
+const NOT_IN_MANIFEST: &str = "the manifest does not list it, and a backup must contain only listed files";
 /// Why an unknown file in an archive is refused. It might be a segment that was renamed.
-const NOT_A_SEGMENT: &str = "an archive holds nothing but its segments";
+const NOT_A_SEGMENT: &str = "an archive folder must contain only segments";
 
-/// Why there is no backup, or none that can be relied on.
+/// Why a backup or an archive could not be created, read or verified.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    /// A node did not answer, or refused.
+    /// A node did not respond, or rejected the request.
     #[error(transparent)]
     Client(#[from] ClientError),
-    /// Nothing is ever overwritten.
-    #[error("{} exists already", .0.display())]
+    /// The target already exists. Existing files are never overwritten.
+    #[error("{} already exists", .0.display())]
     Exists(PathBuf),
-    /// Another process writes there.
-    #[error("{} is in use: another command writes there", .0.display())]
+    /// Another process is writing to the folder.
+    #[error("{} is in use: another command is writing to it", .0.display())]
     InUse(PathBuf),
-    /// It would not fit.
+    /// The disk does not have enough free space.
     #[error(
         "{} has {free_bytes} bytes free, {needed_bytes} are needed; nothing was fetched",
         path.display()
     )]
     NoSpace {
-        /// The place on the disk that lacks room.
+        /// The path whose file system is short of space.
         path: PathBuf,
-        /// What is to be fetched, with some room.
+        /// Size of the download plus a margin, in bytes.
         needed_bytes: u64,
-        /// What there is.
+        /// Available space in bytes.
         free_bytes: u64,
     },
-    /// The file system refused.
+    /// A file system operation failed.
     #[error("cannot {what} {}: {cause}", path.display())]
     File {
-        /// What was tried.
+        /// The operation that failed, such as `open`.
         what: &'static str,
         /// The file or folder on which it failed.
         path: PathBuf,
         /// Why it failed.
         cause: io::Error,
     },
-    /// Bytes are missing, or not what they were.
-    #[error("{} is not what was written: {why}", path.display())]
+    /// Data is missing or corrupt.
+    #[error("{} is corrupt: {why}", path.display())]
     Broken {
-        /// Which file or folder.
+        /// The affected file or folder.
         path: PathBuf,
-        /// How it shows.
+        /// Description of the corruption.
         why: String,
     },
-    /// The manifest is not signed by a node of the authority.
+    /// The manifest was not signed by a node of the peer CA.
     #[error("{}: {cause}", path.display())]
     Signed {
         /// The manifest whose signature was refused.
         path: PathBuf,
-        /// What is wrong.
+        /// Why the signature was refused.
         cause: SignedError,
     },
-    /// Written by a later version.
+    /// The file's format is unsupported, typically because a newer release wrote it.
     #[error("{} has format {found}, this version reads format {reads}", path.display())]
     OtherFormat {
         /// The file that this version cannot read.
         path: PathBuf,
-        /// Its format.
+        /// The file's format version.
         found: u32,
-        /// The format that this version reads.
+        /// The format version that this release reads.
         reads: u32,
     },
-    /// Entries between a backup and an archive, or within an archive, are nowhere.
+    /// Entries are missing between a backup and an archive, or within an archive.
     #[error("log entries {from_index} to {} are missing: {why}", begins_at.saturating_sub(1))]
     Gap {
-        /// The first that is missing.
+        /// Index of the first missing entry.
         from_index: u64,
-        /// The first behind the hole.
+        /// Index of the first entry after the gap.
         begins_at: u64,
-        /// Between what.
+        /// Description of where the gap is.
         why: String,
     },
-    /// The node's program refused, or could not do it.
+    /// The node binary refused or failed to restore the backup.
     #[error("{message}")]
     NotRestored {
-        /// Its stable code.
+        /// Stable reason code reported by the node binary.
         reason: String,
-        /// What it says.
+        /// Error message of the node binary.
         message: String,
     },
-    /// The cluster went on in another recovery epoch: its log is another one since.
+    /// The cluster has moved to another recovery epoch, so its log does not continue this archive.
     #[error(
-        "{} ends before log entry {next_index} for good: cluster {cluster_id} was recovered and is in recovery epoch {epoch}, the archive is of epoch {archived_epoch}",
+        "{} ends permanently before log entry {next_index}: cluster {cluster_id} was recovered \
+         and is in recovery epoch {epoch}, but the archive belongs to epoch {archived_epoch}",
         path.display()
     )]
     Recovered {
-        /// The archive.
+        /// The archive's folder.
         path: PathBuf,
-        /// Of both.
+        /// Id of the cluster, which is the same in the archive.
         cluster_id: String,
-        /// Of the archive, or of the backup that it was to begin behind.
+        /// Recovery epoch of the archive, or of the backup that the archive was to continue.
         archived_epoch: u64,
-        /// Of the cluster.
+        /// Current recovery epoch of the cluster.
         epoch: u64,
-        /// The first entry that is not archived.
+        /// Index of the first entry that is not archived.
         next_index: u64,
     },
-    /// What is put together is not of one cluster and one recovery epoch.
-    #[error("{} is of {found}, not of {expected}", path.display())]
+    /// The files being combined belong to different clusters or recovery epochs.
+    #[error("{} belongs to {found}, not to {expected}", path.display())]
     OtherCluster {
-        /// Which file or folder.
+        /// The affected file or folder.
         path: PathBuf,
-        /// Of what it must be.
+        /// The expected cluster and recovery epoch.
         expected: String,
-        /// Of what it is.
+        /// The actual cluster and recovery epoch.
         found: String,
     },
 }
@@ -149,7 +150,8 @@ impl BackupError {
         matches!(self, Self::Broken { why, .. } if why == NOT_IN_MANIFEST || why == NOT_A_SEGMENT)
     }
 
-    /// A stable code, for programs; the node's own where a node refused.
+    /// Returns a stable reason code for programs. If a node rejected the request, this is the
+    /// node's code.
     #[must_use]
     pub fn reason(&self) -> &str {
         match self {
@@ -168,7 +170,7 @@ impl BackupError {
     }
 }
 
-/// Turns what the file system said into an error.
+/// Returns a closure that wraps an I/O error with the operation and the path.
 pub fn failed<'a>(
     what: &'static str,
     path: &'a Path,
@@ -176,20 +178,20 @@ pub fn failed<'a>(
     move |cause| BackupError::File { what, path: path.to_owned(), cause }
 }
 
-/// An error for bytes that are not what was written.
+/// Builds the error for corrupt data.
 pub fn broken(path: &Path, why: impl Into<String>) -> BackupError {
     BackupError::Broken { path: path.to_owned(), why: why.into() }
 }
 
-/// As errors name it.
+/// Formats a cluster id and a recovery epoch for error messages.
 pub fn cluster_name(cluster_id: &str, recovery_epoch: u64) -> String {
     format!("cluster {cluster_id}, recovery epoch {recovery_epoch}")
 }
 
-/// Keeps others out of a folder while the handle lives.
+/// Locks a folder exclusively until the returned handle is dropped.
 ///
 /// # Errors
-/// `InUse` when somebody else does.
+/// `InUse` if the folder is already locked.
 pub fn lock(folder: &Path) -> Result<std::fs::File, BackupError> {
     let handle = std::fs::File::open(folder).map_err(failed("open", folder))?;
     match handle.try_lock() {
@@ -199,17 +201,17 @@ pub fn lock(folder: &Path) -> Result<std::fs::File, BackupError> {
     }
 }
 
-/// Makes a folder's list of files durable.
+/// Makes a folder's directory entries durable.
 ///
 /// # Errors
-/// When the file system refuses.
+/// Fails if the file system returns an error.
 pub fn sync_folder(folder: &Path) -> Result<(), BackupError> {
     std::fs::File::open(folder)
         .and_then(|handle| handle.sync_all())
         .map_err(failed("sync folder", folder))
 }
 
-/// The folder that holds `path`.
+/// Returns the folder that contains `path`.
 pub fn parent(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }

@@ -94,13 +94,13 @@ impl RevocationList {
         })
     }
 
-    /// The list in DER.
+    /// Returns the list in DER.
     #[must_use]
     pub fn der(&self) -> &[u8] {
         &self.der
     }
 
-    /// The list in PEM.
+    /// Returns the list in PEM.
     #[must_use]
     pub fn to_pem(&self) -> String {
         let lines: Vec<String> =
@@ -108,20 +108,21 @@ impl RevocationList {
         [PEM_BEGIN, &lines.join("\n"), PEM_END, ""].join("\n")
     }
 
-    /// The SHA-256 of the signed part. It excludes the signature, because anybody can turn a valid
-    /// ECDSA signature into a second valid one.
+    /// Returns the SHA-256 of the signed part. It excludes the signature, because anybody can turn
+    /// a valid ECDSA signature into a second valid one.
     #[must_use]
     pub fn id(&self) -> [u8; 32] {
         self.id
     }
 
-    /// The issuer's name, for messages.
+    /// Returns the issuer's name, for messages.
     #[must_use]
     pub fn issuer_name(&self) -> &str {
         &self.issuer_name
     }
 
-    /// The public key of the CA among `authorities` that signed this list and may sign lists.
+    /// Returns the public key of the CA among `authorities` that signed this list and may sign
+    /// lists.
     #[must_use]
     pub fn signer(&self, authorities: &[CertificateDer<'_>]) -> Option<Vec<u8>> {
         let (_, list) = CertificateRevocationList::from_der(&self.der).ok()?;

@@ -1,5 +1,7 @@
-//! The log behind a backup, in files: every committed entry as it lies in the
-//! nodes' logs, each with a hash over it and all before it. `docs/formats.md`.
+//! The log archive: files that hold the committed Raft entries after a backup.
+//!
+//! Each entry is stored exactly as in the nodes' logs, with a hash that covers it and all earlier
+//! entries. `docs/formats.md` specifies the format.
 
 mod reader;
 mod segment;

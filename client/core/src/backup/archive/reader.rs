@@ -1,4 +1,4 @@
-//! Reads an archive from its first entry to its last and checks all of it.
+//! Reads and verifies an archive from its first entry to its last.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -7,61 +7,64 @@ use std::path::Path;
 use super::segment::{self, Head, Next};
 use crate::backup::{BackupError, broken, cluster_name, failed};
 
-/// Where an entry stands in the log.
+/// Identifies an entry in the Raft log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct EntryId {
     /// Position in the log, the same on every node.
     pub index: u64,
-    /// Of the leader that proposed it.
+    /// Term of the leader that proposed the entry.
     pub term: u64,
-    /// That leader.
+    /// Node id of the leader that proposed the entry.
     pub leader_node_id: u64,
 }
 
-/// An archive whose every record is what was written.
+/// Summary of an archive whose records have all been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ArchiveReport {
-    /// Of this cluster.
+    /// Id of the cluster that the archive belongs to.
     pub cluster_id: String,
-    /// And of this life of it.
+    /// Recovery epoch that the archive belongs to.
     pub recovery_epoch: u64,
-    /// Log index of the first entry, or of the one that would be.
+    /// Log index of the first entry. For an empty archive, the index that the first entry will
+    /// have.
     pub first_index: u64,
     /// Log index that the next entry would have.
     pub next_index: u64,
-    /// The first entry.
+    /// The first entry, or `None` if the archive is empty.
     pub first: Option<EntryId>,
-    /// The last entry.
+    /// The last entry, or `None` if the archive is empty.
     pub last: Option<EntryId>,
-    /// The hash over all entries: whoever keeps it elsewhere notices every change.
+    /// Chained hash of all entries. Store it elsewhere to detect any later change to the archive.
     pub chain_sha256: [u8; 32],
-    /// Files.
+    /// Number of segment files.
     pub segments: u64,
-    /// Of all entries.
+    /// Total size of all entries in bytes.
     pub bytes: u64,
-    /// The entry at the index that was asked for.
+    /// The entry at the requested `look_up` index, if the archive contains it.
     pub looked_up: Option<EntryId>,
-    /// The archive ends within the record of `next_index`: whoever wrote it was
-    /// interrupted, and fetches that entry again. It counts for nothing.
+    /// Whether the archive ends with a partial record of entry `next_index`. The partial record is
+    /// ignored: its writer was interrupted and will fetch the entry again.
     pub ends_within_record: bool,
 }
 
-/// Where an archive ends.
+/// The position at which an archive ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ArchiveEnd {
-    /// Of this cluster.
+    /// Id of the cluster that the archive belongs to.
     pub cluster_id: String,
-    /// And of this life of it.
+    /// Recovery epoch that the archive belongs to.
     pub recovery_epoch: u64,
-    /// The last entry; `None` while there is none.
+    /// The last entry, or `None` if the archive is empty.
     pub last: Option<EntryId>,
 }
 
-/// Looks where an archive ends, by its last segments alone: quick when a city is lost, and
-/// no proof of what lies before. Somebody else may be writing it.
+/// Finds the end of an archive by reading only its last segments.
+///
+/// This is fast enough for use after the loss of a city, but does not verify earlier segments.
+/// Another process may be writing the archive concurrently.
 ///
 /// # Errors
-/// `Broken` when those segments are not what was written.
+/// `Broken` if the segments that were read are corrupt.
 pub fn end_of_archive(folder: &Path) -> Result<ArchiveEnd, BackupError> {
     let mut first = None;
     for (_, path) in segment::list(folder)?.into_iter().rev() {
@@ -88,14 +91,13 @@ pub fn end_of_archive(folder: &Path) -> Result<ArchiveEnd, BackupError> {
         }
         first = Some(end);
     }
-    first.ok_or_else(|| broken(folder, "an archive has at least one segment"))
+    first.ok_or_else(|| broken(folder, "the folder contains no archive segment"))
 }
 
-/// Reads all of an archive; `look_up` names an entry whose place is told.
+/// Verifies a whole archive. If `look_up` is a log index, the report includes the id of that entry.
 ///
 /// # Errors
-/// `Broken` with the first file that is not what was written, `Gap` where
-/// entries are missing between two files.
+/// `Broken` for the first corrupt file, or `Gap` if entries are missing between two files.
 pub fn verify_archive(
     folder: &Path,
     look_up: Option<u64>,
@@ -104,10 +106,10 @@ pub fn verify_archive(
     read(folder, look_up, on_progress, |_| {})
 }
 
-/// The same, and hands over every entry as it lies in the nodes' logs.
+/// Verifies a whole archive and passes each entry, encoded as in the nodes' logs, to `on_entry`.
 ///
 /// # Errors
-/// As [`verify_archive`].
+/// Same as [`verify_archive`].
 pub fn read_archive(
     folder: &Path,
     on_entry: impl FnMut(&[u8]),
@@ -124,7 +126,7 @@ fn read(
     let segments = segment::list(folder)?;
     let mut lengths = Vec::with_capacity(segments.len());
     for (_, path) in &segments {
-        lengths.push(path.metadata().map_err(failed("look at", path))?.len());
+        lengths.push(path.metadata().map_err(failed("inspect", path))?.len());
     }
     let total = lengths.iter().sum();
     let last = segments.last().map_or(folder, |(_, path)| path);
@@ -158,7 +160,7 @@ fn read(
                     break;
                 }
                 Next::Cut => {
-                    let why = format!("it ends within the record of entry {}", report.next_index);
+                    let why = format!("the record of entry {} is truncated", report.next_index);
                     return Err(broken(path, why));
                 }
             }
@@ -166,13 +168,13 @@ fn read(
         done += length;
         on_progress(done, total);
     }
-    report.ok_or_else(|| broken(folder, "an archive has at least one segment"))
+    report.ok_or_else(|| broken(folder, "the folder contains no archive segment"))
 }
 
 fn begin(head: Head, path: &Path) -> Result<ArchiveReport, BackupError> {
     let first = Head::first(&head.cluster_id, head.recovery_epoch, head.first_index);
     if first.chain != head.chain {
-        let why = "it is not the first of its archive: those before it are missing";
+        let why = "it is not the archive's first segment, and the earlier segments are missing";
         return Err(broken(path, why));
     }
     Ok(ArchiveReport {
@@ -204,11 +206,11 @@ fn follows(report: &ArchiveReport, head: &Head, path: &Path) -> Result<(), Backu
         return Err(BackupError::Gap {
             from_index: report.next_index,
             begins_at: head.first_index,
-            why: format!("{} begins behind them", path.display()),
+            why: format!("{} begins after them", path.display()),
         });
     }
     if head.first_index < report.next_index || head.chain != report.chain_sha256 {
-        return Err(broken(path, "it does not go on where the segment before it ends"));
+        return Err(broken(path, "it does not continue from the end of the previous segment"));
     }
     Ok(())
 }
@@ -224,7 +226,7 @@ impl ArchiveReport {
         let id = segment::entry_id(entry, path)?;
         if id.index != self.next_index || self.last.is_some_and(|last| id.term < last.term) {
             let why = format!(
-                "entry {} of term {} stands where entry {} belongs",
+                "found entry {} of term {} where entry {} was expected",
                 id.index, id.term, self.next_index
             );
             return Err(broken(path, why));

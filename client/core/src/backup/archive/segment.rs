@@ -1,6 +1,8 @@
-//! One file of an archive: a head, then records. Its bytes are released, so a library would have
-//! to be told each field: `binrw` 0.15 would bring four more crates for the 12 lines that write
-//! both, and reading must still tell a cut file from a changed one.
+//! Format of one archive file (a segment): a header followed by records.
+//!
+//! The format is released and cannot change. It is encoded by hand because `binrw` 0.15 would add
+//! four crates to replace 12 lines, and the reader would still have to distinguish truncation from
+//! corruption.
 
 use std::fs;
 use std::io::{self, Read};
@@ -15,27 +17,27 @@ use crate::backup::{BackupError, NOT_A_SEGMENT, broken, failed, is_stray};
 
 const MAGIC: &[u8; 20] = b"registry.v1.archive\0";
 const FORMAT: u8 = 1;
-/// End of a segment's name; before it stands the index of its first entry.
+/// Suffix of a segment's file name. The rest of the name is the index of its first entry.
 pub(super) const SUFFIX: &str = ".segment";
-/// A segment whose head is not durable yet.
+/// File name suffix of a segment whose header is not yet durable.
 pub(super) const UNFINISHED: &str = ".segment.new";
-/// More than any entry has.
+/// Upper bound on the size of an entry. A larger length means corruption.
 const LONGEST_ENTRY_BYTES: u32 = 256 << 20;
-/// More than any cluster's id has.
+/// Upper bound on the length of a cluster id. A larger length means corruption.
 const LONGEST_NAME_BYTES: u32 = 1 << 10;
 
-/// How a segment begins.
+/// The header of a segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Head {
     pub(super) cluster_id: String,
     pub(super) recovery_epoch: u64,
     pub(super) first_index: u64,
-    /// Hash over all records before it.
+    /// Chained hash of all records in earlier segments.
     pub(super) chain: [u8; 32],
 }
 
 impl Head {
-    /// Of an archive's first segment.
+    /// Builds the header of an archive's first segment.
     pub(super) fn first(cluster_id: &str, recovery_epoch: u64, first_index: u64) -> Self {
         let mut hash = Sha256::new();
         hash.update(MAGIC);
@@ -60,7 +62,7 @@ impl Head {
 
     pub(super) fn read(from: &mut impl Read, path: &Path) -> Result<Self, BackupError> {
         let mut magic = [0; MAGIC.len() + 1];
-        let head = |e: io::Error| short(path, "its head", e);
+        let head = |e: io::Error| short(path, "its header", e);
         from.read_exact(&mut magic).map_err(head)?;
         match magic.strip_prefix(MAGIC) {
             Some([FORMAT]) => {}
@@ -68,16 +70,16 @@ impl Head {
                 let (found, reads) = (u32::from(*found), u32::from(FORMAT));
                 return Err(BackupError::OtherFormat { path: path.to_owned(), found, reads });
             }
-            _ => return Err(broken(path, "it is no segment of an archive")),
+            _ => return Err(broken(path, "it is not an archive segment")),
         }
         let name_bytes = u32::from_be_bytes(array(from).map_err(head)?);
         if name_bytes > LONGEST_NAME_BYTES {
-            return Err(broken(path, format!("a cluster id of {name_bytes} bytes")));
+            return Err(broken(path, format!("invalid cluster id length of {name_bytes} bytes")));
         }
         let mut name = vec![0; name_bytes as usize];
         from.read_exact(&mut name).map_err(head)?;
         let cluster_id =
-            String::from_utf8(name).map_err(|_| broken(path, "its cluster id is no text"))?;
+            String::from_utf8(name).map_err(|_| broken(path, "its cluster id is not valid UTF-8"))?;
         Ok(Self {
             cluster_id,
             recovery_epoch: u64::from_be_bytes(array(from).map_err(head)?),
@@ -86,14 +88,14 @@ impl Head {
         })
     }
 
-    /// Length of the head in its file.
+    /// Returns the encoded length of the header.
     pub(super) fn length_bytes(&self) -> u64 {
         self.to_bytes().len() as u64
     }
 }
 
-/// Whether a record that seems longer than its file is there whole, and one bit of its
-/// length is not what was written: that is rot, not an interruption.
+/// Returns whether a record that seems to extend past the end of its file is complete, but has one
+/// flipped bit in its length field. That means corruption, not an interrupted write.
 #[must_use]
 pub fn has_rotted_length(chain: &[u8; 32], length: u32, told: &[u8], rest: &[u8]) -> bool {
     let lengths = (0..u32::BITS).map(|bit| (length ^ (1 << bit)) as usize);
@@ -101,7 +103,7 @@ pub fn has_rotted_length(chain: &[u8; 32], length: u32, told: &[u8], rest: &[u8]
     whole.any(|entry| chained(chain, entry) == told)
 }
 
-/// The hash behind one more record.
+/// Returns the chained hash after appending `entry`.
 #[must_use]
 pub fn chained(chain: &[u8; 32], entry: &[u8]) -> [u8; 32] {
     let mut hash = Sha256::new();
@@ -111,7 +113,7 @@ pub fn chained(chain: &[u8; 32], entry: &[u8]) -> [u8; 32] {
     hash.finalize().into()
 }
 
-/// A record as it is written.
+/// Encodes a record: length, chained hash and entry.
 pub(super) fn record(chain: &[u8; 32], entry: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(entry.len() + RECORD_HEAD_BYTES);
     bytes.extend(length(entry.len()));
@@ -120,20 +122,20 @@ pub(super) fn record(chain: &[u8; 32], entry: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Length and hash.
+/// Size of a record's header: the length and the chained hash.
 pub(super) const RECORD_HEAD_BYTES: usize = 4 + 32;
 
-/// What comes next in a segment.
+/// Result of reading the next record of a segment.
 pub(super) enum Next {
     Entry(Vec<u8>, [u8; 32]),
     End,
-    /// The file ends within a record, or holds nothing but zeros from there on.
+    /// The file ends inside a record, or contains only zeros from there on.
     Cut,
-    /// The record is not what was written.
+    /// The record does not match its hash.
     Changed,
 }
 
-/// What follows the record that the chain ends with.
+/// Reads the next record and verifies it against the chained hash `before`.
 pub(super) fn next(
     from: &mut impl Read,
     before: &[u8; 32],
@@ -148,13 +150,13 @@ pub(super) fn next(
     let (length, chain) = head.split_at(4);
     let length = u32::from_be_bytes(length.try_into().unwrap_or_default());
     if length > LONGEST_ENTRY_BYTES {
-        return Err(broken(path, format!("a record of {length} bytes")));
+        return Err(broken(path, format!("invalid record length of {length} bytes")));
     }
     let mut entry = vec![0; length as usize];
     let read = fill(from, &mut entry).map_err(failed("read", path))?;
     if read < entry.len() {
         if has_rotted_length(before, length, chain, &entry[..read]) {
-            return Err(broken(path, "the length of a record is not what was written"));
+            return Err(broken(path, "a record's length field is corrupt"));
         }
         return Ok(Next::Cut);
     }
@@ -168,14 +170,15 @@ pub(super) fn next(
     }
 }
 
-/// Fewer may be the end of a record.
+/// Minimum number of trailing zeros that count as unwritten. A real record may end in fewer zeros.
 const UNWRITTEN_BYTES: usize = 8;
 
-/// Whether a file is zeros from somewhere in this record to its end: after a power cut a
-/// disk may know that a file had grown, and not yet what was written there.
+/// Returns whether the file contains only zeros from some point in this record to its end.
+///
+/// After a power failure, a file's new size may have been persisted without its new content.
 ///
 /// # Errors
-/// When the rest cannot be read.
+/// Fails if the rest of the file cannot be read.
 pub fn ends_unwritten(record: [&[u8]; 2], rest: &mut impl Read) -> io::Result<bool> {
     let written = record.into_iter().flatten().rev();
     let mut zeros = written.take_while(|byte| **byte == 0).count();
@@ -190,15 +193,15 @@ pub fn ends_unwritten(record: [&[u8]; 2], rest: &mut impl Read) -> io::Result<bo
 }
 
 pub(super) fn changed(path: &Path, index: u64) -> BackupError {
-    broken(path, format!("the record of entry {index} is not what was written"))
+    broken(path, format!("the record of entry {index} does not match its hash"))
 }
 
-/// The place of an entry in the log.
+/// Decodes an entry and returns its index, term and leader.
 pub(super) fn entry_id(entry: &[u8], path: &Path) -> Result<EntryId, BackupError> {
     let entry = peer::Entry::decode(entry).map_err(|e| broken(path, e.to_string()))?;
     let id = entry.log_id.zip(entry.payload).map(|(id, _)| id);
     let placed = id.and_then(|id| Some((id.leader_id?, id.index)));
-    let (leader, index) = placed.ok_or_else(|| broken(path, "a record is no log entry"))?;
+    let (leader, index) = placed.ok_or_else(|| broken(path, "a record is not a valid log entry"))?;
     Ok(EntryId { index, term: leader.term, leader_node_id: leader.node_id })
 }
 
@@ -264,7 +267,7 @@ fn fill(from: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
 
 fn short(path: &Path, what: &str, error: io::Error) -> BackupError {
     match error.kind() {
-        io::ErrorKind::UnexpectedEof => broken(path, format!("it ends within {what}")),
+        io::ErrorKind::UnexpectedEof => broken(path, format!("it is truncated within {what}")),
         _ => failed("read", path)(error),
     }
 }

@@ -1,5 +1,5 @@
-//! Adds entries to an archive. What was added is on the disk when the call
-//! returns; a record that an interruption cut off is written again.
+//! Appends entries to an archive. Entries are durable when the call returns. A record that was
+//! truncated by an interruption is discarded and written again.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{BufReader, Write as _};
@@ -12,7 +12,7 @@ use crate::backup::{
     sync_folder,
 };
 
-/// An archive that is being written; nobody else writes it meanwhile.
+/// Writes an archive, and holds an exclusive lock on its folder.
 #[derive(Debug)]
 pub struct ArchiveWriter {
     folder: PathBuf,
@@ -20,7 +20,7 @@ pub struct ArchiveWriter {
     segment: File,
     segment_path: PathBuf,
     segment_bytes: u64,
-    /// A segment that has as much is followed by another.
+    /// Segment size at which a new segment is started.
     limit_bytes: u64,
     next_index: u64,
     chain: [u8; 32],
@@ -29,13 +29,13 @@ pub struct ArchiveWriter {
 }
 
 impl ArchiveWriter {
-    /// Usual size of a segment.
+    /// Default size limit of a segment.
     pub const SEGMENT_BYTES: u64 = 64 << 20;
 
-    /// Goes on where an archive ends; `None` where there is none yet.
+    /// Opens an existing archive for appending. Returns `None` if there is no archive yet.
     ///
     /// # Errors
-    /// When somebody else writes it, or its last segment is not what was written.
+    /// Fails if another process is writing the archive or its last segment is corrupt.
     pub fn open(folder: &Path, limit_bytes: u64) -> Result<Option<Self>, BackupError> {
         if !folder.exists() {
             return Ok(None);
@@ -69,10 +69,11 @@ impl ArchiveWriter {
         Ok(Some(writer))
     }
 
-    /// Begins an archive in a folder that holds none.
+    /// Creates an archive in a folder that does not contain one.
     ///
     /// # Errors
-    /// When the folder cannot be made, or somebody else writes there.
+    /// Fails if the folder cannot be created, already contains an archive, or is in use by another
+    /// process.
     pub fn create(
         folder: &Path,
         cluster_id: &str,
@@ -113,7 +114,7 @@ impl ArchiveWriter {
                 }
                 Next::End => return Ok(()),
                 Next::Cut => {
-                    // An interrupted write: all before it is whole.
+                    // A write was interrupted. All earlier records are intact.
                     self.segment
                         .set_len(self.segment_bytes)
                         .and_then(|()| self.segment.sync_all())
@@ -124,41 +125,41 @@ impl ArchiveWriter {
         }
     }
 
-    /// The cluster that the archive is of.
+    /// Returns the id of the archived cluster.
     #[must_use]
     pub fn cluster_id(&self) -> &str {
         &self.head.cluster_id
     }
 
-    /// The life of that cluster.
+    /// Returns the recovery epoch of the archived cluster.
     #[must_use]
     pub fn recovery_epoch(&self) -> u64 {
         self.head.recovery_epoch
     }
 
-    /// Log index of the entry that is wanted next.
+    /// Returns the log index of the next entry to append.
     #[must_use]
     pub fn next_index(&self) -> u64 {
         self.next_index
     }
 
-    /// Hash over all entries so far.
+    /// Returns the chained hash of all entries so far.
     #[must_use]
     pub fn chain_sha256(&self) -> [u8; 32] {
         self.chain
     }
 
-    /// The last entry added; `None` right behind the begin of a segment.
+    /// Returns the last appended entry, or `None` if the archive was opened at an empty segment and
+    /// nothing has been appended since.
     #[must_use]
     pub fn last(&self) -> Option<EntryId> {
         self.last
     }
 
-    /// Adds entries that follow what is there and makes them durable.
+    /// Appends entries that directly follow the last archived entry, and makes them durable.
     ///
     /// # Errors
-    /// When one does not follow, or the disk refuses; then the archive must be
-    /// opened anew.
+    /// Fails if an entry is out of sequence or on a disk error. The archive must then be reopened.
     pub fn append<E: AsRef<[u8]>>(&mut self, entries: &[E]) -> Result<(), BackupError> {
         if entries.is_empty() {
             return Ok(());
@@ -190,7 +191,7 @@ impl ArchiveWriter {
             return Ok(());
         }
         let why = format!(
-            "entry {} of term {} came where entry {} belongs",
+            "received entry {} of term {} where entry {} was expected",
             id.index, id.term, self.next_index
         );
         Err(broken(&self.segment_path, why))
