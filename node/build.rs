@@ -1,5 +1,5 @@
-//! Gives the program the settings of its allocator. They are part of the program, because
-//! `cargo install` reads no `.cargo/config.toml` of the repository.
+//! Links the allocator settings into the binary. They cannot go in `.cargo/config.toml`, because
+//! `cargo install` does not read the repository's copy of that file.
 
 fn main() {
     const SETTINGS: &str = "src/memory.c";

@@ -1,4 +1,4 @@
-//! What reading a chunk and making the log durable cost, each alone.
+//! Benchmarks for decoding a trade chunk and for durable log appends, each measured in isolation.
 
 use std::hint::black_box;
 
@@ -39,7 +39,7 @@ fn codec(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Entries of a chunk's size and small ones, alone and many under way.
+/// Measures appends of chunk-sized and small entries, with 1 and with 16 entries in flight.
 fn log_append(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("log append");
     group.sample_size(20);

@@ -1,7 +1,7 @@
-//! The node's configuration: one TOML file, overridden by `REGISTRY__SECTION__KEY`.
+//! The node's configuration: one TOML file, overridden by `REGISTRY__SECTION__KEY` variables.
 //!
-//! The only reader of file and environment. Unknown keys are refused, and the
-//! whole is checked once, so that the rest of the node never doubts it.
+//! No other module reads the file or the environment. Unknown keys are rejected. All values are
+//! validated once, so the rest of the node can rely on them.
 
 mod check;
 mod paths;
@@ -15,39 +15,39 @@ use figment::Figment;
 use figment::providers::{Env, Format as _, Toml};
 use serde::Deserialize;
 
-/// Everything a node is told before it starts.
+/// The complete configuration of a node.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
-    /// Name that every peer call carries; the same on every member, for life.
+    /// Cluster name, sent with every peer call. It is the same on every member and never changes.
     pub cluster_id: String,
     /// How the members form quorums.
     pub layout: Layout,
-    /// This node.
+    /// This node's identity and listen addresses.
     pub node: NodeConfig,
-    /// Certificates and keys of both ports.
+    /// TLS certificates and keys for the client port and the peer port.
     pub tls: TlsConfig,
-    /// Timing and sizes of the consensus.
+    /// Raft timeouts and size limits.
     #[serde(default)]
     pub raft: RaftConfig,
-    /// Bounds on what clients may use.
+    /// Resource limits for clients.
     #[serde(default)]
     pub limits: LimitsConfig,
-    /// What the process writes about itself.
+    /// Logging settings.
     #[serde(default)]
     pub log: LogConfig,
-    /// Every member that the cluster is formed with, this node included.
+    /// The initial members of the cluster, including this node.
     pub members: Vec<MemberConfig>,
-    /// How this node reaches members that joined later, where that is not at the
-    /// address that the ledger has of them.
+    /// Peer address overrides for members that joined later. Needed only if this node cannot use
+    /// the address recorded in the ledger.
     #[serde(default)]
     pub dial: Vec<DialConfig>,
-    /// Newest version of the ledger's rules that this node applies. No key of the
-    /// file: the program's own, unless `--rules-up-to` rehearses an upgrade.
+    /// Newest rules version that this node applies. Not a key of the file: it is the newest version
+    /// that the binary supports, unless `--rules-up-to` lowers it to rehearse an upgrade.
     #[serde(skip, default = "rules_known")]
     pub rules_known: u32,
-    /// How far this node's clock is put forward. No key of the file: 0, unless
-    /// `--clock-offset-ms` rehearses a wrong clock.
+    /// Offset added to this node's clock. Not a key of the file: it is 0, unless
+    /// `--clock-offset-ms` simulates clock skew.
     #[serde(skip)]
     pub clock_offset_ms: i64,
 }
@@ -62,96 +62,99 @@ fn rules_known() -> u32 {
 pub enum Layout {
     /// Every commit needs a majority in each of two cities.
     DualCity,
-    /// Two cities and one node in a third place; a majority of all of them.
+    /// Two cities and one witness node at a third site. A commit needs a majority of all voters.
     Witnessed,
-    /// One set of voters in one city; for comparison runs.
+    /// One voter set in one city. Used for comparison benchmarks.
     SingleCity,
 }
 
-/// Who this node is and where it listens.
+/// This node's identity and listen addresses.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
-    /// Raft id, greater than 0, never reused.
+    /// Raft node id. It must be greater than 0 and is never reused.
     pub id: u64,
-    /// Name for people, e.g. `sh-1`.
+    /// Display name, e.g. `sh-1`.
     pub name: String,
-    /// The city it stands in, e.g. `shanghai`.
+    /// City in which the node runs, e.g. `shanghai`.
     pub city: String,
-    /// Folder of the log and the ledger; nothing else may live there.
+    /// Folder for the Raft log and the ledger. It must contain nothing else.
     pub data_dir: PathBuf,
     /// Address of the client port.
     pub client_listen: SocketAddr,
-    /// Address at which monitoring reads numbers, over plain HTTP; none without.
+    /// Address of the plain HTTP metrics endpoint. The endpoint is disabled if this is unset.
     #[serde(default)]
     pub metrics_listen: Option<SocketAddr>,
     /// Address of the peer port.
     pub peer_listen: SocketAddr,
 }
 
-/// PEM files. There is no plaintext mode.
+/// Paths of the PEM files. There is no plaintext mode.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TlsConfig {
-    /// Authority of the client port.
+    /// CA certificate that the client port trusts.
     pub client_ca: PathBuf,
     /// This node's certificate on the client port.
     pub client_cert: PathBuf,
-    /// Its key.
+    /// Private key of `client_cert`.
     pub client_key: PathBuf,
-    /// Authority of the peer port.
+    /// CA certificate that the peer port trusts.
     pub peer_ca: PathBuf,
     /// This node's certificate on the peer port.
     pub peer_cert: PathBuf,
-    /// Its key.
+    /// Private key of `peer_cert`.
     pub peer_key: PathBuf,
-    /// This node's keys for checkpoints. Default `cosigner.key` beside the peer key.
+    /// This node's keys for cosigning log checkpoints. Default: `cosigner.key` in the directory of
+    /// the peer key.
     #[serde(default)]
     pub cosigner_key: Option<PathBuf>,
-    /// The public log's keys, which all nodes share. Default `log.key` beside the peer key.
+    /// The public log's keys, which all nodes share. Default: `log.key` in the directory of the
+    /// peer key.
     #[serde(default)]
     pub log_key: Option<PathBuf>,
 }
 
-/// Timing and sizes of the consensus.
+/// Raft timeouts and size limits.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RaftConfig {
-    /// How often a leader speaks up. Default 200.
+    /// Interval between the leader's heartbeats. Default: 200.
     pub heartbeat_interval_ms: u64,
-    /// A node stands for election so long, at least, after nobody is bound to the
-    /// unreachable leader any more. Default 450.
+    /// Minimum time that a node waits before it starts an election, counted from the expiry of the
+    /// unreachable leader's lease. Default: 450.
     pub election_timeout_min_ms: u64,
-    /// The same at most; and so long everybody is bound to a leader that has become
-    /// unreachable. Default 900.
+    /// Maximum time that a node waits before it starts an election. Also the length of the leader
+    /// lease, during which followers do not vote for another node. Default: 900.
     pub election_timeout_max_ms: u64,
-    /// Log bytes after which a snapshot is taken. Default 268,435,456.
+    /// Number of log bytes written between snapshots. Default: 268,435,456.
     pub snapshot_log_bytes: u64,
-    /// Log entries kept after a snapshot for members that lag. Default 4,096.
+    /// Number of log entries retained after a snapshot, for lagging members. Default: 4,096.
     pub snapshot_keep_entries: u64,
-    /// Log bytes kept at most for members that lag or are being sent a
-    /// snapshot; beyond it they are sent a snapshot again. 0 waits for nobody. Default 1,073,741,824.
+    /// Maximum log bytes retained for members that lag or are receiving a snapshot. A member that
+    /// lags further is sent a new snapshot. 0 retains no extra log. Default: 1,073,741,824.
     pub lagging_log_bytes: u64,
-    /// Rate at which a snapshot is sent while entries are written, in millions
-    /// of bytes; otherwise, and with 0 always, as fast as it goes. Default 50.
+    /// Rate limit for sending snapshots while entries are being written, in MB (millions of bytes)
+    /// per second. An idle cluster has no limit, and 0 disables the limit. Default: 50.
     pub snapshot_rate_mb_per_s: u64,
-    /// Log entries that the leader has proposed and not yet seen applied. Default 16.
+    /// Maximum number of log entries that the leader has proposed but not yet applied. Default: 16.
     pub max_in_flight_batches: usize,
-    /// How far a leader's clock may run ahead of most other voters'. Default 10,000.
+    /// How far the leader's clock may be ahead of a majority of the voters. Default: 10,000.
     pub clock_ahead_limit_ms: u64,
 }
 
-/// Bounds on what clients may use.
+/// Resource limits for clients.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LimitsConfig {
-    /// Largest message taken on the client port. Default 1,048,576.
+    /// Largest message accepted on the client port. Default: 1,048,576.
     pub max_message_bytes: usize,
-    /// Time for one answer; after it a write's outcome is unknown. Default 10,000.
+    /// Timeout of one request. The outcome of a write that times out is unknown. Default: 10,000.
     pub request_timeout_ms: u64,
-    /// Calls that one connection may have open. Default 512.
+    /// Maximum number of concurrent calls on one connection. Default: 512.
     pub concurrent_requests_per_connection: u32,
-    /// Calls of one participant in a second while trades are taken; 0 is no limit. Default 100.
+    /// Rate limit for one participant while trades are being processed. 0 disables the limit.
+    /// Default: 100.
     pub calls_per_second_per_caller: u32,
     /// Client connections in total. At most half of the limit of open files is used.
     /// Default 16,384.
@@ -167,17 +170,17 @@ pub struct LimitsConfig {
     pub buffered_bytes_per_caller: u64,
 }
 
-/// What the process writes about itself.
+/// Logging settings.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
-    /// Lines for people or for machines. Default `text`.
+    /// Output format. Default: `text`.
     pub format: LogFormat,
     /// A level, or directives such as `info,registry_node=debug`. Default `info`.
     pub level: String,
 }
 
-/// Form of the log lines.
+/// Output format of the log lines.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
@@ -187,29 +190,31 @@ pub enum LogFormat {
     Json,
 }
 
-/// One member of the cluster as this node reaches it.
+/// One cluster member, with the addresses that this node uses for it.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MemberConfig {
     /// Raft id.
     pub id: u64,
-    /// Name for people.
+    /// Display name.
     pub name: String,
-    /// The city it stands in.
+    /// City in which the member runs.
     pub city: String,
-    /// `host:port` of its peer port as dialled from this node; may be a link's near end.
+    /// `host:port` that this node dials to reach the member's peer port. It may be the local end of
+    /// a proxy or tunnel.
     pub peer_address: String,
-    /// `host:port` of its client port, told to clients that look for the leader.
+    /// `host:port` of the member's client port, returned to clients that are looking for the
+    /// leader.
     pub client_address: String,
 }
 
-/// How this node reaches one member.
+/// A peer address override for one member.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DialConfig {
     /// Raft id.
     pub id: u64,
-    /// `host:port` of its peer port as dialled from this node.
+    /// `host:port` that this node dials to reach the member's peer port.
     pub peer_address: String,
 }
 
@@ -219,34 +224,35 @@ pub enum ConfigError {
     /// The file cannot be read.
     #[error("cannot read the configuration {path}: {source}")]
     Read { path: PathBuf, source: std::io::Error },
-    /// Not TOML, an unknown key, a missing key or a value of the wrong type.
-    #[error("the configuration {path} does not parse: {source}")]
+    /// The file is not valid TOML, a key is unknown or missing, or a value has the wrong type.
+    #[error("cannot parse the configuration {path}: {source}")]
     Parse {
         path: PathBuf,
-        /// Names the key.
+        /// The parser's error, which names the key.
         source: Box<figment::Error>,
     },
     /// A relative path cannot be resolved, because the working directory is gone.
     #[error("cannot resolve {key} = {path}: {source}")]
     Path { key: &'static str, path: PathBuf, source: std::io::Error },
-    /// A value that cannot work.
+    /// A value is invalid.
     #[error("{key} = {value}: {problem}")]
     Invalid {
         /// The key, e.g. `raft.heartbeat_interval_ms`.
         key: String,
         /// The value found.
         value: String,
-        /// What is wrong and what to do.
+        /// The problem and how to fix it.
         problem: &'static str,
     },
 }
 
 impl Config {
-    /// Reads and checks `path` with the overrides of the environment. All paths of the result
-    /// are absolute.
+    /// Reads `path`, applies the environment overrides and validates the result. All paths in the
+    /// result are absolute.
     ///
     /// # Errors
-    /// The error names the key, its value and what to do.
+    /// If the file cannot be read or a value is invalid. The error names the key, its value and the
+    /// fix.
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
         Self::load_in(path, Path::new("."))
     }
@@ -255,7 +261,7 @@ impl Config {
     /// several nodes in one process.
     ///
     /// # Errors
-    /// As [`Config::load`].
+    /// See [`Config::load`].
     pub fn load_in(path: &Path, directory: &Path) -> Result<Self, ConfigError> {
         let text = std::fs::read_to_string(path)
             .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
@@ -271,13 +277,13 @@ impl Config {
         Ok(config)
     }
 
-    /// The member with this id.
+    /// Returns the member with this id.
     #[must_use]
     pub fn member(&self, id: u64) -> Option<&MemberConfig> {
         self.members.iter().find(|member| member.id == id)
     }
 
-    /// Each city's name and member ids, cities in order of name, ids ascending.
+    /// Returns each city's name and member ids. Cities are sorted by name, and ids ascend.
     #[must_use]
     pub fn cities(&self) -> Vec<(String, Vec<u64>)> {
         let names: BTreeSet<&str> = self.members.iter().map(|m| m.city.as_str()).collect();
@@ -294,7 +300,7 @@ impl Config {
 }
 
 impl Layout {
-    /// The name in configuration, log and status.
+    /// Returns the layout's name as used in the configuration, the log and the status.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -306,7 +312,7 @@ impl Layout {
 }
 
 impl LimitsConfig {
-    /// `request_timeout_ms` as a duration.
+    /// Returns `request_timeout_ms` as a duration.
     #[must_use]
     pub fn request_timeout(&self) -> Duration {
         Duration::from_millis(self.request_timeout_ms)

@@ -1,4 +1,4 @@
-//! What the fuzz targets need of this crate's insides. No part of its interface.
+//! Internals exposed to the fuzz targets. Not part of the crate's public API.
 
 use std::path::Path;
 
@@ -20,36 +20,36 @@ use crate::services::status;
 use crate::storage::epoch::Begun;
 use crate::storage::{SnapshotStore, decode_entry, pages};
 
-/// A client's request as the node decodes it before it proposes it.
+/// Decodes a client's request as the node does before proposing it.
 ///
 /// # Errors
-/// The rejection that the client gets.
+/// The rejection that the client would receive.
 pub fn command(command: &LogCommand) -> Result<(Option<Request>, Command), Rejection> {
     crate::operations::decode_command(command)
 }
 
-/// The trades of a `registry.v1.TradeChunk`.
+/// Decodes the trades of a `registry.v1.TradeChunk`.
 ///
 /// # Errors
-/// As [`command`].
+/// See [`command`].
 pub fn chunk(bytes: &[u8]) -> Result<Vec<Trade>, Rejection> {
     crate::decode::chunk_trades(bytes)
 }
 
-/// The gRPC code that a rejection is answered with.
+/// Returns the gRPC status code for a rejection.
 #[must_use]
 pub fn status_code(rejection: &Rejection) -> i32 {
     status::rejected(rejection).code().into()
 }
 
-/// Applies a log entry as it lies on the disk; none when this version cannot read it.
+/// Applies a log entry in its on-disk encoding. Returns `None` if this release cannot read it.
 pub fn apply(ledger: &mut Ledger, entry: &[u8]) -> Option<Vec<Answer>> {
     let entry = decode_entry(entry).ok()?;
     let EntryContent::Normal(payload) = &entry.payload else { return None };
     Commands::read(&entry.log_id, &payload.0).ok()?.apply(ledger, RULES_KNOWN).ok()
 }
 
-/// Kinds of [`peer_message`].
+/// The message types of [`peer_message`], indexed by its `kind` argument.
 pub const PEER_MESSAGES: [&str; 10] = [
     "peer.v1.AppendRequest",
     "peer.v1.AppendReply",
@@ -63,8 +63,8 @@ pub const PEER_MESSAGES: [&str; 10] = [
     "registry.v1.RecoveryPlan",
 ];
 
-/// What another node or an operator sent, read into the types that are worked with and
-/// written from them again; none when it is refused.
+/// Decodes a message from a peer or an operator into the internal types, and encodes it again.
+/// Returns `None` if the message is rejected.
 #[must_use]
 pub fn peer_message(kind: usize, bytes: &[u8]) -> Option<Vec<u8>> {
     fn pass<M: Message + Default, T, E>(
@@ -101,7 +101,7 @@ pub fn peer_message(kind: usize, bytes: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
-/// The records of a stored page, as keys and values.
+/// Decodes a stored page into its keys and values.
 #[must_use]
 pub fn page(key: &[u8], page: &[u8]) -> Option<Vec<(Vec<u8>, Vec<u8>)>> {
     let mut records = Vec::new();
@@ -109,24 +109,24 @@ pub fn page(key: &[u8], page: &[u8]) -> Option<Vec<(Vec<u8>, Vec<u8>)>> {
     Some(records)
 }
 
-/// What a page is after several writes to it.
+/// Merges several writes to one page and returns the resulting page.
 #[must_use]
 pub fn joined(writes: &[&[u8]]) -> Option<Vec<u8>> {
     pages::join_pages(writes.iter().copied())
 }
 
-/// Role and name in a certificate.
+/// Returns the role and the name in a DER certificate.
 #[must_use]
 pub fn principal(der: &[u8]) -> Option<(&'static str, String)> {
     let principal = Principal::from_certificate(der).ok()?;
     Some((principal.role.as_str(), principal.name))
 }
 
-/// A node's folder for snapshots that other nodes send.
+/// A node's folder for incoming snapshots.
 pub struct Snapshots(SnapshotStore);
 
 impl Snapshots {
-    /// Opens the folder as a start does.
+    /// Opens the folder as a starting node does.
     ///
     /// # Errors
     /// When the folder cannot be used.
@@ -134,11 +134,11 @@ impl Snapshots {
         Ok(Self(SnapshotStore::open(folder)?))
     }
 
-    /// Takes what follows the header of a snapshot; `whole` when the stream ended and
-    /// did not break off. Names and lengths of the files that arrived.
+    /// Receives the parts that follow a snapshot's header, and returns the names and lengths of the
+    /// received files. `whole` is true if the stream ended normally.
     ///
     /// # Errors
-    /// Why it is refused.
+    /// If the snapshot is rejected.
     pub fn receive(
         &self,
         parts: Vec<SnapshotPart>,

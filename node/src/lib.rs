@@ -1,10 +1,16 @@
-//! One member of the two-city registry.
+//! One node of the two-city registry.
 //!
-//! Modules in reading order: `config` (what the node is told), `services`
-//! (what clients call), `security` (who may), `decode` (requests to ledger
-//! commands), `raft` (one log in both cities), `storage` (all of it on disk),
-//! `env` (network, clock and chance: real ones or a simulation's).
-//! The rules live in the package `registry-ledger`.
+//! The modules, in reading order:
+//!
+//! - `config`: the node's settings
+//! - `services`: the client RPCs
+//! - `security`: authentication and authorization
+//! - `decode`: conversion of requests to ledger commands
+//! - `raft`: the log that is replicated across both cities
+//! - `storage`: all data on disk
+//! - `env`: network, clock and randomness, either real or simulated
+//!
+//! The business rules are in the `registry-ledger` package.
 
 #[cfg(feature = "planted")]
 use registry_ledger::planted;
@@ -52,19 +58,22 @@ pub use storage::{
 };
 use storage::{StorageError, StorageThreads, data_dir};
 
-/// How long a stopping leader tries to transfer the leadership; then the others elect.
+/// How long a stopping leader tries to transfer leadership. After that, the other nodes hold an
+/// election.
 const STEP_DOWN: Duration = Duration::from_secs(3);
 /// How long a stopping node waits for open calls.
 const DRAIN: Duration = Duration::from_secs(5);
-/// The same before a recovery: nobody gets an answer from this node meanwhile.
+/// How long a node waits for open calls before a recovery. It is short because the node serves no
+/// requests in the meantime.
 const RECOVERY_DRAIN: Duration = Duration::from_millis(300);
 
-/// Runs a node until it is told to stop (SIGTERM or Ctrl-C) or cannot go on. One that
-/// leads transfers the leadership before it stops. Returns once its storage is closed. A
-/// recovery closes the storage as well, and then the node starts again.
+/// Runs a node until it receives SIGTERM or Ctrl-C, or fails.
+///
+/// A leader transfers leadership before it stops. The function returns once the storage is closed.
+/// A recovery also closes the storage, but then restarts the node within this call.
 ///
 /// # Errors
-/// When storage cannot be trusted, a port cannot be opened, or consensus stops.
+/// If the storage is corrupt, a port cannot be opened, or Raft stops.
 pub fn run(config: Config) -> anyhow::Result<()> {
     open_files::raise_limit();
     // A second process for a running node must fail before it touches a file or calls a peer.
@@ -75,7 +84,7 @@ pub fn run(config: Config) -> anyhow::Result<()> {
         let threads = StorageThreads::default();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
         let ended = runtime.block_on(serve(config.clone(), &threads, Box::pin(stop_asked())));
-        // Ends every task, and with them whoever could still use the storage.
+        // Dropping the runtime ends every task that could still use the storage.
         drop(runtime);
         threads.join_when_idle();
         let Some(closed) = ended? else { return Ok(()) };
@@ -102,16 +111,17 @@ fn check_ports_are_free(config: &Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Does what nobody may use the storage meanwhile for; whether the node starts again.
+/// Runs a recovery or a wipe, both of which need the storage to be closed. Returns whether the node
+/// should restart.
 fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> {
     let data = &config.node.data_dir;
     match closed {
         Closed::Recover(begun) => {
             match storage::recovery::begin(data, config.node.id, &begun)? {
                 Ok(copy) => {
-                    tracing::warn!(copy = %copy.display(), "storage copied; starting again")
+                    tracing::warn!(copy = %copy.display(), "storage copied; restarting")
                 }
-                Err(why) => tracing::error!(%why, "no recovery begins here; starting again"),
+                Err(why) => tracing::error!(%why, "the recovery was not started on this node; restarting"),
             }
             Ok(true)
         }
@@ -126,23 +136,23 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
     }
 }
 
-/// Whether a node ended because a certificate or key cannot be used: starting it again with the
-/// same files changes nothing.
+/// Returns whether the node exited because a certificate or key is unusable. Restarting with the
+/// same files does not help.
 #[must_use]
 pub fn needs_other_certificates(error: &anyhow::Error) -> bool {
     error.is::<TlsError>()
 }
 
-/// Whether a node ended because another version of the program must run here:
-/// starting the same one again changes nothing.
+/// Returns whether the node exited because its data needs a different release. Restarting the same
+/// binary does not help.
 #[must_use]
 pub fn needs_other_version(error: &anyhow::Error) -> bool {
     error.downcast_ref::<LaterRules>().is_some()
         || matches!(error.downcast_ref(), Some(StorageError::OtherFormat { .. }))
 }
 
-/// Whether a node ended because of its data folder, which is damaged or not its own, or
-/// because its ledger is corrupt. An operator must look at it before it starts again.
+/// Returns whether the node exited because its data folder is damaged or belongs to another node,
+/// or because its ledger is corrupt. An operator must investigate before a restart.
 #[must_use]
 pub fn needs_other_folder(error: &anyhow::Error) -> bool {
     error.downcast_ref::<OtherFolder>().is_some()
@@ -157,15 +167,16 @@ pub fn needs_other_folder(error: &anyhow::Error) -> bool {
         )
 }
 
-/// Work on a node's closed storage; answers whether the node starts again.
+/// Work to run while a node's storage is closed. It returns whether the node should restart.
 pub type BetweenRuns = Box<dyn FnOnce() -> anyhow::Result<bool>>;
 
-/// Runs a node in the simulation that this thread belongs to, until it is dropped, which
-/// is a crash. Answers what is to be done once nothing of it is left and before it starts
-/// again, if it ended for that.
+/// Runs a node in this thread's simulation. Dropping the future simulates a crash.
+///
+/// If the node stopped for a recovery or a wipe, the result is the work to run after all its tasks
+/// have ended and before it restarts.
 ///
 /// # Errors
-/// As [`run`].
+/// See [`run`].
 pub fn run_simulated(
     config: Config,
 ) -> LocalBoxFuture<'static, anyhow::Result<Option<BetweenRuns>>> {
@@ -180,10 +191,10 @@ pub fn run_simulated(
     })
 }
 
-/// Serves until the end; says what is to be done with the storage closed.
+/// Serves until the node stops. Returns the action, if any, to run once the storage is closed.
 ///
-/// Boxed, as is what it waits for: a future is compiled by whoever names its type, and
-/// this one has the whole node in it.
+/// This future and `stop_asked` are boxed to save compile time. A future is compiled wherever its
+/// type is named, and this one contains the whole node.
 fn serve<'a>(
     config: Arc<Config>,
     threads: &'a StorageThreads,
@@ -209,7 +220,7 @@ async fn serve_until(
         Replica::Member(running.consensus.clone()),
         Arc::clone(&requests),
         Arc::clone(&quotas),
-        // An error means that the sender is gone, which is a stop as well.
+        // An error means that the sender was dropped, which also means stop.
         async move { drop(stopping.await) },
     );
     let mut client_port = Box::pin(async {
@@ -239,21 +250,22 @@ async fn serve_until(
             let stepping = tokio::time::timeout(STEP_DOWN, consensus.step_down(|_| true));
             tokio::join!(stepping, consensus.say_stopping()).0
         });
-        // Both ports are served meanwhile: whoever asks is told who leads now.
+        // Keep serving both ports during the transfer, so that callers are redirected to the new
+        // leader.
         tokio::select! {
             ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed"))),
             ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed"))),
             stepped = leaving => {
                 if stepped.is_err() {
-                    tracing::warn!("stopping as the leader; the others will elect");
+                    tracing::warn!("stopping as the leader because the leadership transfer timed out; the \
+                         other nodes will hold an election");
                 }
             }
         }
     }
     drop(stop);
     let drain = if closed.is_some() { RECOVERY_DRAIN } else { DRAIN };
-    // Open calls get their answers before the node leaves the consensus, which
-    // needs the peer port until then.
+    // Let open calls finish before the node leaves Raft. They need the peer port to commit.
     tokio::select! {
         ended = &mut peer_port => ended?,
         drained = tokio::time::timeout(drain, client_port) => match drained {
@@ -267,15 +279,15 @@ async fn serve_until(
     Ok(closed)
 }
 
-/// Answers reads from a copy of a node's data folder, or from one of its
-/// snapshots, until it is told to stop (SIGTERM or Ctrl-C). Not a byte of the
-/// folder changes, and no other node is asked. Of the configuration only the
-/// client port, its certificates, the limits and the members' names count.
+/// Serves reads from a copy of a data folder, or from a snapshot, until SIGTERM or Ctrl-C.
+///
+/// The folder is never modified and no other node is contacted. Only the client port, its
+/// certificates, the limits and the member names are used from the configuration.
 ///
 /// # Errors
-/// When the folder is in use, damaged, of another format or of another cluster,
-/// or the client port cannot be opened. `despite_damage` serves what can be read
-/// of altered records, so that an audit finds them.
+/// If the client port cannot be opened, or the folder is in use, damaged, in another format or from
+/// another cluster. With `despite_damage`, altered records are served as far as they are readable,
+/// so that an audit can identify them.
 pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow::Result<()> {
     open_files::raise_limit();
     let config = Arc::new(config);

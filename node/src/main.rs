@@ -1,4 +1,4 @@
-//! `registry-node`: reads the configuration and runs one member until told to stop.
+//! The `registry-node` binary: reads the configuration and runs one node until it is stopped.
 
 #[path = "main/tool.rs"]
 mod tool;
@@ -23,35 +23,35 @@ use crate::tool::Tool;
 struct Args {
     #[command(subcommand)]
     tool: Option<Tool>,
-    /// The node's TOML file; REGISTRY__SECTION__KEY in the environment overrides it.
+    /// The node's TOML configuration file. REGISTRY__SECTION__KEY environment variables override
+    /// it.
     #[arg(long, value_name = "FILE", required = true)]
     config: Option<PathBuf>,
-    /// Serve a copy of a data folder, or of a snapshot, to be read: no part in any
-    /// cluster, no writes, not a byte of the folder changes.
+    /// Serve reads from a copy of a data folder or from a snapshot. The node joins no cluster,
+    /// accepts no writes and never modifies the folder.
     #[arg(long, value_name = "FOLDER")]
     serve_copy: Option<PathBuf>,
-    /// Serve the copy although its records are not those that were written, so
-    /// that an audit can name them.
+    /// Serve the copy even if its records were altered, so that an audit can identify them.
     #[arg(long, requires = "serve_copy")]
     despite_damage: bool,
-    /// Make this node's data folder of a backup of another cluster, say on standard
-    /// output what was made or why not, as JSON, and end: `registryctl backup restore`.
+    /// Create this node's data folder from a backup of another cluster, print the result or the
+    /// error as JSON, and exit. Used by `registryctl backup restore`.
     #[arg(long, value_name = "FOLDER", requires = "peer_ca", conflicts_with = "serve_copy")]
     restore: Option<PathBuf>,
-    /// PEM file of the peer authority whose nodes sign that cluster's backups.
+    /// PEM file of the source cluster's peer CA, used to verify the backup's signature.
     #[arg(long, value_name = "FILE", requires = "restore")]
     peer_ca: Option<PathBuf>,
-    /// Archive of the log behind the backup.
+    /// Archive of the log entries that follow the backup.
     #[arg(long, value_name = "FOLDER", requires = "restore")]
     archive: Option<PathBuf>,
-    /// The last log entry to restore; the last there is without.
+    /// The last log entry to restore. Default: the last available entry.
     #[arg(long, value_name = "N", requires = "restore")]
     to_position: Option<u64>,
-    /// Rehearse an upgrade: apply no rules of the ledger after this version, as an
-    /// earlier program would. The node stops when a later version is put in force.
+    /// Rehearse an upgrade: support the rules only up to this version, like an older release. The
+    /// node stops when a later version is activated.
     #[arg(long, value_name = "VERSION", value_parser = clap::value_parser!(u32).range(1..=i64::from(RULES_KNOWN)))]
     rules_up_to: Option<u32>,
-    /// Rehearse a wrong clock: this node's is put forward by so much, or back.
+    /// Rehearse clock skew: add this many milliseconds to the node's clock. May be negative.
     #[arg(
         long,
         value_name = "MS",
@@ -62,19 +62,19 @@ struct Args {
     clock_offset_ms: i64,
 }
 
-/// Decoded requests and answers come and go by the thousand; the system's
-/// allocator gives their memory back to the kernel and asks for it again, which took
-/// a quarter of all processor time.
+/// The node allocates and frees thousands of decoded requests and responses at a time. The system
+/// allocator kept returning that memory to the kernel and requesting it again, which cost a quarter
+/// of all CPU time.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// Exit code for a configuration or a certificate that cannot be used.
 const BAD_CONFIGURATION: u8 = 2;
-/// Exit code for data, or rules, of another version of this program.
+/// Exit code for data or rules that need a different release.
 const OTHER_VERSION: u8 = 3;
-/// Exit code for a node that takes part from another process as well.
+/// Exit code for a node whose id is also in use by another process.
 const RUNS_TWICE: u8 = 4;
-/// Exit code for a data folder that is damaged, or not this node's.
+/// Exit code for a data folder that is damaged or belongs to another node.
 const OTHER_FOLDER: u8 = 5;
 
 fn main() -> ExitCode {
@@ -82,7 +82,7 @@ fn main() -> ExitCode {
     if let Some(tool) = args.tool {
         return tool.run();
     }
-    // Only a tool does without it.
+    // `--config` is required unless a subcommand was given.
     let config = match Config::load(&args.config.unwrap_or_default()) {
         Ok(config) => config,
         Err(error) => {
@@ -99,11 +99,11 @@ fn main() -> ExitCode {
     plant_bug();
     let mut config = config;
     if let Some(rules) = args.rules_up_to {
-        tracing::warn!(rules, known = RULES_KNOWN, "a rehearsal: later rules are not applied here");
+        tracing::warn!(rules, known = RULES_KNOWN, "upgrade rehearsal: this node will not apply later versions of the rules");
         config.rules_known = rules;
     }
     if args.clock_offset_ms != 0 {
-        tracing::warn!(offset_ms = args.clock_offset_ms, "a rehearsal: the clock is wrong");
+        tracing::warn!(offset_ms = args.clock_offset_ms, "clock skew rehearsal: this node's clock is deliberately wrong");
         config.clock_offset_ms = args.clock_offset_ms;
     }
     let ended = match &args.serve_copy {
@@ -129,12 +129,12 @@ fn main() -> ExitCode {
 fn plant_bug() {
     use registry_ledger::planted::{Bug, VARIABLE, plant_in_process};
     if let Some(bug) = std::env::var(VARIABLE).ok().and_then(|name| Bug::called(&name)) {
-        tracing::warn!(bug = bug.name(), "this node is wrong on purpose");
+        tracing::warn!(bug = bug.name(), "this node is running with a deliberately planted bug");
         plant_in_process(bug);
     }
 }
 
-/// One JSON object, whatever the outcome.
+/// Runs a restore and prints one JSON object, on success and on failure.
 fn restore(config: &Config, order: &RestoreOrder) -> ExitCode {
     let (told, code) = match registry_node::restore(config, order) {
         Ok(report) => (serde_json::json!({ "restored": report }), ExitCode::SUCCESS),
@@ -152,13 +152,14 @@ fn restore(config: &Config, order: &RestoreOrder) -> ExitCode {
     }
 }
 
-/// Colours are for terminals, and not for everybody: no-color.org.
+/// Returns whether to colour the log: stderr must be a terminal and `NO_COLOR` unset or empty
+/// (no-color.org).
 fn may_colour() -> bool {
     let unwanted = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     !unwanted && std::io::stderr().is_terminal()
 }
 
-/// The error with its causes; what an error says of its own cause is not said twice.
+/// Formats an error with its causes, skipping any cause that the text already contains.
 fn in_full(error: &anyhow::Error) -> String {
     let mut told = String::new();
     for cause in error.chain().map(ToString::to_string) {
@@ -172,9 +173,8 @@ fn in_full(error: &anyhow::Error) -> String {
 }
 
 fn start_logging(config: &Config) {
-    // The level was checked with the rest of the configuration.
-    // The consensus library reports each stream that opens and each heartbeat that is
-    // not answered; the node says whom it reaches no more.
+    // The level was validated with the rest of the configuration. Openraft logs every opened stream
+    // and every missed heartbeat, so it is quietened. The node logs unreachable peers itself.
     let quiet =
         "openraft=warn,openraft::core=error,openraft::engine=error,openraft::replication=error";
     let filter = EnvFilter::new(format!("{quiet},{}", config.log.level));

@@ -1,4 +1,4 @@
-//! What the benchmarks need of this crate's insides. No part of its interface.
+//! Internals exposed to the benchmarks. Not part of the crate's public API.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use openraft::vote::RaftLeaderId as _;
 use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Payload, TypeConfig};
 use crate::storage::{LogStore, StorageThreads};
 
-/// Trades in the bytes of a `registry.v1.TradeChunk`; 0 when they are none.
+/// Returns the number of trades in an encoded `registry.v1.TradeChunk`, or 0 if it is invalid.
 #[must_use]
 pub fn read_chunk(bytes: &[u8]) -> usize {
     crate::decode::chunk_trades(bytes).map_or(0, |trades| trades.len())
@@ -36,7 +36,7 @@ impl Log {
     /// Appends entries one by one and waits until all of them are on disk.
     ///
     /// # Errors
-    /// When the log refuses.
+    /// If a write to the log fails.
     pub fn append(&mut self, entries: u64, bytes_each: usize) -> anyhow::Result<()> {
         let payload = bytes::Bytes::from(vec![7; bytes_each]);
         self.runtime.block_on(async {

@@ -1,4 +1,4 @@
-//! What a configuration must satisfy before a node starts on it.
+//! Validates the configuration before the node starts.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -32,20 +32,20 @@ impl Config {
                 return invalid(key("id"), member.id, "give every member an id greater than 0");
             }
             if !ids.insert(member.id) {
-                return invalid(key("id"), member.id, "used twice; ids are unique");
+                return invalid(key("id"), member.id, "duplicate id; every id must be unique");
             }
             if !names.insert(&member.name) {
-                return invalid(key("name"), &member.name, "used twice; names are unique");
+                return invalid(key("name"), &member.name, "duplicate name; every member needs a unique name");
             }
             for (field, address, seen) in [
                 ("peer_address", &member.peer_address, &mut peers),
                 ("client_address", &member.client_address, &mut clients),
             ] {
                 if !is_host_and_port(address) {
-                    return invalid(key(field), address, "write host:port, port 1 to 65535");
+                    return invalid(key(field), address, "use the form host:port, with a port from 1 to 65535");
                 }
                 if !seen.insert(address) {
-                    return invalid(key(field), address, "used twice; two members cannot share it");
+                    return invalid(key(field), address, "duplicate address; two members cannot share an address");
                 }
             }
         }
@@ -58,24 +58,24 @@ impl Config {
             return invalid("node.id", node.id, "add an entry with this id to members");
         };
         if own.name != node.name {
-            return invalid("node.name", &node.name, "members has another name under node.id");
+            return invalid("node.name", &node.name, "must match the name of this node's entry in members");
         }
         if own.city != node.city {
-            return invalid("node.city", &node.city, "members has another city under node.id");
+            return invalid("node.city", &node.city, "must match the city of this node's entry in members");
         }
         if node.data_dir.as_os_str().is_empty() {
-            return invalid("node.data_dir", "\"\"", "name a folder of this node alone");
+            return invalid("node.data_dir", "\"\"", "specify a folder that only this node uses");
         }
         if node.client_listen == node.peer_listen {
             return invalid(
                 "node.peer_listen",
                 node.peer_listen,
-                "same as client_listen; clients and peers have a port each",
+                "same as client_listen; clients and peers need separate ports",
             );
         }
         let ports = [node.client_listen, node.peer_listen];
         if let Some(listen) = node.metrics_listen.filter(|listen| ports.contains(listen)) {
-            return invalid("node.metrics_listen", listen, "monitoring has a port of its own");
+            return invalid("node.metrics_listen", listen, "must differ from client_listen and peer_listen; monitoring needs a separate port");
         }
         Ok(())
     }
@@ -84,21 +84,21 @@ impl Config {
         let cities = self.cities().len();
         match self.layout {
             Layout::DualCity if cities != 2 => {
-                invalid("layout", self.layout.as_str(), "members must stand in exactly two cities")
+                invalid("layout", self.layout.as_str(), "members must be in exactly two cities")
             }
             Layout::SingleCity if cities != 1 => {
-                invalid("layout", self.layout.as_str(), "members must all stand in one city")
+                invalid("layout", self.layout.as_str(), "all members must be in one city")
             }
             Layout::Witnessed if !self.has_witness() => invalid(
                 "layout",
                 self.layout.as_str(),
-                "members must stand in two cities and, one alone, in a third place",
+                "members must be in two cities, with a single witness node at a third site",
             ),
             Layout::DualCity | Layout::Witnessed | Layout::SingleCity => Ok(()),
         }
     }
 
-    /// Whether one of exactly three places has one node, and it alone.
+    /// Returns whether there are exactly three sites, and exactly one of them has a single node.
     fn has_witness(&self) -> bool {
         let cities = self.cities();
         cities.len() == 3 && cities.iter().filter(|(_, nodes)| nodes.len() == 1).count() == 1
@@ -108,11 +108,11 @@ impl Config {
         let mut ids = BTreeSet::new();
         for (i, dial) in self.dial.iter().enumerate() {
             if !ids.insert(dial.id) {
-                return invalid(format!("dial[{i}].id"), dial.id, "used twice; ids are unique");
+                return invalid(format!("dial[{i}].id"), dial.id, "duplicate id; every id must be unique");
             }
             if !is_host_and_port(&dial.peer_address) {
                 let key = format!("dial[{i}].peer_address");
-                return invalid(key, &dial.peer_address, "write host:port, port 1 to 65535");
+                return invalid(key, &dial.peer_address, "use the form host:port, with a port from 1 to 65535");
             }
         }
         Ok(())
@@ -126,14 +126,14 @@ impl Config {
             return invalid(
                 "raft.election_timeout_min_ms",
                 raft.election_timeout_min_ms,
-                "must be greater than heartbeat_interval_ms, better five times as great",
+                "must be greater than heartbeat_interval_ms; five times as large is recommended",
             );
         }
         if raft.election_timeout_min_ms >= raft.election_timeout_max_ms {
             return invalid(
                 "raft.election_timeout_max_ms",
                 raft.election_timeout_max_ms,
-                "must be greater than election_timeout_min_ms, or candidates collide",
+                "must be greater than election_timeout_min_ms, to avoid split votes",
             );
         }
         within("raft.snapshot_log_bytes", raft.snapshot_log_bytes, 1_024, 1 << 40)?;
@@ -147,7 +147,8 @@ impl Config {
     fn check_limits(&self) -> Result<(), ConfigError> {
         let limits = &self.limits;
         let concurrent = u64::from(limits.concurrent_requests_per_connection);
-        // It goes to the other nodes in one message, which may have 64 MiB with all around it.
+        // A client message is replicated in one peer message, which is limited to 64 MiB including
+        // overhead.
         within("limits.max_message_bytes", limits.max_message_bytes as u64, 4_096, 32 << 20)?;
         within("limits.request_timeout_ms", limits.request_timeout_ms, 100, 600_000)?;
         within("limits.concurrent_requests_per_connection", concurrent, 1, 100_000)?;
@@ -169,7 +170,7 @@ fn within(key: &str, value: u64, least: u64, most: u64) -> Result<(), ConfigErro
     if (least..=most).contains(&value) {
         return Ok(());
     }
-    invalid(key, format!("{value} (allowed: {least} to {most})"), "outside the range that works")
+    invalid(key, format!("{value} (allowed: {least} to {most})"), "out of range")
 }
 
 fn name(key: &str, value: &str) -> Result<(), ConfigError> {

@@ -1,5 +1,5 @@
-//! The consensus library's types as this node uses them, and what they are on the wire and
-//! on the disk. Nothing outside of this, `raft` and `storage` names the library.
+//! The node's openraft type configuration, and the wire and disk encoding of those types. Only this
+//! module, `raft` and `storage` use openraft.
 
 mod runtime;
 pub(crate) mod wire;
@@ -11,7 +11,7 @@ use openraft::EntryPayload;
 use openraft::impls::EmptyNode;
 use registry_ledger::Answer;
 
-/// One log entry's content: an encoded `storage.v1.LogBatch`, never copied.
+/// The content of one log entry: an encoded `storage.v1.LogBatch`. Clones share the buffer.
 #[derive(Clone)]
 pub(crate) struct Payload(pub(crate) Bytes);
 
@@ -28,8 +28,8 @@ impl fmt::Display for Payload {
 }
 
 openraft::declare_raft_types!(
-    /// Node ids only: addresses are configuration, because a standing joint
-    /// membership cannot change a node's metadata.
+    /// The membership holds node ids only. Addresses come from the configuration, because openraft
+    /// cannot change a node's metadata under a permanent joint membership.
     pub(crate) TypeConfig:
         D = Payload,
         R = Vec<Answer>,

@@ -1,5 +1,5 @@
-//! The runtime of the consensus library: tokio's, with chance from the node's
-//! environment, so that a simulation decides when a node stands for election.
+//! The async runtime for openraft. It wraps tokio but takes randomness from the node's environment,
+//! so that a simulation controls election timeouts.
 
 use std::future::Future;
 use std::time::Duration;
@@ -62,8 +62,8 @@ impl AsyncRuntime for Runtime {
     }
 
     fn thread_rng() -> Self::ThreadLocalRng {
-        // Elections need no secret: without a source all of them would begin alike, so
-        // the clock stands in for it.
+        // Election timeouts need not be secret, but they must differ between nodes. Fall back to
+        // the clock if there is no random source.
         let seed = random_bytes().unwrap_or_else(|_| crate::env::now_ms().to_le_bytes());
         SmallRng::seed_from_u64(u64::from_le_bytes(seed))
     }

@@ -1,5 +1,5 @@
-//! Between the consensus library's types and `peer.v1`: bytes on the wire and
-//! on disk are our own, so that the library can change underneath.
+//! Conversions between openraft's types and `peer.v1`. The wire and disk formats are our own, so
+//! they stay stable when openraft changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use super::{
     Entry, EntryContent, LeaderId, LogId, Membership, Payload, StoredMembership, TypeConfig, Vote,
 };
 
-/// A message of another node, or stored bytes, that do not hold what they must.
+/// A peer message or stored record with a missing or invalid field.
 #[derive(Debug, thiserror::Error)]
 #[error("malformed {what}: {why}")]
 pub(crate) struct Malformed {
@@ -34,14 +34,14 @@ pub(crate) fn log_id_out(id: &LogId) -> peer::LogId {
     }
 }
 
-/// Terms and places in the log that no cluster lives to see. The library counts on from
-/// what it is told, and a sum that overflows would end the node.
+/// Exclusive upper bound for terms and log indexes, which no real cluster reaches. Openraft
+/// increments the values that it receives, and an overflow would crash the node.
 const OUT_OF_REACH: u64 = 1 << 63;
 
 fn leader_id_in(id: Option<peer::LeaderId>, what: &'static str) -> Result<LeaderId, Malformed> {
     let id = id.ok_or(malformed(what, "no leader id"))?;
     if id.term >= OUT_OF_REACH {
-        return Err(malformed(what, "no cluster reaches its term"));
+        return Err(malformed(what, "the term is out of range"));
     }
     Ok(LeaderId::new(id.term, id.node_id))
 }
@@ -49,7 +49,7 @@ fn leader_id_in(id: Option<peer::LeaderId>, what: &'static str) -> Result<Leader
 pub(crate) fn log_id_in(id: peer::LogId) -> Result<LogId, Malformed> {
     const WHAT: &str = "log id";
     if id.index >= OUT_OF_REACH {
-        return Err(malformed(WHAT, "no log reaches its index"));
+        return Err(malformed(WHAT, "the index is out of range"));
     }
     Ok(LogId { leader_id: leader_id_in(id.leader_id, WHAT)?, index: id.index })
 }
@@ -94,7 +94,7 @@ pub(crate) fn membership_in(membership: peer::Membership) -> Result<Membership, 
         membership.voter_sets.into_iter().map(|set| set.node_ids.into_iter().collect()).collect();
     let nodes: BTreeMap<u64, EmptyNode> =
         membership.node_ids.into_iter().map(|id| (id, EmptyNode {})).collect();
-    Membership::new(sets, nodes).map_err(|_| malformed("membership", "sets and nodes disagree"))
+    Membership::new(sets, nodes).map_err(|_| malformed("membership", "the voter sets do not match the node list"))
 }
 
 pub(crate) fn stored_membership_out(stored: &StoredMembership) -> peer::StoredMembership {
@@ -109,7 +109,7 @@ pub(crate) fn stored_membership_in(
 ) -> Result<StoredMembership, Malformed> {
     let Some(stored) = stored else { return Ok(StoredMembership::default()) };
     let membership = stored.membership.ok_or(malformed("stored membership", "empty"))?;
-    // Before the first membership entry there are no sets, which `new` refuses.
+    // There are no voter sets before the first membership entry, and `new` rejects that.
     if membership.voter_sets.is_empty() {
         return Ok(StoredMembership::default());
     }
@@ -151,10 +151,11 @@ pub(crate) fn append_in(
     let prev_log_id = optional_log_id(request.prev_log_id)?;
     let entries =
         request.entries.into_iter().map(entry_in).collect::<Result<Vec<Entry>, Malformed>>()?;
-    // The library trusts the leader in this; a hole here would be one in the log.
+    // Openraft does not check that the indexes are consecutive. A gap here would become a gap in
+    // the log.
     let first_index = prev_log_id.as_ref().map_or(0, |prev| prev.index + 1);
     if !entries.iter().map(|entry| entry.log_id.index).eq((first_index..).take(entries.len())) {
-        return Err(malformed("append", "entries do not follow each other"));
+        return Err(malformed("append", "the entries are not consecutive"));
     }
     Ok(AppendEntriesRequest {
         vote: vote_in(request.vote)?,

@@ -1,4 +1,4 @@
-//! Connections that reach a node, over TCP or in a simulation.
+//! Incoming connections, over TCP or in a simulation.
 
 use std::io;
 use std::net::SocketAddr;
@@ -13,22 +13,22 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tonic::transport::server::{Connected, TcpConnectInfo, TcpIncoming};
 
-/// A machine that is gone without a word is noticed also before it has spoken HTTP/2,
-/// which asks by itself then.
+/// Detects a remote machine that disappears before it starts HTTP/2. After that, HTTP/2 pings
+/// detect it.
 const TCP_KEEP_ALIVE: Duration = Duration::from_secs(60);
 
-/// Connections as they come.
+/// A stream of accepted connections.
 pub type Incoming = BoxStream<'static, io::Result<Connection>>;
 
-/// One connection that somebody else opened.
+/// An accepted connection.
 pub enum Connection {
-    /// Over TCP.
+    /// A TCP connection.
     Tcp(TcpStream),
-    /// In a simulated network.
+    /// A connection in a simulated network.
     Simulated(BoxedDuplex),
 }
 
-/// Listens, without waiting for more bytes before a small answer is sent.
+/// Listens on `address` with `TCP_NODELAY`, so that small responses are sent immediately.
 pub(crate) fn listen(address: SocketAddr) -> io::Result<Incoming> {
     if let Some(simulation) = super::simulation() {
         return Ok(simulation.listen(address));

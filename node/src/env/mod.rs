@@ -1,12 +1,12 @@
-//! What a node finds around itself: network, clock and threads.
+//! The node's environment: network, clock and threads.
 //!
-//! They are real, unless a simulation owns the thread: then one seed decides all of
-//! them, and every node of a cluster runs on that thread. Whatever could differ
-//! between two runs is asked for here, or drawn by `registry_core::ids::random_bytes`.
+//! These are real unless a simulation owns the current thread. In a simulation, one seed determines
+//! all of them and every node of the cluster runs on that thread. Every source of nondeterminism
+//! must go through this module or `registry_core::ids::random_bytes`.
 //!
-//! The log's disk is replaced behind the trait of `storage::log_disk`: a simulated one loses what
-//! was not synced, rots, fills up, refuses or takes its time. The ledger's records stay in RocksDB,
-//! which merges no files in a simulation, so that its threads decide nothing.
+//! The log's disk is replaced through the trait in `storage::log_disk`. A simulated disk can lose
+//! unsynced writes, corrupt data, fill up, fail or be slow. The ledger's records stay in RocksDB.
+//! Compaction is disabled in a simulation, so that its background threads cannot affect the run.
 
 mod connection;
 pub(crate) mod open_files;
@@ -28,13 +28,13 @@ use tokio::task::{JoinError, JoinHandle, block_in_place, spawn_blocking};
 pub(crate) use connection::listen;
 pub use connection::{Connection, Incoming};
 
-/// What a simulation puts in the place of the real environment.
+/// The parts of the environment that a simulation replaces.
 pub trait Simulation {
-    /// The clock of the node that asks, ms since 1970-01-01 UTC.
+    /// Returns the calling node's clock, in ms since 1970-01-01 UTC.
     fn now_ms(&self) -> i64;
-    /// How the node that asks reaches others.
+    /// Returns the dialler for the calling node's outgoing connections.
     fn dialler(&self) -> Dialler;
-    /// Connections that reach the node that asks.
+    /// Returns the calling node's incoming connections on `address`.
     fn listen(&self, address: SocketAddr) -> Incoming;
 }
 
@@ -42,7 +42,7 @@ thread_local! {
     static SIMULATION: RefCell<Option<Rc<dyn Simulation>>> = const { RefCell::new(None) };
 }
 
-/// Gives this thread to a simulation, or takes it back.
+/// Installs a simulation on this thread. `None` restores the real environment.
 pub fn simulate(simulation: Option<Rc<dyn Simulation>>) {
     SIMULATION.set(simulation);
 }
@@ -51,7 +51,7 @@ pub(crate) fn simulation() -> Option<Rc<dyn Simulation>> {
     SIMULATION.with_borrow(Clone::clone)
 }
 
-/// The clock of the wall, ms since 1970-01-01 UTC.
+/// Returns the wall clock time, in ms since 1970-01-01 UTC.
 pub(crate) fn now_ms() -> i64 {
     match simulation() {
         Some(simulation) => simulation.now_ms(),
@@ -62,18 +62,18 @@ pub(crate) fn now_ms() -> i64 {
     }
 }
 
-/// SIGHUP, by which a process is told to look at its files again. None comes in a
-/// simulation.
+/// Receives SIGHUP, which makes the process reload its certificate files. A simulation never sends
+/// it.
 pub(crate) struct Hangups(Option<Signal>);
 
 impl Hangups {
-    /// From now on the signal does not end the process.
+    /// Installs the handler, so that SIGHUP does not terminate the process.
     pub(crate) fn listen() -> io::Result<Self> {
         let signal = simulation().is_none().then(|| signal(SignalKind::hangup()));
         signal.transpose().map(Self)
     }
 
-    /// Resolves at the next one.
+    /// Waits for the next SIGHUP.
     pub(crate) async fn next(&mut self) {
         let came = match &mut self.0 {
             Some(signal) => signal.recv().await,
@@ -85,14 +85,15 @@ impl Hangups {
     }
 }
 
-/// Work that would hold up the runtime, on a thread of its own.
+/// Runs blocking work on a separate thread, or inline in a simulation.
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
     if simulation().is_some() { Ok(work()) } else { spawn_blocking(work).await }
 }
 
-/// A task that holds up its thread between its waits, on a thread of its own.
+/// Spawns a task that blocks between its await points. It gets its own thread, except in a
+/// simulation.
 pub(crate) fn spawn_busy<T: Send + 'static>(
     work: impl Future<Output = T> + Send + 'static,
 ) -> JoinHandle<T> {
@@ -102,13 +103,13 @@ pub(crate) fn spawn_busy<T: Send + 'static>(
     }
 }
 
-/// The same on this thread, which other tasks leave meanwhile.
+/// Runs blocking work on the current thread, after moving other tasks off that thread.
 pub(crate) fn in_place<T>(work: impl FnOnce() -> T) -> T {
     if simulation().is_some() { work() } else { block_in_place(work) }
 }
 
-/// Work takes no time in a simulation: sometimes others go on meanwhile all the same, as
-/// they do on threads of their own.
+/// Occasionally sleeps in a simulation, where work takes no time. This lets other tasks interleave
+/// as they would on real threads.
 pub(crate) async fn take_time() {
     let drawn = simulation().and_then(|_| random_bytes().ok());
     if let Some([drawn @ 0..8]) = drawn {
@@ -116,8 +117,8 @@ pub(crate) async fn take_time() {
     }
 }
 
-/// Ends the process at once, as a power cut would. In a simulation the node only stands
-/// still, until it is seen that its disk has failed.
+/// Aborts the process, like a power failure. In a simulation the future never resolves, and the
+/// node hangs until the simulation notices the disk failure.
 pub(crate) fn end_process() -> impl Future<Output = Infallible> {
     if simulation().is_none() {
         std::process::abort();

@@ -1,4 +1,5 @@
-//! What the program does beside running a node: for shells, manuals and containers.
+//! Subcommands that do not run a node: shell completion, manual pages and the container health
+//! check.
 
 use std::fs;
 use std::io::{self, Read as _, Write as _};
@@ -13,26 +14,26 @@ use registry_node::Config;
 
 use crate::{Args, BAD_CONFIGURATION};
 
-/// Time for each step of asking a node on the same machine.
+/// Timeout for each step (connect, read) of the local health check.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Tool {
-    /// Ask the node of a configuration whether it serves: exit code 0 if it does, 1 if not.
-    /// It is asked at `node.metrics_listen`.
+    /// Check whether the configured node is serving: exit code 0 if it is, 1 if not. Queries
+    /// `node.metrics_listen`.
     Health {
         /// The node's TOML file.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },
-    /// Print what a shell needs to complete the words of this program.
+    /// Print a shell completion script.
     Completion {
-        /// The shell that the script is for.
+        /// The shell to generate the script for.
         shell: Shell,
     },
     /// Print the manual page, or write one for every command.
     Man {
-        /// Folder for the pages; it is made if it is not there.
+        /// Folder for the pages. It is created if it does not exist.
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },
@@ -56,7 +57,7 @@ impl Tool {
         match done {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {
-                eprintln!("registry-node: the manual cannot be written: {error}");
+                eprintln!("registry-node: cannot write the manual: {error}");
                 ExitCode::FAILURE
             }
         }
@@ -65,7 +66,7 @@ impl Tool {
 
 fn print(text: &[u8]) -> io::Result<()> {
     match io::stdout().write_all(text) {
-        // `registry-node ... | head` is no fault.
+        // A closed pipe, as in `registry-node ... | head`, is not an error.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         written => written,
     }
@@ -81,7 +82,7 @@ fn health(file: &Path) -> ExitCode {
     };
     let Some(listens) = config.node.metrics_listen else {
         eprintln!(
-            "registry-node: {} has no node.metrics_listen: set an address at which the node can be asked",
+            "registry-node: {} has no node.metrics_listen: set it to enable the health check",
             file.display()
         );
         return ExitCode::from(BAD_CONFIGURATION);
@@ -93,13 +94,13 @@ fn health(file: &Path) -> ExitCode {
             ExitCode::FAILURE
         }
         Err(error) => {
-            eprintln!("registry-node: {} does not answer at {listens}: {error}", config.node.name);
+            eprintln!("registry-node: {} does not respond at {listens}: {error}", config.node.name);
             ExitCode::FAILURE
         }
     }
 }
 
-/// A node that listens everywhere is reached on its own machine.
+/// Replaces a wildcard listen address with the loopback address.
 fn reached_at(mut address: SocketAddr) -> SocketAddr {
     match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => address.set_ip(Ipv4Addr::LOCALHOST.into()),
@@ -109,8 +110,10 @@ fn reached_at(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-/// HTTP by hand: one fixed request to the node's own server is these 6 lines, for which `ureq` 3.6
-/// would bring three more crates. Hyper's client would need a runtime and a connection task.
+/// Sends one fixed HTTP request to the node's own server and returns the response.
+///
+/// This is written by hand because `ureq` 3.6 would add three crates, and hyper's client would need
+/// a runtime and a connection task.
 fn ask(address: SocketAddr) -> io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
     stream.set_read_timeout(Some(PATIENCE))?;

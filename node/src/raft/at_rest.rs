@@ -1,5 +1,5 @@
-//! A node at rest lets go of what much work has left in memory: its newest log entries,
-//! and what neither database has made a file of yet. While it works all of that is needed.
+//! Releases memory when the node is idle: the cache of recent log entries, and the unflushed
+//! memtables of both databases. A busy node needs all of that memory.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -11,12 +11,13 @@ use crate::env::{blocking, simulation};
 use crate::storage::LedgerStore;
 
 const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// Who writes no more of the log between two looks is at rest.
+/// The node is idle if it appends at most this many log bytes between two checks.
 const AT_REST_BYTES: u64 = 64 << 10;
-/// Less than this is not worth files of its own.
+/// Minimum number of bytes written since the last release. Less is not worth a flush to new files.
 const WORTH_IT_BYTES: u64 = 4 << 20;
 
-/// Looks until the node stops. Not in a simulation, whose memory nobody measures.
+/// Checks periodically for idleness until the node stops. Does nothing in a simulation, where
+/// memory use is not measured.
 pub(super) async fn run(consensus: Consensus, store: LedgerStore) {
     if simulation().is_some() {
         return;
@@ -33,17 +34,17 @@ pub(super) async fn run(consensus: Consensus, store: LedgerStore) {
         let settled = match blocking(move || log.settle()).await {
             Ok(Ok(())) => store.settle().await,
             Ok(failed) => failed,
-            // The node ends.
+            // The node is shutting down.
             Err(_) => return,
         };
-        // Nothing is lost by it: what lies in files is what the log has as well.
+        // A failure loses no data, because the log still holds everything that was not flushed.
         if let Err(error) = settled {
-            tracing::warn!(%error, "what was written lately stays in memory");
+            tracing::warn!(%error, "cannot flush recent writes while idle; they stay in memory");
         }
     }
 }
 
-/// By how much the log had grown.
+/// The total log bytes written as of the last check and as of the last memory release.
 #[derive(Default)]
 struct Rest {
     at_last_look: u64,
@@ -51,7 +52,7 @@ struct Rest {
 }
 
 impl Rest {
-    /// Whether it is time, with so many bytes written since the start.
+    /// Returns whether to release memory now. `written_bytes` is the total since the node started.
     fn is_due(&mut self, written_bytes: u64) -> bool {
         let before = std::mem::replace(&mut self.at_last_look, written_bytes);
         let is_due = written_bytes - before <= AT_REST_BYTES

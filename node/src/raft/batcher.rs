@@ -1,5 +1,5 @@
-//! Turns commands into log entries: whatever waits while earlier entries are
-//! on their way goes into the next entry together.
+//! Batches commands into log entries. Commands that queue up while earlier entries are in flight
+//! share the next entry.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -20,24 +20,27 @@ use super::consensus::Unavailable;
 use crate::consensus_types::Payload;
 use crate::raft::Raft;
 
-/// Commands that may wait for a place in an entry.
+/// Maximum number of queued commands.
 const QUEUE: usize = 16_384;
-/// Their bytes: what is refused here costs the caller a retry, not the node its memory.
+/// Maximum size of the queued commands. Beyond it, callers must retry, which protects the node's
+/// memory.
 const QUEUE_BYTES: usize = 128 << 20;
-/// Bounds of one entry; what a caller gives at once and is larger gets an entry of its own.
+/// Limits of one entry. A single submission that exceeds them gets an entry of its own.
 const BATCH_COMMANDS: usize = 2_048;
 const BATCH_BYTES: usize = 256 << 10;
-/// An entry smaller than this takes as many places as keep few small ones in
-/// flight: an entry costs every node the same work however little it holds.
-/// A lone command still leaves at once.
+/// An entry smaller than this takes `SMALL_PLACES` permits, so that few small entries are in
+/// flight.
+///
+/// Every entry has a fixed cost on every node, however little it holds. A lone command is still
+/// proposed immediately.
 const SMALL_BYTES: usize = 32 << 10;
 const SMALL_PLACES: usize = 4;
 
-/// An answer for each command, in their order.
+/// One response per command, in command order.
 type Outcome = Result<Vec<Answer>, Unavailable>;
 
-/// Commands as they will stand in a [`LogBatch`]. They are encoded by the task that has them,
-/// so that the batching task only joins bytes.
+/// Commands encoded as they will appear in a [`LogBatch`]. The submitting task encodes them, so the
+/// batching task only concatenates bytes.
 #[derive(Debug, Default)]
 pub(super) struct Commands {
     bytes: Vec<u8>,
@@ -58,7 +61,7 @@ struct Waiting {
     _room: Room,
 }
 
-/// What goes into the next entry.
+/// The submissions that go into the next entry.
 #[derive(Default)]
 struct Batch {
     waiting: Vec<Waiting>,
@@ -66,10 +69,10 @@ struct Batch {
     commands: usize,
 }
 
-/// Who waits for an entry, each for so many of its answers.
+/// The callers waiting for an entry, each with the number of responses that belong to it.
 struct Callers(Vec<(usize, oneshot::Sender<Outcome>)>);
 
-/// Bytes of the queue that a command takes while it waits.
+/// A reservation of queue bytes, held while a submission waits and released on drop.
 struct Room {
     bytes: usize,
     taken: Arc<AtomicUsize>,
@@ -78,7 +81,7 @@ struct Room {
 impl Room {
     fn take(taken: &Arc<AtomicUsize>, bytes: usize) -> Option<Self> {
         let before = taken.fetch_add(bytes, Ordering::Relaxed);
-        // A single larger command passes when nothing else waits.
+        // An oversized submission is admitted if the queue is empty.
         let fits = before == 0 || before.saturating_add(bytes) <= QUEUE_BYTES;
         let room = Self { bytes, taken: taken.clone() };
         fits.then_some(room)
@@ -96,7 +99,7 @@ pub(super) struct Batcher {
     queue: mpsc::Sender<Waiting>,
     taken: Arc<AtomicUsize>,
     proposals: Arc<AtomicU64>,
-    /// Shared by entries that are under way, held alone while none may be.
+    /// Each in-flight entry holds a read lock. The write lock is held to pause proposals.
     under_way: Arc<RwLock<()>>,
 }
 
@@ -111,7 +114,7 @@ impl Batcher {
         Self { queue, taken: Arc::default(), proposals, under_way }
     }
 
-    /// Puts commands in line; the order of calls is the order in the log.
+    /// Queues commands. They appear in the log in the order of the calls.
     pub(super) fn submit(
         &self,
         commands: Commands,
@@ -121,7 +124,7 @@ impl Batcher {
             drop(answer.send(Ok(Vec::new())));
             return Ok(receiver);
         }
-        // Small ones count as a share of the queue, so that one bound holds for both.
+        // Charge each command a minimum size, so that the byte limit also enforces the count limit.
         let bytes = commands.bytes.len().max(commands.count * (QUEUE_BYTES / QUEUE));
         let room = Room::take(&self.taken, bytes).ok_or(Unavailable::Overloaded)?;
         match self.queue.try_send(Waiting { commands, answer, _room: room }) {
@@ -131,18 +134,18 @@ impl Batcher {
         }
     }
 
-    /// Resolves when no entry is under way, and keeps others from being proposed for
-    /// as long as what it gives is held.
+    /// Waits until no entry is in flight. No new entry is proposed while the returned guard is
+    /// held.
     pub(super) async fn drained(&self) -> OwnedRwLockWriteGuard<()> {
         Arc::clone(&self.under_way).write_owned().await
     }
 
-    /// One more entry that is under way for as long as what this gives is held.
+    /// Registers an in-flight entry for as long as the returned guard is held.
     pub(super) async fn begun(&self) -> OwnedRwLockReadGuard<()> {
         Arc::clone(&self.under_way).read_owned().await
     }
 
-    /// Entries proposed since the start.
+    /// Returns the number of entries proposed since the node started.
     pub(super) fn proposals(&self) -> u64 {
         self.proposals.load(Ordering::Relaxed)
     }
@@ -155,7 +158,8 @@ impl Batch {
         self.waiting.push(next);
     }
 
-    /// Adds what waits as far as it fits; what does not fit is for the next entry.
+    /// Adds queued submissions while they fit. Returns the first one that does not fit, which
+    /// starts the next entry.
     fn gather(&mut self, waiting: &mut mpsc::Receiver<Waiting>) -> Option<Waiting> {
         while self.commands < BATCH_COMMANDS && self.bytes < BATCH_BYTES {
             let next = waiting.try_recv().ok()?;
@@ -169,7 +173,7 @@ impl Batch {
         None
     }
 
-    /// The bytes that the generated code writes of a [`LogBatch`] with these commands.
+    /// Encodes these commands as a [`LogBatch`], byte for byte as the generated code would.
     fn encoded(&self, proposed_at_ms: i64, salt: &[u8]) -> Bytes {
         let head = LogBatch { format: BATCH_FORMAT, proposed_at_ms, ..Default::default() };
         let tail = LogBatch { salt: Bytes::copy_from_slice(salt), ..Default::default() };
@@ -186,7 +190,8 @@ impl Batch {
 }
 
 impl Callers {
-    /// A caller that gave up retries with the same request ids.
+    /// Sends each caller its responses. A caller that has given up is ignored: it retries with the
+    /// same request ids.
     fn answer(mut self, answers: Vec<Answer>) {
         if self.0.len() == 1
             && let Some((_, only)) = self.0.pop()
@@ -216,7 +221,8 @@ async fn run(
     let in_flight = Arc::new(Semaphore::new(max_in_flight));
     let mut left_over = None;
     loop {
-        // Commands gather while all places are taken: load makes batches larger, not latency.
+        // Commands accumulate while all permits are taken, so load increases batch size and not
+        // latency.
         let Ok(mut place) = in_flight.clone().acquire_owned().await else { return };
         let first = match left_over.take() {
             Some(first) => first,
@@ -238,8 +244,8 @@ async fn run(
         }
         clock.first_compared().await;
         let is_under_way = Arc::clone(&under_way).read_owned().await;
-        // The leader's clock; the ledger takes the greatest stamp it has seen. Without
-        // chance nobody could be kept from guessing what an event says.
+        // The timestamp is the leader's clock, and ledger time is the greatest timestamp seen. The
+        // salt is required, because without it an event's content could be guessed from its hash.
         let (Some(proposed_at_ms), Ok(salt)) = (clock.stamp(), random_bytes::<SALT_BYTES>()) else {
             batch.callers().refuse(&Unavailable::NotLeader { leader_id: None });
             continue;
@@ -255,12 +261,12 @@ async fn run(
         tokio::spawn(async move {
             match completed.await {
                 Ok(Ok(reply)) => callers.answer(reply.data),
-                // The library says so only of what it did not append.
+                // Openraft returns this error only for entries that it did not append.
                 Ok(Err(ClientWriteError::ForwardToLeader(to))) => {
                     callers.refuse(&Unavailable::NotLeader { leader_id: to.leader_id });
                 }
-                // What was appended and then lost here another node may hold
-                // and commit yet.
+                // An entry that was appended and then lost here may still be committed by another
+                // node.
                 #[cfg(feature = "planted")]
                 Ok(Err(_)) | Err(_)
                     if crate::planted::is(crate::planted::Bug::UnknownSaidNotDone) =>
@@ -284,7 +290,7 @@ mod tests {
         LogCommand { actor: format!("firm/{number}"), signature: None, command: None }
     }
 
-    /// Callers with so many commands each, which are numbered through.
+    /// Queues one submission per count. The commands are numbered consecutively across submissions.
     fn queued(counts: &[usize]) -> (mpsc::Receiver<Waiting>, Vec<oneshot::Receiver<Outcome>>) {
         let ((queue, waiting), mut numbers) = (mpsc::channel(QUEUE), 0..);
         let ask = |count: &usize| {

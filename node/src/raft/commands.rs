@@ -1,5 +1,4 @@
-//! The commands of one log entry: read from its bytes and given to the ledger, alike on every
-//! node.
+//! Decodes the commands of one log entry and applies them to the ledger, identically on every node.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -12,18 +11,18 @@ use super::stop::{CorruptLedger, Stop};
 use crate::consensus_types::LogId;
 use crate::operations::{self, single_trades, takes_long};
 
-/// Format of [`LogBatch`] that this version writes and reads.
+/// The [`LogBatch`] format that this release writes and reads.
 pub(crate) const BATCH_FORMAT: u32 = 1;
-/// Random bytes of an entry.
+/// Length of an entry's random salt.
 pub(crate) const SALT_BYTES: usize = 32;
 
-/// What an entry holds, all of it known to this program.
+/// The decoded commands of an entry that contains nothing unknown to this release.
 pub(crate) enum Commands<'a> {
     SingleTrades(TradeRequests<'a>),
     Any(LogId, LogBatch),
 }
 
-/// Why nothing of an entry can be applied.
+/// Why an entry cannot be decoded. None of its commands is applied.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Unread {
     #[error("log entry {log_id} does not decode: {why}")]
@@ -44,13 +43,13 @@ impl<'a> Commands<'a> {
         Ok(Self::Any(log_id, batch))
     }
 
-    /// Whether other tasks must not wait behind them on this thread.
+    /// Returns whether applying is slow enough that other tasks should be moved off this thread.
     pub(crate) fn take_long(&self) -> bool {
         let Self::Any(_, batch) = self else { return false };
         batch.commands.iter().any(|command| command.command.as_ref().is_some_and(takes_long))
     }
 
-    /// Whether the exchange has sent trades in them.
+    /// Returns whether the commands include trades from the exchange.
     pub(crate) fn have_trades(&self) -> bool {
         let Self::Any(_, batch) = self else { return true };
         let commands = batch.commands.iter().map(|command| &command.command);
@@ -68,7 +67,8 @@ impl<'a> Commands<'a> {
         Err(CorruptLedger { log_index, what: what.to_owned() }.into())
     }
 
-    /// As [`apply_commands`]; no trade changes the rules.
+    /// See [`apply_commands`]. Single trades skip the rules version check, because they cannot
+    /// change the version.
     fn apply_each(&self, ledger: &mut Ledger, rules_known: u32) -> Result<Vec<Answer>, LaterRules> {
         match self {
             #[cfg(feature = "planted")]
@@ -84,9 +84,10 @@ impl<'a> Commands<'a> {
     }
 }
 
-/// Applies the commands of one log entry, as every node does; stops at a command that is
-/// not known, and behind one that put rules in force that are not. Then the ledger is of
-/// no use any more.
+/// Applies the commands of one log entry, as every node does.
+///
+/// Fails at an unknown command, or after a command that activates an unknown rules version. The
+/// ledger must not be used after a failure.
 pub(crate) fn apply_commands(
     ledger: &mut Ledger,
     log_id: &LogId,
@@ -103,12 +104,13 @@ pub(crate) fn apply_commands(
         }
         Ok(entry) => {
             let answer = ledger.apply(&entry);
-            // Only the ledger knows whether it took the command, or has answered it before.
+            // Check after applying, because only the ledger knows whether it executed the command
+            // or replayed an earlier response.
             rules::check(ledger, rules_known, Met::Entry { log_index })?;
             Ok(answer)
         }
-        // A leader that salts its entries proposes only what it can read: it was a later
-        // program. In earlier logs every node gives this answer.
+        // A leader that salts its entries proposes only commands that it can decode, so this one
+        // came from a newer release. For older, unsalted entries, every node returns the rejection.
         Err(rejection) if !batch.salt.is_empty() => {
             let what = format!("a command that cannot be read here ({rejection})");
             Err(LaterRules::Entry { log_index, what })

@@ -40,38 +40,38 @@ use crate::consensus_types::TypeConfig;
 use crate::raft::Raft;
 use crate::storage::{Journal, LogStore};
 
-/// Between two attempts of a command that this node proposes itself.
+/// Delay before retrying a command that this node proposes itself.
 const RETRY_AFTER: Duration = Duration::from_millis(50);
 
-/// Why there is no answer. Only `OutcomeUnknown` leaves open whether a command applies.
+/// Why a request has no response. Only `OutcomeUnknown` means that a command may still be applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Unavailable {
-    /// This node does not lead; nothing was proposed.
+    /// This node is not the leader. Nothing was proposed.
     NotLeader {
-        /// Who leads, as far as this node knows.
+        /// The leader, if this node knows it.
         leader_id: Option<u64>,
     },
-    /// No majority in each city answers; nothing was read, or proposed.
+    /// No quorum is reachable. Nothing was read or proposed.
     NoQuorum,
-    /// The others were recovered without this node; nothing was proposed or read.
+    /// The cluster was recovered without this node. Nothing was proposed or read.
     Superseded {
-        /// The recovery epoch that they are in.
+        /// The cluster's newer recovery epoch.
         by_epoch: u64,
     },
-    /// This node came back with less than it had acknowledged; nothing was proposed or read.
+    /// This node has lost log entries that it acknowledged. Nothing was proposed or read.
     Fenced,
     /// The command was proposed and may still commit: retry with the same request id.
     OutcomeUnknown,
-    /// Too much waits already; nothing was proposed.
+    /// The queue is full. Nothing was proposed.
     Overloaded,
     /// The node is stopping; nothing was proposed.
     Stopped,
-    /// What was asked is no member of a cluster but a copy: nothing was proposed,
-    /// and whether anything is newer is not known.
+    /// This is a read-only copy and not a cluster member. Nothing was proposed, and newer data may
+    /// exist.
     ReadOnlyCopy,
 }
 
-/// What this node knows of the cluster.
+/// This node's view of the cluster.
 pub(crate) struct RaftStatus {
     pub(crate) state: &'static str,
     pub(crate) term: u64,
@@ -81,38 +81,39 @@ pub(crate) struct RaftStatus {
     pub(crate) purged_log_index: u64,
     pub(crate) voter_sets: Vec<Vec<u64>>,
     pub(crate) quorum_age: Option<Duration>,
-    /// Since something was committed, as far as this node knows.
+    /// Time since the last commit that this node knows of.
     pub(crate) commit_age: Option<Duration>,
-    /// The same, or since this node's start, once it is too long to serve.
+    /// Time since the last known commit, or since startup. Set only if it is too long for the node
+    /// to be serving.
     pub(crate) commits_stall: Option<Duration>,
-    /// For how long a write of the log has waited for the disk.
+    /// How long the pending log write has been waiting for the disk.
     pub(crate) log_write_age: Option<Duration>,
-    /// How far this node's clock runs ahead of most others, if it does.
+    /// How far this node's clock is ahead of a majority, if it is.
     pub(crate) clock_ahead_ms: Option<i64>,
-    /// The same for one that runs behind.
+    /// How far this node's clock is behind a majority, if it is.
     pub(crate) clock_behind_ms: Option<i64>,
-    /// Voters that came back with another data folder and are refused.
+    /// Voters that are rejected because they came back with a different data folder.
     pub(crate) forgetful: Vec<u64>,
-    /// Members, this one included, that came back with less than they had acknowledged.
+    /// Members that have lost acknowledged log entries, including this node.
     pub(crate) lacking: Vec<u64>,
-    /// Members that do not answer this node.
+    /// Members that did not respond to this node's latest request.
     pub(crate) unreachable: Vec<u64>,
-    /// Members that have not answered this node for some seconds.
+    /// Members that have not responded to this node for several seconds.
     pub(crate) long_unreachable: Vec<u64>,
-    /// Voters that have not answered this leader for some seconds.
+    /// Voters that have not responded to this leader for several seconds.
     pub(crate) unreachable_voters: Vec<u64>,
-    /// Members that were told to stop, and have not answered since.
+    /// Members that announced a clean stop and have not responded since.
     pub(crate) stopped: Vec<u64>,
-    /// Members that have long lacked what this leader committed, and for how long.
+    /// Members that persistently lag behind this leader's commit index, and for how long.
     pub(crate) lagging: Vec<(u64, Duration)>,
-    /// Members that fell behind again and again while this node led.
+    /// Members that repeatedly fell behind the retained log while this node was leader.
     pub(crate) too_slow: Vec<u64>,
-    /// Newest version of the rules that every member applies, as far as this leader knows.
+    /// Newest rules version that every member supports, as known to this leader.
     pub(crate) rules_known_by_all: Option<u32>,
-    /// Members so far away that a heartbeat is not answered before the next one.
+    /// Members whose round-trip time is at least the heartbeat interval, with that time.
     pub(crate) distant: Vec<(u64, Duration)>,
     pub(crate) membership_as_layout: bool,
-    /// Known to the leader only.
+    /// Each member's id and match index. Empty unless this node is the leader.
     pub(crate) matched: Vec<(u64, u64)>,
     pub(crate) counters: Counters,
 }
@@ -128,7 +129,7 @@ pub(super) struct Inner {
     pub(super) commits: Commits,
     pub(super) peer_health: PeerHealth,
     pub(super) copies: Copies,
-    /// This node was told to stop.
+    /// Whether this node has been asked to stop.
     pub(super) stopping: AtomicBool,
     pub(super) read_gate: ReadGate,
     pub(super) directory: Directory,
@@ -141,21 +142,21 @@ pub(super) struct Inner {
     pub(super) checkpoints: Checkpoints,
 }
 
-/// Cheap to clone.
+/// A handle to this node's Raft instance and applied state. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Consensus {
     pub(super) inner: ErasedArc<Inner>,
 }
 
 impl Consensus {
-    /// Proposes what this node itself has to say as the leader, and waits for the answer.
+    /// Proposes a command in this leader's own name, and waits for the response.
     pub(super) async fn propose_own(&self, command: Command) -> anyhow::Result<Answer> {
         let actor = format!("node/{}", self.inner.config.node.id);
         self.propose_as(actor, command, Duration::ZERO).await
     }
 
-    /// The same in somebody's name. For so long it retries, under the same request id,
-    /// when there is no leader or no quorum.
+    /// Proposes a command in the name of `actor`. If the cluster is unavailable, retries with the
+    /// same request id for up to `patience`.
     pub(super) async fn propose_as(
         &self,
         actor: String,
@@ -173,26 +174,28 @@ impl Consensus {
         }
     }
 
-    /// The rules as far as this node has applied them.
+    /// Returns the rules version in force in the applied state, and the newest version that this
+    /// node supports.
     pub(crate) fn rules(&self) -> rules::Rules {
         let topology = self.inner.applied.topology.borrow();
         let in_force = topology.as_ref().map_or(FIRST_RULES, |topology| topology.rules_version);
         rules::Rules { in_force, known: self.inner.config.rules_known }
     }
 
-    /// Whether this leader has applied an entry of its own, and so all that was decided
-    /// before it led.
+    /// Returns whether this leader has applied an entry of its own term, and therefore everything
+    /// committed before its election.
     pub(super) fn has_applied_own(&self) -> bool {
         let metrics = self.inner.raft.metrics();
         let metrics = metrics.borrow_watched();
         metrics.last_applied.is_some_and(|id| id.leader_id == metrics.vote.leader_id)
     }
 
-    /// One quorum round shared with every reader that waits; afterwards this
-    /// node has applied all that was committed when this was called.
+    /// Waits until this node has applied everything that was committed at the time of the call.
+    /// Concurrent readers share one quorum round.
     pub(crate) async fn read_barrier(&self) -> Result<(), Unavailable> {
         self.serves()?;
-        // Through both gates a leader's reader would wait for the pace of each.
+        // On the leader, skip the outer queue. Otherwise the reader would wait for two round
+        // intervals.
         let gate = &self.inner.read_gate;
         let log_index = if self.leads() { gate.leader_round().await } else { gate.round().await }?;
         #[cfg(feature = "planted")]
@@ -208,14 +211,14 @@ impl Consensus {
         }
     }
 
-    /// Whether this leader has not heard a majority of each city for longer than
-    /// the others wait for a leader: what it proposed now would only wait.
+    /// Returns whether this leader has had no quorum acknowledgement for longer than the leader
+    /// lease. A new proposal would only time out.
     pub(super) fn has_lost_quorum(&self) -> bool {
         let lease = Duration::from_millis(self.inner.config.raft.election_timeout_max_ms);
         self.inner.freshness.own_quorum_age().is_some_and(|age| age > lease)
     }
 
-    /// Whether clients may be answered by what this node knows.
+    /// Fails if this node must not serve clients because it is superseded or fenced.
     pub(crate) fn serves(&self) -> Result<(), Unavailable> {
         match (self.directory().later_epoch(), self.lacks()) {
             (Some(by_epoch), _) => Err(Unavailable::Superseded { by_epoch }),
@@ -224,12 +227,13 @@ impl Consensus {
         }
     }
 
-    /// The log entry that this node had acknowledged and lacks, for which it is fenced.
+    /// If this node is fenced, returns the index of the acknowledged entry that is missing from its
+    /// log.
     pub(crate) fn lacks(&self) -> Option<u64> {
         self.inner.durability.lacks()
     }
 
-    /// Members that came back with less than they had acknowledged.
+    /// Returns the members that have lost acknowledged log entries.
     fn lacking(&self) -> Vec<u64> {
         let own = self.lacks().map(|_| self.inner.config.node.id);
         let fenced = self.inner.peer_health.fenced();
@@ -237,57 +241,57 @@ impl Consensus {
         own.into_iter().chain(others).collect::<BTreeSet<u64>>().into_iter().collect()
     }
 
-    /// The members and where they are.
+    /// Returns the directory of members and their addresses.
     pub(crate) fn directory(&self) -> &Directory {
         &self.inner.directory
     }
 
-    /// How old what this node knows may be.
+    /// Returns the tracker of how stale this node's state may be.
     pub(crate) fn freshness(&self) -> &Freshness {
         &self.inner.freshness
     }
 
-    /// When the registry was last copied.
+    /// Returns the tracker of the latest backup and archive times.
     pub(crate) fn copies(&self) -> &Copies {
         &self.inner.copies
     }
 
-    /// The ledger as applied here.
+    /// Returns the ledger as applied on this node.
     pub(crate) fn ledger(&self) -> &RwLock<LedgerView> {
         &self.inner.applied.view
     }
 
-    /// As [`Applied::wait_for_view`].
+    /// See [`Applied::wait_for_view`].
     pub(crate) fn wait_for_ledger(&self) -> RwLockReadGuard<'_, LedgerView> {
         self.inner.applied.wait_for_view()
     }
 
-    /// Every event of what is applied here.
+    /// Returns the journal of all events applied on this node.
     pub(crate) fn journal(&self) -> &Journal {
         &self.inner.applied.journal
     }
 
-    /// Whether this node knows what its cluster is.
+    /// Returns whether this node has applied the cluster's genesis.
     pub(crate) fn has_genesis(&self) -> bool {
         self.inner.applied.genesis.get().is_some()
     }
 
-    /// Who leads, as far as this node knows.
+    /// Returns the leader, if this node knows it.
     pub(crate) fn current_leader(&self) -> Option<u64> {
         self.inner.raft.metrics().borrow_watched().current_leader
     }
 
-    /// The latest term that this node knows of.
+    /// Returns the latest term that this node knows of.
     pub(crate) fn term(&self) -> u64 {
         self.inner.raft.metrics().borrow_watched().current_term
     }
 
-    /// Whether this node leads, as far as it knows.
+    /// Returns whether this node believes that it is the leader.
     pub(crate) fn leads(&self) -> bool {
         self.current_leader() == Some(self.inner.config.node.id)
     }
 
-    /// Whether this node's log holds anything.
+    /// Returns whether this node's log is non-empty.
     pub(crate) fn has_log(&self) -> bool {
         !self.inner.log.is_empty()
     }
@@ -304,7 +308,7 @@ impl Consensus {
         Duration::from_millis(self.inner.config.limits.request_timeout_ms)
     }
 
-    /// This node's own view; needs no quorum.
+    /// Returns this node's local view of the cluster. Needs no quorum.
     pub(crate) fn status(&self) -> RaftStatus {
         let metrics = self.inner.raft.metrics().borrow_watched().clone();
         self.note_commits(&metrics);
@@ -363,7 +367,8 @@ impl Consensus {
         (self.has_genesis() && without > limit).then_some(without)
     }
 
-    /// Those who come back are heard at once, before they are asked again.
+    /// Returns the voters that this leader repeatedly failed to reach. A recent heartbeat response
+    /// clears a voter before the next hello request does.
     fn unreachable_voters(&self, metrics: &RaftMetrics<TypeConfig>) -> Vec<u64> {
         if metrics.state != ServerState::Leader {
             return Vec::new();

@@ -1,5 +1,5 @@
-//! What ends by time is ended by an entry of the log: the leader proposes it
-//! when its clock says that something is due.
+//! Expires items whose deadline has passed. Expiry must go through the log, so the leader proposes
+//! an `ExpireDue` command when its clock reaches the next deadline.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use registry_proto::storage::log_command::Command;
 use super::clocks::clock::now_ms;
 use super::consensus::Consensus;
 
-/// How late something may end.
+/// Interval between deadline checks, and so the usual maximum delay of an expiry.
 const INTERVAL: Duration = Duration::from_millis(500);
 
 /// Runs until the node stops.
@@ -22,19 +22,20 @@ pub(super) async fn run(consensus: Consensus) {
         }
         let (due, now) = {
             let view = consensus.ledger().read().await;
-            // A restored registry waits for its cluster, as a new one does.
+            // A restored registry, like a new one, accepts no commands before the bootstrap.
             if view.ledger.genesis().is_none() {
                 continue;
             }
             (view.ledger.next_due(), view.ledger.ledger_time())
         };
-        // An earlier leader's clock may have gone before: its time counts.
+        // Ledger time may be ahead of this clock because of an earlier leader, so use the later of
+        // the two.
         if due.is_none_or(|due| due.0 > now.0.max(now_ms())) {
             continue;
         }
         if let Err(error) = consensus.propose_own(Command::ExpireDue(ExpireDue {})).await {
-            // Whoever leads next sees that it is due.
-            tracing::debug!(%error, "what is due was not ended");
+            // The next check, on this leader or the next one, will try again.
+            tracing::debug!(%error, "cannot propose the expiry of due items");
         }
     }
 }

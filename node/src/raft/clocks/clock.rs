@@ -1,16 +1,18 @@
-//! The clock that stamps entries. The ledger takes the greatest stamp that it has
-//! seen, so a leader whose clock runs ahead would move ledger time for good: offers
-//! would expire, times to cure end.
+//! The clock that timestamps log entries.
 //!
-//! Every node compares its clock with the other voters'. Before the first comparison it
-//! stamps nothing: all machines may start at once, the wrong one first. One that runs
-//! ahead of most others stamps nothing and transfers the leadership to one that it is ahead
-//! of. Between two comparisons the wall clock may not run ahead of the monotonic one: a jump
-//! stamps nothing either, and it needs most of all voters to agree before it is believed
-//! again: all clocks of a city may jump together, with their time source.
+//! Ledger time is the greatest timestamp seen. A leader with a fast clock would therefore advance
+//! it permanently, expiring offers and cure periods early. To prevent this, every node compares its
+//! clock with those of the other voters:
 //!
-//! One that runs behind most others transfers the leadership as well, and stamps until
-//! another one leads: see [`crate::raft::clocks::offsets`].
+//! - A node issues no timestamps before its first comparison, because the machine with the wrong
+//!   clock may be the first to start.
+//! - A node that is ahead of a majority issues no timestamps, and transfers leadership to a node
+//!   that it is ahead of.
+//! - Between comparisons, the wall clock must not jump ahead of the monotonic clock. After a jump,
+//!   the node issues no timestamps until a majority of all voters agrees with it. All clocks in a
+//!   city may jump together if they share a time source.
+//! - A node that is behind a majority also transfers leadership, but issues timestamps until
+//!   another node leads. See [`crate::raft::clocks::offsets`].
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -33,43 +35,42 @@ use crate::raft::membership::hello::{self, NoHello};
 use crate::raft::membership::peer_health::Answer;
 use crate::raft::progress::durability::{self, NoPart};
 
-/// How often it is looked at whether this node leads, and between two attempts at the
-/// first comparison.
+/// Interval for checking whether this node is the leader, and for retrying the first comparison.
 const TICK: Duration = Duration::from_millis(100);
-/// Between two comparisons of a leader.
+/// Interval between clock comparisons on the leader.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// The same of a node that does not lead: it may have to at any time.
+/// Interval between clock comparisons on other nodes, which may become leader at any time.
 const INTERVAL_OF_FOLLOWERS: Duration = Duration::from_secs(5);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
-/// Between two attempts to transfer the leadership for a clock that runs behind: each may
-/// keep writers waiting, and nothing is wrong that cannot wait.
+/// Minimum interval between leadership transfers caused by a slow clock. Each attempt may delay
+/// writes, and a slow clock is not urgent.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// How far this process puts its clock forward, to rehearse a wrong one.
+/// Offset added to this process's clock to rehearse clock skew.
 static REHEARSED_OFFSET_MS: AtomicI64 = AtomicI64::new(0);
 
-/// Puts this process's clock forward.
+/// Sets the offset that is added to this process's clock.
 pub(in crate::raft) fn rehearse_offset(offset_ms: i64) {
     REHEARSED_OFFSET_MS.store(offset_ms, Ordering::Relaxed);
 }
 
-/// This node's clock, ms since 1970-01-01 UTC.
+/// Returns this node's clock, in ms since 1970-01-01 UTC.
 pub(crate) fn now_ms() -> i64 {
     env::now_ms().saturating_add(REHEARSED_OFFSET_MS.load(Ordering::Relaxed))
 }
 
-/// What is known of this node's clock.
+/// The result of the latest conclusive clock comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Known {
-    /// It was not compared yet.
+    /// The clock has not been compared yet.
     Nothing,
-    /// Most others agreed when it showed this.
+    /// A majority agreed with the clock at monotonic time `at`, when it read `wall_ms`.
     Agreed { wall_ms: i64, at: Instant },
-    /// It runs ahead of most others.
+    /// The clock is ahead of a majority.
     Ahead { by_ms: i64 },
 }
 
-/// A clock that is compared with others.
+/// This node's clock, validated against the clocks of the other voters.
 pub(in crate::raft) struct ComparedClock {
     limit_ms: i64,
     known: watch::Sender<Known>,
@@ -85,11 +86,12 @@ impl ComparedClock {
     /// Waits until it is known whether this clock runs ahead.
     pub(in crate::raft) async fn first_compared(&self) {
         let mut known = self.known.subscribe();
-        // Whoever could close it is this clock.
+        // This cannot fail, because `self` owns the sender.
         let _ = known.wait_for(|known| *known != Known::Nothing).await;
     }
 
-    /// The stamp of an entry; none while this clock runs ahead or was never compared.
+    /// Returns the timestamp for a new entry, or `None` if this clock is ahead, has jumped or has
+    /// never been compared.
     pub(in crate::raft) fn stamp(&self) -> Option<i64> {
         self.stamp_at(now_ms(), Instant::now())
     }
@@ -114,7 +116,7 @@ impl ComparedClock {
         (wall_ms <= latest_ms).then_some(wall_ms)
     }
 
-    /// How far this clock runs ahead of most others, if it does.
+    /// Returns how far this clock is ahead of a majority, or `None` if it is not.
     pub(in crate::raft) fn ahead_ms(&self) -> Option<i64> {
         match *self.known.borrow() {
             Known::Ahead { by_ms } => Some(by_ms),
@@ -122,26 +124,27 @@ impl ComparedClock {
         }
     }
 
-    /// How far this clock runs behind most others, if it does.
+    /// Returns how far this clock is behind a majority, or `None` if it is not.
     pub(in crate::raft) fn behind_ms(&self) -> Option<i64> {
         self.offsets.lock().behind_ms(self.limit_ms)
     }
 
-    /// Whether it ran ahead of a node's clock when that answered last.
+    /// Returns whether this clock was too far ahead of the node's clock at that node's last
+    /// response.
     fn is_ahead_of(&self, node_id: u64) -> bool {
         let apart = self.offsets.lock().of(node_id);
         apart.is_some_and(|apart| apart.ahead_ms > self.limit_ms)
     }
 
-    /// Whether a node would lead on, as far as its clock goes: one that ran ahead of this
-    /// one's, or runs behind most, transfers the leadership again.
+    /// Returns whether a node's clock allows it to remain leader. A node that is ahead of this one,
+    /// or behind a majority, would transfer leadership again.
     pub(in crate::raft) fn may_lead(&self, node_id: u64, own: u64) -> bool {
         let offsets = self.offsets.lock();
         let Some(apart) = offsets.of(node_id) else { return true };
         apart.behind_ms <= self.limit_ms && !offsets.is_behind_most(node_id, own, self.limit_ms)
     }
 
-    /// Whether a node's clock agrees with most others'.
+    /// Returns whether a node's clock agrees with a majority of the voters.
     fn agrees_with_most(&self, node_id: u64, own: u64) -> bool {
         self.offsets.lock().agrees_with_most(node_id, own, self.limit_ms)
     }
@@ -150,9 +153,11 @@ impl ComparedClock {
         *self.known.borrow() != Known::Nothing
     }
 
-    /// Judges from how far it runs ahead of each of those of the others that have answered
-    /// so far. Most of `voters` must agree, or of those that answered when no others will;
-    /// without that nothing changes.
+    /// Updates the clock's state from its lead over each voter that has responded so far
+    /// (`ahead_ms`).
+    ///
+    /// A decision needs a majority of `voters`. If no more responses will come (`are_all`), a
+    /// majority of the responders is enough. Without such a majority the state is unchanged.
     fn compared(&self, asked: Asked, mut ahead_ms: Vec<i64>, voters: usize, are_all: bool) {
         // This node agrees with itself.
         ahead_ms.push(0);
@@ -164,13 +169,14 @@ impl ComparedClock {
             (ahead_ms.len(), ahead_ms.iter().filter(|ahead| **ahead > self.limit_ms).count());
         let (agree, most) = (count - far, if are_all { count } else { voters });
         let Asked { wall_ms, at } = asked;
-        // One that jumped, or was never compared, needs most of all voters: those that do not
-        // answer may be the ones with the right time. Whoever is behind it can stamp.
+        // A clock that jumped or was never compared needs a majority of all voters, because the
+        // silent ones may have the correct time. A node with an earlier clock can issue timestamps
+        // instead.
         let is_doubtful = self.stamp_at(wall_ms, at).is_none();
         let next = if agree * 2 > if is_doubtful { voters } else { most } {
             Known::Agreed { wall_ms, at }
         } else if far * 2 > most || (far > 0 && are_all && is_doubtful) {
-            // So far ahead of each of these at least.
+            // The smallest lead among the voters that this clock is too far ahead of.
             Known::Ahead { by_ms: ahead_ms[agree] }
         } else {
             return;
@@ -178,14 +184,14 @@ impl ComparedClock {
         let before = self.known.send_replace(next);
         match (before, next) {
             (Known::Ahead { .. }, Known::Agreed { .. }) => {
-                tracing::info!("this node's clock agrees with most others again");
+                tracing::info!("this node's clock agrees with the majority again");
             }
             (Known::Nothing | Known::Agreed { .. }, Known::Ahead { by_ms }) => {
                 tracing::error!(
                     by_ms,
                     limit_ms = self.limit_ms,
-                    "this node's clock runs ahead of most others: it stamps nothing and does not \
-                 lead until that is put right"
+                    "this node's clock is ahead of the majority: the node will not timestamp \
+                     entries or remain leader until the clock is corrected"
                 )
             }
             _ => {}
@@ -193,15 +199,15 @@ impl ComparedClock {
     }
 }
 
-/// When the others were asked for their clocks, and what this one showed then: it may jump
-/// until they have answered.
+/// This node's wall and monotonic time at the start of a comparison. The wall clock may jump before
+/// the responses arrive.
 #[derive(Clone, Copy, Debug)]
 struct Asked {
     wall_ms: i64,
     at: Instant,
 }
 
-/// Compares until the node stops; a leader whose clock is wrong transfers the leadership.
+/// Compares clocks until the node stops. A leader with a wrong clock transfers leadership.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let (clock, own) = (&consensus.inner.clock, consensus.inner.config.node.id);
     let durability = &consensus.inner.durability;
@@ -209,7 +215,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     let (mut was_behind, mut tried_at) = (None, None::<Instant>);
     loop {
         let leads = consensus.leads();
-        // Who answers for its clock says what this node had acknowledged, too.
+        // The same responses carry this node's watermark, which the startup check is waiting for.
         let is_urgent = !clock.was_compared() || durability.no_part() == Some(NoPart::Asking);
         let interval = match (!is_urgent, leads) {
             (false, _) => Duration::ZERO,
@@ -222,7 +228,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             was_behind = tell_behind(clock, was_behind);
         }
         if leads && clock.ahead_ms().is_some() {
-            // Its neighbours may have the same time source.
+            // Choose a node that this clock is ahead of, because nearby nodes may share its time
+            // source.
             consensus.step_down(|id| clock.is_ahead_of(id)).await;
         } else if leads
             && was_behind.is_some()
@@ -236,23 +243,23 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     }
 }
 
-/// Says once that this clock runs behind, and once that it does no more.
+/// Logs once when this clock falls behind, and once when it recovers. Returns the current lag.
 fn tell_behind(clock: &ComparedClock, before: Option<i64>) -> Option<i64> {
     let behind_ms = clock.behind_ms();
     match (before, behind_ms) {
         (None, Some(by_ms)) => tracing::error!(
             by_ms,
             limit_ms = clock.limit_ms,
-            "this node's clock runs behind most others: it hands the leadership over as soon as \
-             another node can take it"
+            "this node's clock is behind the majority: if it is the leader, it will transfer \
+             leadership as soon as another node can take over"
         ),
-        (Some(_), None) => tracing::info!("this node's clock runs behind most others no more"),
+        (Some(_), None) => tracing::info!("this node's clock is no longer behind the majority"),
         _ => {}
     }
     behind_ms
 }
 
-/// Asks all others; only voters are compared with.
+/// Sends a hello request to every other member, and compares this clock with those of the voters.
 async fn compare(consensus: &Consensus) {
     let own = consensus.inner.config.node.id;
     let metrics = consensus.raft().metrics().borrow_watched().clone();
@@ -272,13 +279,14 @@ async fn compare(consensus: &Consensus) {
     };
     let (voter_sets, durability) = (durability::voter_sets(consensus), &consensus.inner.durability);
     let (mut heard, mut knowing) = (BTreeSet::new(), BTreeSet::new());
-    // One that stands alone has nobody to wait for.
+    // A sole voter needs no responses.
     judge(&of_voters, false);
     durability.answered(&heard, &knowing, &voter_sets);
     while let Some(found) = answering.next().await {
         let Some(Found { answer, apart, own_held }) = found else { continue };
         consensus.inner.clock.offsets.lock().found(answer.node_id, apart);
-        // Of who came back without its data it would be no word at all.
+        // Ignore a node that came back with another data folder, because it has lost its
+        // watermarks.
         if consensus.directory().is_recorded(answer.node_id, &answer.storage_id) {
             heard.insert(answer.node_id);
             knowing.extend(own_held.map(|_| answer.node_id));
@@ -287,7 +295,8 @@ async fn compare(consensus: &Consensus) {
         }
         if voters.contains(&answer.node_id) {
             of_voters.push(apart.ahead_ms);
-            // A node that does not answer keeps nobody waiting: this one may lead soon.
+            // Decide after each response, so that an unresponsive node causes no delay. This node
+            // may become leader soon.
             judge(&of_voters, false);
         }
         answers.push(answer);
@@ -300,16 +309,16 @@ async fn compare(consensus: &Consensus) {
     }
 }
 
-/// What was found out about another node, and from it about this one.
+/// The information from one peer's hello response.
 struct Found {
     answer: Answer,
-    /// This clock and its.
+    /// The offset between this node's clock and the peer's.
     apart: Apart,
-    /// What this node held of the log, as far as it knows.
+    /// This node's watermark as known to the peer.
     own_held: Option<LogId>,
 }
 
-/// What a node answers; this clock showed `asked_ms` when it was asked.
+/// Sends a hello request to a node. `asked_ms` is this node's clock at the start of the comparison.
 async fn found_at(consensus: &Consensus, node_id: u64, asked_ms: i64) -> Option<Found> {
     let client = consensus.inner.peers.client(node_id);
     let asked = Instant::now();
@@ -327,7 +336,7 @@ async fn found_at(consensus: &Consensus, node_id: u64, asked_ms: i64) -> Option<
     let took_ms = i64::try_from(took.as_millis()).unwrap_or(i64::MAX);
     let apart = Apart::found(asked_ms, took_ms, hello.clock_ms);
     let answer = Answer { node_id, storage_id, is_fenced, took, rules_known, stops };
-    // What cannot be read is not known.
+    // Treat a malformed watermark as unknown.
     let own_held = wire::optional_log_id(hello.you_held).ok().flatten();
     Some(Found { answer, apart, own_held })
 }
@@ -372,11 +381,11 @@ mod tests {
         let rows: [(&[i64], bool); 6] = [
             (&[LIMIT_MS + 1; 5], false),
             (&[LIMIT_MS; 5], true),
-            // Half of all: whoever did not jump goes on.
+            // Exactly half disagree, so a clock that did not jump keeps issuing timestamps.
             (&[60_000, 60_000, 60_000, 0, 0], true),
             (&[60_000, 60_000, 60_000, 60_000, 0], false),
             (&[-60_000; 5], true),
-            // Two of six answer: that says nothing.
+            // Only two other voters of six respond, which is inconclusive.
             (&[60_000, 60_000], true),
         ];
         for (ahead_ms, stamps) in rows {
@@ -390,10 +399,12 @@ mod tests {
     #[test]
     fn a_clock_that_jumps_with_half_of_the_others_is_ahead() {
         let now = Instant::now();
-        // A city's time source, and one of three voters while another is unreachable.
+        // Cases: a city's time source jumps; one of three voters jumps while another is
+        // unreachable.
         let rows = [
             (vec![60_000, 60_000, 60_000, 0, 0], VOTERS),
-            // One that has the right time is unreachable: most that answer are wrong.
+            // A node with the correct time is unreachable, so a majority of the responders is
+            // wrong.
             (vec![60_000, 60_000, 0, 0], VOTERS),
             (vec![60_000], 3),
         ];
@@ -429,7 +440,7 @@ mod tests {
         assert_eq!(clock.stamp_at(90_000, later), Some(90_000), "backwards moves nothing");
         assert_eq!(clock.stamp_at(113_000, later), Some(113_000));
         assert_eq!(clock.stamp_at(113_001, later), None);
-        // All clocks were put forward together, as after a pause of all machines.
+        // All clocks jumped forward together, for example after all machines were paused.
         clock.compared(Asked { wall_ms: 200_000, at: later }, vec![0; 5], VOTERS, true);
         assert_eq!(clock.stamp_at(200_000, later), Some(200_000));
     }

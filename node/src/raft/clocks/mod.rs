@@ -1,4 +1,4 @@
-//! How the voters' clocks are compared, and which stamp an entry gets.
+//! Clock comparison between voters, and the timestamps of log entries.
 
 pub(crate) mod clock;
 pub(crate) mod offsets;

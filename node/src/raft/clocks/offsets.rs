@@ -1,14 +1,14 @@
-//! How far apart the voters' clocks are, as this node has found them, and what follows for
-//! one that runs behind.
+//! The clock offsets that this node has measured, and the handling of a slow clock.
 //!
-//! Such a clock does no harm to ledger time, which never goes back, but lets it stand still:
-//! whatever ends by time ends late. So its node leads on until another one does whose clock
-//! agrees with most. More than half of all voters must be ahead of it, those included that
-//! do not answer: otherwise two halves would transfer the leadership to each other for ever.
+//! A slow clock cannot move ledger time backwards, but it stalls it, so deadlines expire late. The
+//! leader therefore keeps leading until it can transfer to a node whose clock agrees with a
+//! majority. A clock counts as slow only if more than half of all voters, responding or not, are
+//! ahead of it. Otherwise two halves would pass leadership back and forth indefinitely.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// This clock and another one. An answer takes time: each is the least that it can be.
+/// The offset between this clock and another. Both fields are lower bounds, because the round trip
+/// takes time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::raft) struct Apart {
     pub(in crate::raft) ahead_ms: i64,
@@ -16,24 +16,25 @@ pub(in crate::raft) struct Apart {
 }
 
 impl Apart {
-    /// The other clock showed `other_ms` between `asked_ms` and `took_ms` later.
+    /// Computes the offset, given that the other clock read `other_ms` at some point between
+    /// `asked_ms` and `asked_ms + took_ms`.
     pub(in crate::raft) fn found(asked_ms: i64, took_ms: i64, other_ms: i64) -> Self {
         let ahead_ms = asked_ms.saturating_sub(other_ms);
         let behind_ms = other_ms.saturating_sub(asked_ms).saturating_sub(took_ms);
         Self { ahead_ms, behind_ms }
     }
 
-    /// About how much later the other clock is.
+    /// Estimates how far the other clock is ahead of this one.
     fn other_ms(self) -> i64 {
         self.behind_ms.saturating_sub(self.ahead_ms) / 2
     }
 }
 
-/// What the nodes last answered.
+/// The clock offset from each node's latest response.
 #[derive(Debug, Default)]
 pub(in crate::raft) struct Offsets {
     of_nodes: BTreeMap<u64, Apart>,
-    /// The voters, this node included if it is one.
+    /// The voters, including this node if it is a voter.
     voters: BTreeSet<u64>,
 }
 
@@ -42,12 +43,12 @@ impl Offsets {
         self.of_nodes.insert(node_id, apart);
     }
 
-    /// These vote now.
+    /// Sets the current voters.
     pub(in crate::raft) fn vote(&mut self, voters: &BTreeSet<u64>) {
         self.voters.clone_from(voters);
     }
 
-    /// Nobody else has answered the last time: what they said before is out of date.
+    /// Discards the stale offsets of nodes that did not respond in the latest round.
     pub(in crate::raft) fn keep(&mut self, answered: impl Fn(u64) -> bool) {
         self.of_nodes.retain(|id, _| answered(*id));
     }
@@ -60,7 +61,8 @@ impl Offsets {
         count * 2 > self.voters.len()
     }
 
-    /// How far this clock runs behind most voters' at least, if that is beyond the limit.
+    /// Returns a lower bound on how far this clock is behind a majority of the voters, if that
+    /// exceeds the limit.
     pub(in crate::raft) fn behind_ms(&self, limit_ms: i64) -> Option<i64> {
         let found = self.voters.iter().filter_map(|id| self.of(*id));
         let mut behind: Vec<i64> =
@@ -72,17 +74,19 @@ impl Offsets {
         behind.get(self.voters.len() / 2).copied()
     }
 
-    /// Whether a node's clock agrees with most voters'; this node's own is `own`.
+    /// Returns whether a node's clock agrees with a majority of the voters. `own` is this node's
+    /// id.
     pub(in crate::raft) fn agrees_with_most(&self, node_id: u64, own: u64, limit_ms: i64) -> bool {
         self.are_most(node_id, own, |later_ms| later_ms.abs() <= limit_ms)
     }
 
-    /// Whether a node's clock runs behind most voters'.
+    /// Returns whether a node's clock is behind a majority of the voters.
     pub(in crate::raft) fn is_behind_most(&self, node_id: u64, own: u64, limit_ms: i64) -> bool {
         self.are_most(node_id, own, |later_ms| later_ms > limit_ms)
     }
 
-    /// Whether most voters' clocks are so much later than a node's.
+    /// Returns whether `fits` holds for a majority of the voters, given each voter's lead over the
+    /// node's clock.
     fn are_most(&self, node_id: u64, own: u64, fits: impl Fn(i64) -> bool) -> bool {
         let later = |id: &u64| match *id == own {
             true => Some(0),
@@ -101,8 +105,7 @@ mod tests {
     const LIMIT_MS: i64 = 10_000;
     const OWN: u64 = 11;
 
-    /// What node 11 finds: how much later each other voter's clock is; none when that is
-    /// not known.
+    /// Builds node 11's view from each other voter's lead over its clock. `None` means unknown.
     fn offsets(later_ms: &[Option<i64>]) -> Offsets {
         let mut offsets = Offsets::default();
         let others = (12..).zip(later_ms);
@@ -130,7 +133,7 @@ mod tests {
             (&[FAR; 5], true),
             (&[FAR, FAR, FAR, FAR, None], true),
             (&[SAME, FAR, FAR, FAR, FAR], true),
-            // A city against the other one: nobody can tell.
+            // The two cities disagree, so neither can be judged wrong.
             (&[SAME, SAME, FAR, FAR, FAR], false),
             (&[SAME, None, FAR, FAR, FAR], false),
             (&[FAR, FAR], true),

@@ -1,5 +1,4 @@
-//! What backups and archives are made of: a copy of the applied ledger, and the
-//! log behind it.
+//! The sources of backups and archives: a copy of the applied ledger, and the log entries after it.
 
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
@@ -16,20 +15,20 @@ use crate::raft::state_machine::BackupCheckpoint;
 use crate::security::signed::SignError;
 use crate::storage::{BackupStore, LogPage, StorageError};
 
-/// Why nothing was copied.
+/// Why a backup or a log export failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ExportError {
     /// The node is stopping.
     #[error("the node is stopping")]
     Stopped,
-    /// The file system or RocksDB refused.
+    /// The file system or RocksDB returned an error.
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The manifest could not be signed.
-    #[error("the manifest of a backup is not signed: {0}")]
+    #[error("cannot sign the backup manifest: {0}")]
     Sign(#[from] SignError),
     /// A task ended early.
-    #[error("a task of the backup ended early: {0}")]
+    #[error("a backup task ended early: {0}")]
     Task(#[from] tokio::task::JoinError),
 }
 
@@ -39,7 +38,7 @@ impl From<Unavailable> for ExportError {
     }
 }
 
-/// A snapshot of the ledger in a staging folder, and what it is.
+/// Describes a ledger snapshot that was written to a staging folder.
 pub(crate) struct BackupCopy {
     pub(crate) mark: AppliedMark,
     pub(crate) ledger_time: LedgerTime,
@@ -49,8 +48,8 @@ pub(crate) struct BackupCopy {
 }
 
 impl Consensus {
-    /// Copies the ledger as it is applied now into `staging`; applying goes on as
-    /// soon as the copy is queued.
+    /// Copies the currently applied ledger into `staging`. Applying resumes as soon as the copy is
+    /// queued.
     pub(crate) async fn copy_ledger(&self, staging: PathBuf) -> Result<BackupCopy, ExportError> {
         let into = staging.clone();
         let started = self
@@ -63,10 +62,10 @@ impl Consensus {
         made.finished().await?;
         let (of_files, config) = (mark.clone(), self.inner.config.clone());
         let files = blocking(move || {
-            // Whatever is wrong with the last snapshot does not concern this one.
+            // A problem with the previous snapshot must not fail this backup.
             let before = snapshots.latest().ok().flatten();
             match BackupStore::seal(&staging, of_files, before.as_ref(), &config.cluster_id) {
-                // The ledger lies in the same files.
+                // The live ledger shares these files, so it is corrupt too.
                 Err(StorageError::Corrupt { what, why }) => send::stop(&what, &why),
                 files => files,
             }
@@ -75,23 +74,24 @@ impl Consensus {
         Ok(BackupCopy { mark, ledger_time, event_count, root_sha256, files })
     }
 
-    /// Raised by a recovery after the loss of a city.
+    /// Returns the recovery epoch, which each recovery from the loss of a city increments.
     pub(crate) fn recovery_epoch(&self) -> u64 {
         self.directory().recovery_epoch()
     }
 
-    /// Last applied log index, and word of every later one.
+    /// Subscribes to the last applied log index.
     pub(crate) fn applied_index(&self) -> watch::Receiver<u64> {
         self.inner.applied.index.subscribe()
     }
 
-    /// Log entries that this node has applied, from an index on.
+    /// Returns a page of applied log entries, starting at `from_index`.
     pub(crate) async fn log_page(
         &self,
         from_index: u64,
         limit_bytes: usize,
     ) -> Result<LogPage, ExportError> {
-        // In this order: see where a snapshot is installed.
+        // Read in this order, because `install_snapshot` updates `own_from` before the applied
+        // index.
         let applied_index = *self.inner.applied.index.borrow();
         let own_from = self.inner.applied.own_from.load(Ordering::Acquire);
         let log = self.inner.log.clone();

@@ -1,8 +1,7 @@
-//! When the registry was last copied to where its nodes are not: by a backup, and by an
-//! archive of the log.
+//! Tracks the times of the latest backup and the latest log archive.
 //!
-//! Each is taken from one node, and any of them must know when they stop. So the nodes tell
-//! each other, and each keeps what it knows over a restart.
+//! Each is fetched from a single node, but every node must notice when they stop. The nodes
+//! therefore exchange these times, and each node persists them across restarts.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,17 +16,17 @@ use tokio::time::Instant;
 use crate::env::blocking;
 use crate::raft::clocks::clock::now_ms;
 
-/// Within the data folder: an encoded [`CopiesMade`]. Nothing else is lost with it.
+/// File in the data folder that holds an encoded [`CopiesMade`]. Losing it loses only these times.
 const FILE: &str = "copies";
-/// An archive comes on all the time; so often that is written down.
+/// Minimum interval between writes of the archive time, which advances continuously.
 const WRITE_EVERY: Duration = Duration::from_secs(60);
-/// An archive that is followed all the time is missed after so long: its service may be
-/// started again meanwhile.
+/// A continuous archive is overdue after this time, which allows for a restart of the archiving
+/// service.
 const MISSED_AFTER_MS: i64 = 120_000;
-/// The same for one that is fetched once a day.
+/// A daily archive is overdue after this time.
 const DAILY_MISSED_AFTER_MS: i64 = 26 * 3_600_000;
 
-/// What is known of the copies. Cheap to clone.
+/// The times of the latest backup and archive. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Copies {
     file: Arc<PathBuf>,
@@ -42,8 +41,8 @@ struct State {
 }
 
 impl Copies {
-    /// Takes over what an earlier run knew. What cannot be read is as good as nothing: the
-    /// other nodes know it, too.
+    /// Loads the times that an earlier run stored. An unreadable file is ignored, because the other
+    /// nodes know the times too.
     pub(in crate::raft) fn open(data_dir: &Path) -> Self {
         let file = data_dir.join(FILE);
         let made = fs::read(&file).ok().and_then(|bytes| CopiesMade::decode(&bytes[..]).ok());
@@ -55,12 +54,12 @@ impl Copies {
         self.state.lock().made
     }
 
-    /// A backup was fetched whole.
+    /// Records that a complete backup was just fetched.
     pub(crate) fn backed_up(&self) {
         self.told(&CopiesMade { backup_at_ms: now_ms(), ..Default::default() });
     }
 
-    /// An archive had all that was applied at that time.
+    /// Records that an archive held every applied entry at `at_ms`.
     pub(crate) fn archived(&self, at_ms: i64, comes_daily: bool) {
         let archive = CopiesMade {
             archive_at_ms: at_ms,
@@ -70,7 +69,7 @@ impl Copies {
         self.told(&archive);
     }
 
-    /// What this node, or another one, knows.
+    /// Merges times from this node or a peer, and persists them when due.
     pub(in crate::raft) fn told(&self, of: &CopiesMade) {
         {
             let mut state = self.state.lock();
@@ -92,16 +91,16 @@ impl Copies {
             state.written_at = Some(Instant::now());
         }
         let copies = self.clone();
-        // A slow disk is to hold up nobody who asks for the time.
+        // Write in the background, so that a slow disk does not delay the clock comparison.
         tokio::spawn(async move {
             let written = blocking(move || copies.write()).await;
             if let Ok(Err(error)) = written {
-                tracing::warn!(%error, "when the registry was last copied was not written down");
+                tracing::warn!(%error, "cannot persist the times of the last backup and archive");
             }
         });
     }
 
-    /// All of it or what was there before.
+    /// Replaces the file atomically.
     fn write(&self) -> std::io::Result<()> {
         let _one = self.writing.lock();
         let staging = self.file.with_extension("new");
@@ -109,17 +108,18 @@ impl Copies {
         fs::rename(&staging, &*self.file)
     }
 
-    /// Since the last backup; none when there was none.
+    /// Returns the time since the last backup, or `None` if there has been no backup.
     pub(crate) fn backup_age(&self) -> Option<Duration> {
         age(self.state.lock().made.backup_at_ms)
     }
 
-    /// Since an archive had all of the log; none when there was none.
+    /// Returns the time since an archive was last up to date, or `None` if there has been no
+    /// archive.
     pub(crate) fn archive_age(&self) -> Option<Duration> {
         age(self.state.lock().made.archive_at_ms)
     }
 
-    /// The same if it is longer than it should be.
+    /// Returns the archive's age if the archive is overdue.
     pub(crate) fn archive_missed(&self) -> Option<Duration> {
         let daily = self.state.lock().made.archive_comes_daily;
         let missed_after_ms = if daily { DAILY_MISSED_AFTER_MS } else { MISSED_AFTER_MS };
@@ -129,7 +129,7 @@ impl Copies {
 
 fn age(at_ms: i64) -> Option<Duration> {
     let age_ms = now_ms().saturating_sub(at_ms);
-    // The clock may have been put back since.
+    // The clock may have been set back since then.
     (at_ms > 0).then(|| Duration::from_millis(u64::try_from(age_ms).unwrap_or(0)))
 }
 

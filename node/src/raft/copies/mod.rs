@@ -1,4 +1,5 @@
-//! Copies of the registry that are no members: backups, the archive, a served copy.
+//! Copies of the registry outside the cluster: backups, the log archive and read-only served
+//! copies.
 
 pub(crate) mod backup;
 pub(crate) mod last_copied;

@@ -1,4 +1,4 @@
-//! A copy of a node's data folder that answers reads, and nothing else.
+//! Serves reads from a copy of a node's data folder.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -20,7 +20,7 @@ use crate::raft::state_machine::{position, read_mark};
 use crate::raft::view::LedgerView;
 use crate::storage::{FolderCopy, Journal, LogExtent};
 
-/// The ledger of a copy as far as its node had applied it. Cheap to clone.
+/// The ledger in a copied data folder, as far as the original node had applied it. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct StoredCopy {
     inner: ErasedArc<Inner>,
@@ -34,15 +34,15 @@ struct Inner {
     applied: (u64, u64),
     log: LogExtent,
     voter_sets: Vec<BTreeSet<u64>>,
-    /// Keeps nodes out of the folder.
+    /// File locks that stop a node from opening the folder.
     _locks: Vec<std::fs::File>,
 }
 
 impl StoredCopy {
-    /// Opens a data folder or a snapshot without changing a byte of it.
+    /// Opens a data folder or a snapshot without modifying it.
     ///
     /// # Errors
-    /// When it is in use, damaged, of another format, of another cluster or empty.
+    /// If the folder is in use, damaged, in another format, from another cluster or empty.
     pub(crate) fn open(
         config: Arc<Config>,
         folder: &Path,
@@ -60,7 +60,8 @@ impl StoredCopy {
         };
         anyhow::ensure!(
             genesis.cluster_id == config.cluster_id,
-            "the copy in {} is of cluster {}, the configuration is for {}: use that cluster's",
+            "the copy in {} belongs to cluster {}, but the configuration is for {}: use the \
+             configuration of the copy's cluster",
             folder.display(),
             genesis.cluster_id,
             config.cluster_id
@@ -72,12 +73,12 @@ impl StoredCopy {
             node,
             log_index,
             events = ledger.journal().leaves(),
-            "copy opened to be read"
+            "copy opened read-only"
         );
         if let Some(damage) = &copy.damage {
-            tracing::warn!(damage, "the copy is damaged; what it answers may be wrong");
+            tracing::warn!(damage, "the copy is damaged; its responses may be wrong");
         }
-        // A snapshot has no log: nothing lies behind it.
+        // A snapshot has no log, so no entries follow the applied state.
         let of_snapshot =
             LogExtent { purged_index: 0, committed_index: log_index, last_index: log_index };
         let log = copy.log.unwrap_or(of_snapshot);
@@ -86,8 +87,8 @@ impl StoredCopy {
                 from = log_index + 1,
                 to = log.last_index,
                 committed = log.committed_index,
-                "log entries of the copy are not applied and not served; those behind the \
-                 committed one may never have been answered"
+                "the copy has unapplied log entries, which are not served; entries after the \
+                 committed index may never have been acknowledged"
             );
         }
         let joint = membership.membership().get_joint_config();
@@ -121,7 +122,7 @@ impl StoredCopy {
         &self.inner.journal
     }
 
-    /// No part of any consensus: it leads nobody and follows nobody.
+    /// Returns the status of a copy, which is neither leader nor follower.
     pub(in crate::raft) fn status(&self) -> RaftStatus {
         let Inner { config, directory, applied, log, voter_sets, .. } = &*self.inner;
         let (term, log_index) = applied;
@@ -160,7 +161,7 @@ impl StoredCopy {
     }
 }
 
-/// The node whose data folder has this id.
+/// Returns the initial member whose data folder has this storage id.
 fn made_by(genesis: &Genesis, storage_id: [u8; 16]) -> Option<u64> {
     let mut members = genesis.cities.iter().flat_map(|(_, members)| members);
     members.find(|member| member.storage_id == storage_id).map(|member| member.node_id)

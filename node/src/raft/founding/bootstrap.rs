@@ -1,11 +1,15 @@
-//! Forms a cluster in one step, once.
+//! Bootstraps a cluster. This happens once, with a single request to one node.
 //!
-//! The node that is asked looks whether every member can take part, which binds
-//! nobody, gets the promise of every member, becomes the only voter, then widens the
-//! membership to the layout; only after every commit needs both cities is the
-//! ledger's genesis proposed, and before the genesis the ledger refuses everything
-//! else. An interrupted bootstrap is resumed by asking the same node again, or the
-//! one that leads by then.
+//! That node runs these steps:
+//!
+//! 1. Check that every member can join. This reserves no member.
+//! 2. Get a promise from every member to join this bootstrap and no other.
+//! 3. Become the only voter, then widen the membership to the configured layout.
+//! 4. Propose the ledger's genesis, which therefore needs the full quorum. The ledger rejects every
+//!    other command before the genesis.
+//!
+//! To resume an interrupted bootstrap, repeat the request on the same node, or on the current
+//! leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -28,22 +32,23 @@ use crate::raft::membership::voters;
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 pub(in crate::raft) const STEP_TIMEOUT: Duration = Duration::from_secs(30);
-/// The same while the members fetch a restored registry.
+/// Step timeout while the members fetch the snapshot of a restored registry.
 const RESTORED_STEP_TIMEOUT: Duration = Duration::from_secs(1_800);
-/// How long a node keeps itself free for the bootstrap that it promised to join.
+/// How long a promise to join a bootstrap stays valid.
 const PROMISE: Duration = Duration::from_secs(30);
 
-/// Whose bootstrap this node takes part in. A node that forms a cluster itself
-/// promises that to itself: of two that begin at once each needs the other's
-/// promise, so at most one gets on. All ask in the order of ids: whoever comes
-/// second is refused by the first node, and has bound nobody.
+/// This node's promise to join the bootstrap of one particular node.
+///
+/// A bootstrapping node also promises to itself. Two concurrent bootstraps each need the other
+/// node's promise, so at most one proceeds. Promises are requested in node id order, so the later
+/// bootstrap is rejected by the first node and reserves no member.
 #[derive(Default)]
 pub(in crate::raft) struct Promise {
     held: Mutex<Option<(u64, Instant)>>,
 }
 
 impl Promise {
-    /// Promises unless another holds it; answers who holds it now.
+    /// Gives the promise to `caller`, unless another node holds it. Returns the current holder.
     pub(in crate::raft) fn keep(&self, caller: u64) -> u64 {
         let mut held = self.held.lock();
         match *held {
@@ -55,39 +60,42 @@ impl Promise {
         }
     }
 
-    /// Who holds it.
+    /// Returns the node that holds an unexpired promise.
     pub(in crate::raft) fn holder(&self) -> Option<u64> {
         let held = *self.held.lock();
         held.filter(|(_, until)| *until > Instant::now()).map(|(holder, _)| holder)
     }
 }
 
-/// Why the cluster was not formed.
+/// Why the bootstrap failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BootstrapError {
-    /// It was formed before.
-    #[error("cluster {cluster_id} was formed before; a cluster is formed once")]
+    /// The cluster is already bootstrapped.
+    #[error("cluster {cluster_id} is already bootstrapped; a cluster is bootstrapped only once")]
     AlreadyBootstrapped { cluster_id: String },
-    /// Members did not answer.
+    /// Some members did not respond.
     #[error(
-        "not every member answers: {0}; no cluster was formed: start every member, then ask the same node again"
+        "some members do not respond: {0}; no cluster was formed: start every member, then \
+         repeat the request on the same node"
     )]
     Unreachable(String),
-    /// A member takes part in another bootstrap.
+    /// A member has promised to join another node's bootstrap.
     #[error(
-        "node {node} takes part in a bootstrap by node {holder}: ask node {holder} again, which goes on where it stopped, or wait {wait_s} s if that one was a mistake; no cluster was formed here"
+        "node {node} is reserved for a bootstrap by node {holder}: repeat the request on node \
+         {holder} to resume it, or wait {wait_s} s if that bootstrap was a mistake; no cluster \
+         was formed here"
     )]
     Promised {
         node: String,
         holder: u64,
-        /// Until it is free, at the latest.
+        /// Maximum time until the promise expires.
         wait_s: u64,
     },
-    /// A member cannot take part.
-    #[error("node {node} cannot take part: {why}")]
+    /// A member cannot join the bootstrap.
+    #[error("node {node} cannot join the bootstrap: {why}")]
     Foreign { node: String, why: String },
-    /// Something else stopped it; a retry resumes.
-    #[error("the bootstrap stopped: {0}; ask the same node again to resume it")]
+    /// The bootstrap failed for another reason. A retry resumes it.
+    #[error("the bootstrap stopped: {0}; repeat the request on the same node to resume it")]
     Failed(String),
 }
 
@@ -100,10 +108,11 @@ pub(in crate::raft) fn failed(error: impl std::fmt::Display) -> BootstrapError {
 }
 
 impl Consensus {
-    /// Forms the configured cluster and returns the log index of its genesis.
-    /// `recovery_city` may recover alone at first; the city of this node when it is
-    /// empty. A new registry goes by this version of the rules from its first day on; by
-    /// the latest that every member knows when it is 0.
+    /// Bootstraps the configured cluster and returns the log index of its genesis.
+    ///
+    /// `recovery_city` is the city that may initially fail over alone. If it is empty, this node's
+    /// city is used. `rules_version` is the version that a new registry starts with. If it is 0,
+    /// the newest version that every member supports is used.
     pub(crate) async fn bootstrap(
         &self,
         actor: String,
@@ -116,30 +125,31 @@ impl Consensus {
         let recovery_city = self.recovery_city(recovery_city)?;
         let resuming = self.has_log();
         if resuming && self.is_alone() {
-            // One that was just started elects itself soon.
+            // A sole voter that has just restarted elects itself shortly.
             let wait = self.raft().wait(Some(STEP_TIMEOUT));
             let own = self.inner.config.node.id;
             wait.current_leader(own, "the only voter").await.map_err(failed)?;
         }
         if resuming && !self.leads() {
-            // Formed long ago, or left half-way and led by another since.
+            // Either the cluster was bootstrapped earlier, or an interrupted bootstrap has a new
+            // leader.
             let leader_id = self.read_barrier().await.ok().and_then(|()| self.current_leader());
             if self.has_genesis() {
                 return Err(self.already_bootstrapped());
             }
             return Err(self.cannot_take_part(match leader_id {
-                Some(id) => format!("node {id} leads: ask that one to resume the bootstrap"),
-                None => "it holds a log already, and nobody leads at the moment".into(),
+                Some(id) => format!("node {id} is the leader: resume the bootstrap on that node"),
+                None => "it already has a log, and there is currently no leader".into(),
             }));
         }
-        // Until others were made members, none of them has a part of this log.
+        // Other nodes can hold entries of this log only after they were added as members.
         let has_members = resuming && !self.is_alone();
         let known = self.look(has_members).await?;
         let restored = self.ledger().read().await.ledger.restoration().is_some();
         let rules_version = self.first_rules(rules_version, known, restored)?;
         let storage_ids = self.gather_promises(has_members).await?;
         if !resuming {
-            // Not given away meanwhile, however long the others took.
+            // Renew this node's own promise, which may have expired while it waited for the others.
             self.promise_itself()?;
             let alone = BTreeMap::from([(self.inner.config.node.id, EmptyNode {})]);
             self.raft().initialize(alone).await.map_err(failed)?;
@@ -150,12 +160,13 @@ impl Consensus {
         let log_index = self.found(genesis).await?;
         if !restored {
             let consensus = self.clone();
-            // It goes on when whoever asked is gone.
+            // Spawn a task, so that the activation continues if the caller disconnects.
             let beginning = async move { consensus.begin_with_rules(&actor, rules_version).await };
             let begun = tokio::spawn(beginning).await.map_err(anyhow::Error::from).flatten();
             if let Err(error) = begun {
-                // The cluster stands. An alarm tells which rules wait to be activated.
-                tracing::warn!(%error, rules_version, "the newest rules were not put in force");
+                // The bootstrap itself succeeded. An alarm reports the rules that still need
+                // activation.
+                tracing::warn!(%error, rules_version, "the newest rules could not be activated");
             }
         }
         Ok(log_index)
@@ -165,32 +176,32 @@ impl Consensus {
         BootstrapError::AlreadyBootstrapped { cluster_id: self.inner.config.cluster_id.clone() }
     }
 
-    /// The version of the rules that a new registry begins with.
+    /// Returns the rules version that a new registry starts with.
     fn first_rules(&self, asked: u32, known: u32, restored: bool) -> Result<u32, BootstrapError> {
         let refused = |why| Err(self.cannot_take_part(why));
         match asked {
             0 => Ok(known),
             _ if restored => refused(
-                "it has a restored registry, whose rules stay in force: leave the version out, \
-                 and activate later ones once the cluster stands"
+                "it holds a restored registry, which keeps its rules version: omit the version, \
+                 and activate later versions after the bootstrap"
                     .to_owned(),
             ),
             asked if asked > known => refused(format!(
-                "every member must know version {asked} of the rules, and one knows them up to \
-                 {known}: upgrade it first, or begin with that version"
+                "every member must support version {asked} of the rules, but one supports only \
+                 up to {known}: upgrade that member first, or start with the older version"
             )),
             asked => Ok(asked),
         }
     }
 
-    /// The city that may recover alone, if it is one that can.
+    /// Validates the requested recovery city, or chooses the default if `asked` is empty.
     fn recovery_city(&self, asked: &str) -> Result<String, BootstrapError> {
         let config = &self.inner.config;
         let cities = config.cities();
         let witness = |nodes: &[u64]| config.layout == Layout::Witnessed && nodes.len() == 1;
         let mut leading = cities.iter().filter(|(_, nodes)| !witness(nodes)).map(|(city, _)| city);
         let asked = match asked {
-            // The third place cannot, so somebody else must.
+            // A witness site cannot be the recovery city, so use the first main city.
             "" if !leading.clone().any(|city| *city == config.node.city) => leading.next(),
             "" => Some(&config.node.city),
             asked => leading.find(|city| *city == asked),
@@ -198,14 +209,15 @@ impl Consensus {
         let unknown = || {
             let cities: Vec<&str> = cities.iter().map(|(city, _)| city.as_str()).collect();
             self.cannot_take_part(format!(
-                "recovery_city must be one of the cities that may lead, of {}",
+                "recovery_city must be a main city, not a witness site; the configured sites \
+                 are {}",
                 cities.join(", ")
             ))
         };
         asked.cloned().ok_or_else(unknown)
     }
 
-    /// Whether the membership has no node but this one.
+    /// Returns whether this node is the only member.
     fn is_alone(&self) -> bool {
         let stored = self.raft().metrics().borrow_watched().membership_config.clone();
         let mut nodes = stored.membership().nodes().map(|(id, _)| *id);
@@ -224,9 +236,10 @@ impl Consensus {
         }
     }
 
-    /// Asks every other member whether it could take part, and for no promise: a
-    /// bootstrap that comes too early, or of the wrong node, binds nobody. Answers the
-    /// latest version of the rules that all know.
+    /// Checks that every other member can join, and returns the newest rules version that all
+    /// support.
+    ///
+    /// It requests no promises, so a premature or misdirected bootstrap reserves no member.
     async fn look(&self, has_members: bool) -> Result<u32, BootstrapError> {
         let config = &self.inner.config;
         let others = config.members.iter().filter(|member| member.id != config.node.id);
@@ -247,8 +260,8 @@ impl Consensus {
         }
     }
 
-    /// Asks every member to take part, this one included, in the order of ids;
-    /// answers everyone's storage id.
+    /// Gets the promise of every member, including this node, in node id order. Returns each
+    /// member's storage id.
     pub(in crate::raft) async fn gather_promises(
         &self,
         has_members: bool,
@@ -273,7 +286,7 @@ impl Consensus {
         Ok(storage_ids)
     }
 
-    /// What a member says of itself, or where it was looked for and what happened.
+    /// Sends a hello request to a member. The error names the member, its address and the cause.
     async fn greet(
         &self,
         member: &MemberConfig,
@@ -295,23 +308,24 @@ impl Consensus {
         let config = &self.inner.config;
         if hello.layout != config.layout.as_str() {
             return foreign(format!(
-                "its layout is {}, here it is {}",
+                "its layout is {}, but this node's is {}",
                 hello.layout,
                 config.layout.as_str()
             ));
         }
         if hello.has_log && !has_members {
-            return foreign("it holds a log already: the cluster was formed before, its data folder is not empty, or it has a restored registry and must itself be asked to bootstrap".into());
+            return foreign("it already has a log: the cluster was bootstrapped before, its data folder is \
+                 not empty, or it holds a restored registry and must run the bootstrap itself".into());
         }
         Ok(())
     }
 
-    /// Steps from the single voter to the layout.
+    /// Changes the membership step by step, from a single voter to the configured layout.
     pub(in crate::raft) async fn widen(&self, limit: Duration) -> Result<(), BootstrapError> {
         let config = &self.inner.config;
         let wait = self.raft().wait(Some(STEP_TIMEOUT));
         wait.current_leader(config.node.id, "bootstrap leader").await.map_err(failed)?;
-        // A leader may change the membership only after a commit of its own term.
+        // A leader may change the membership only after it has committed an entry of its own term.
         self.raft().write_blank().await.map_err(failed)?;
         let nodes: BTreeSet<u64> = config.members.iter().map(|member| member.id).collect();
         loop {
@@ -319,7 +333,8 @@ impl Consensus {
             let current: Vec<BTreeSet<u64>> = stored.membership().get_joint_config().clone();
             let known = stored.membership().nodes().count();
             let next = if known < nodes.len() {
-                // Learners first: a node that joins the quorum can answer at once.
+                // Add the nodes as learners first, so that they can acknowledge entries as soon as
+                // they vote.
                 current
             } else {
                 match next_voters(&current, &voters::layout_sets(config)) {
@@ -339,7 +354,8 @@ impl Consensus {
         }
     }
 
-    /// The city that may recover goes first: the ledger takes it from there.
+    /// Builds the genesis command. The recovery city is listed first, which is how the ledger
+    /// identifies it.
     fn genesis(
         &self,
         actor: String,
