@@ -1,31 +1,36 @@
-//! Consensus: one log in both cities. The rest of the node proposes commands,
-//! asks for read barriers and looks at the applied ledger; only this module
-//! and `storage` know the consensus library.
+//! Consensus: one Raft log, replicated across both cities.
 //!
-//! Traps of the library and of what lies below it, to be looked at again with each new version:
+//! The rest of the node proposes commands, requests read barriers and reads the applied ledger.
+//! Only this module, `consensus_types` and `storage` use openraft.
 //!
-//! - `add_learner` and `change_membership` flatten a standing joint membership. `clippy.toml`
-//!   disallows both; only `membership::voters` changes the membership.
+//! Pitfalls of openraft and the layers below it. Review them at every upgrade:
+//!
+//! - `add_learner` and `change_membership` flatten a permanent joint membership. `clippy.toml`
+//!   disallows both, and only `membership::voters` changes the membership.
 //! - `append_membership` cannot change a node's metadata, so the membership holds ids only.
-//! - The default append stream waits a round trip per request; `peers::network` pipelines.
+//! - The default append stream waits one round trip per request. `peers::network` pipelines them.
 //! - Without `TCP_NODELAY` a commit takes 40 ms longer, so it is set everywhere.
-//! - Replication messages and the snapshot policy count entries, which may hold thousands of
-//!   trades. The log reader caps bytes, and `snapshots::trigger` follows the log's bytes.
-//! - The snapshot timeout of 200 ms is too short across cities; `start` sets ten minutes.
-//! - A leader that restarts at once would go on in its old term, and give positions that it had
-//!   sent but not synced other content. `enable_leader_restore` is off; a test kills and restarts
-//!   leaders under load.
-//! - An entry that this node appended and lost to another leader may still be committed there.
-//!   So `NOT_LEADER` is only for what was refused before appending; all else is `OUTCOME_UNKNOWN`.
-//! - The quorum round for reads waits for the one before; `reads::leadership` asks by itself.
-//! - A leader that has begun a transfer takes no entries any more, and the library never takes
-//!   that back. It tries the next candidate, and in the end falls silent so that others elect.
-//! - The library remembers a follower's log when the follower is gone. Only nodes that were
-//!   heard within a second count as caught up.
-//! - A partitioned leader accepts entries until its lease ends. After an election timeout without
-//!   a majority of each city this one answers `NO_QUORUM`.
-//! - RocksDB can drop a damaged tail of the log without an error: `storage::durability_watermark`.
-//! - A failed fsync leaves unknown what is on disk; `storage::log_writer` ends the process.
+//! - Replication limits and the snapshot policy count entries, but one entry may hold thousands of
+//!   trades. The log reader caps bytes, and `snapshots::trigger` counts bytes.
+//! - The default snapshot timeout of 200 ms is too short between cities. `start` sets ten minutes.
+//! - A leader that restarts quickly would resume its old term. It could then reuse log ids that it
+//!   had sent but not synced, with different content. `enable_leader_restore` is therefore off, and
+//!   a test kills and restarts leaders under load.
+//! - An entry that this node appended before losing leadership may still be committed by the next
+//!   leader. `NOT_LEADER` is therefore returned only before appending. Any later failure is
+//!   `OUTCOME_UNKNOWN`.
+//! - Openraft's quorum round for reads waits for the previous round. `reads::leadership` runs its
+//!   own concurrent rounds.
+//! - A leader that has begun a transfer accepts no more entries, and openraft cannot cancel the
+//!   transfer. The leader tries the next candidate, and finally stops its heartbeats to force an
+//!   election.
+//! - Openraft keeps a follower's match index after the follower has failed. Only nodes that
+//!   responded within the last second count as caught up.
+//! - A partitioned leader accepts entries until its lease ends. Our leader returns `NO_QUORUM`
+//!   after an election timeout without a majority of each city.
+//! - RocksDB can silently drop a damaged tail of the log. `storage::durability_watermark` detects
+//!   that.
+//! - After a failed fsync the state on disk is unknown, so `storage::log_writer` ends the process.
 
 mod at_rest;
 mod batcher;

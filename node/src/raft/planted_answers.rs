@@ -1,4 +1,4 @@
-//! Planted bugs: a leader that takes for stored what it has only sent, or one voter for a
+//! Planted bugs: a leader that treats sent entries as stored, or that accepts one voter as a
 //! quorum.
 
 use std::collections::BTreeSet;
@@ -20,18 +20,19 @@ fn is_away(config: &Config, node_id: u64) -> bool {
     config.member(node_id).is_some_and(|member| member.city != config.node.city)
 }
 
-/// Whether this node answers in the place of the target.
+/// Returns whether this node fakes the target's responses.
 pub(super) fn are_given(config: &Config, target: u64) -> bool {
     planted::is(Bug::AnsweredBeforeCommit)
         || (planted::is(Bug::AnsweredBeforeOtherCity) && is_away(config, target))
 }
 
-/// Whether these are taken for a quorum: one of them stands in another city.
+/// Returns whether the bug accepts these nodes as a quorum, which it does if any is in another
+/// city.
 pub(super) fn are_enough(config: &Config, acknowledged_by: &BTreeSet<u64>) -> bool {
     planted::is(Bug::OneVoterConfirms) && acknowledged_by.iter().any(|id| is_away(config, *id))
 }
 
-/// Sends, and answers by itself that all was stored.
+/// Sends the requests, and fakes a successful response to each.
 pub(super) fn stream<'s>(
     mut client: PeerClient,
     requests: impl Stream<Item = peer::AppendRequest> + Send + 'static,
@@ -40,7 +41,7 @@ pub(super) fn stream<'s>(
     let requests = requests.inspect(move |request| {
         let last = request.entries.last().and_then(|entry| entry.log_id);
         let last = last.or(request.prev_log_id);
-        // Nobody waits any more when the leader's time has ended.
+        // The receiver is gone once the leader's term has ended.
         let _ = sent.send(last.map(wire::log_id_in));
     });
     tokio::spawn(async move {

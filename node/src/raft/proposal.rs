@@ -1,5 +1,5 @@
-//! Commands of one caller on their way into the log. They are checked one by one, and share
-//! the rest: the question who leads, a place in the queue, an entry and a deadline.
+//! A group of commands from one caller, to be proposed together. Each command is validated
+//! separately. They share the leader check, a queue slot, a log entry and a deadline.
 
 use std::future::Future;
 
@@ -11,16 +11,16 @@ use super::consensus::{Consensus, Unavailable};
 use super::rules::{self, Rules};
 use crate::operations::check_command;
 
-/// Nothing else puts commands into the log, so that it holds none which a member could not
-/// read, or not yet.
+/// The only way to put commands into the log. This ensures that every member can decode and apply
+/// every logged command.
 pub(crate) struct Proposal<'a> {
-    /// Who takes it, or why nobody does.
+    /// The leader that will accept the commands, or the reason why this node cannot.
     leader: Result<(&'a Consensus, Rules), Unavailable>,
     commands: Commands,
 }
 
 impl Consensus {
-    /// Without commands so far.
+    /// Starts an empty proposal.
     pub(crate) fn proposal(&self) -> Proposal<'_> {
         let leader_id = self.current_leader();
         let leader = self.serves().and_then(|()| {
@@ -35,7 +35,7 @@ impl Consensus {
         Proposal { leader, commands: Commands::default() }
     }
 
-    /// As [`Proposal::of_one`].
+    /// See [`Proposal::of_one`].
     pub(crate) fn propose(
         &self,
         command: LogCommand,
@@ -45,25 +45,29 @@ impl Consensus {
 }
 
 impl Proposal<'_> {
-    /// One that nobody takes. What is malformed is refused as such all the same.
+    /// Creates a proposal that will fail with `why`. Malformed commands still get their own
+    /// rejection.
     pub(super) fn refused(why: Unavailable) -> Self {
         Self { leader: Err(why), commands: Commands::default() }
     }
 
-    /// Adds a command, which gets an answer of its own.
+    /// Adds a command, which gets its own response.
     ///
     /// # Errors
-    /// When it is malformed, or the rules in force do not have it; then it is no part of this.
+    /// If the command is malformed, or the rules in force do not support it. The command is then
+    /// not added.
     pub(crate) fn add(&mut self, command: &LogCommand) -> Result<(), Rejection> {
         let decoded = check_command(command)?;
         let Ok((leader, rules)) = self.leader else { return Ok(()) };
         match rules::check_proposal(command, &decoded, rules) {
             Ok(()) => self.commands.push(command),
-            // What was decided before this node led may bring it.
+            // An entry from an earlier term that is not applied yet may activate the required
+            // rules.
             Err(_) if !leader.has_applied_own() => {
                 self.leader = Err(Unavailable::NotLeader { leader_id: None });
             }
-            // The leader may have applied it since this was begun.
+            // Check again, because the rules may have been activated since this proposal was
+            // started.
             Err(_) => {
                 rules::check_proposal(command, &decoded, leader.rules())?;
                 self.commands.push(command);
@@ -72,8 +76,10 @@ impl Proposal<'_> {
         Ok(())
     }
 
-    /// Queues the commands now, in call order; the future resolves when they are applied here,
-    /// with an answer for each in their order, or their outcome cannot be known in time.
+    /// Queues the commands immediately, in call order.
+    ///
+    /// The future resolves with one response per command once this node has applied them. On a
+    /// timeout it fails with `OutcomeUnknown`.
     pub(crate) fn send(
         self,
     ) -> impl Future<Output = Result<Vec<Answer>, Unavailable>> + Send + use<> {
@@ -89,16 +95,16 @@ impl Proposal<'_> {
                 Err(_) if crate::planted::is(crate::planted::Bug::UnknownSaidNotDone) => {
                     Err(Unavailable::NoQuorum)
                 }
-                // The batcher dropped the question with the node.
+                // The request timed out, or the batcher dropped it because the node is stopping.
                 Ok(Err(_)) | Err(_) => Err(Unavailable::OutcomeUnknown),
             }
         }
     }
 
-    /// Adds the only command, and sends it.
+    /// Adds a single command and sends it.
     ///
     /// # Errors
-    /// At once, as [`Proposal::add`].
+    /// Fails immediately in the same cases as [`Proposal::add`].
     pub(crate) fn of_one(
         mut self,
         command: &LogCommand,

@@ -1,8 +1,10 @@
-//! A new registry begins with the newest rules that every member knows. Its genesis means
-//! the first version, as every genesis does; behind it come the commands by which maker and
-//! checker put a later one in force, here the node that founds the cluster and the operator
-//! who asked it to. Members of every release know them, and auditors of every release take
-//! both for the registry's own, which its founding is; no certificate has such a name.
+//! Activates the newest rules that every member supports in a new registry.
+//!
+//! A genesis always means version 1 of the rules. Ordinary maker-checker commands, which every
+//! release understands, then activate the later versions. The maker is the bootstrapping node and
+//! the checker is the operator who requested the bootstrap. Their actor names start with
+//! `registry/founding`, so auditors of every release treat both as the registry itself. No TLS
+//! certificate can have such a name.
 
 use std::time::Duration;
 
@@ -20,16 +22,16 @@ use registry_proto::storage::log_command::Command;
 
 use crate::raft::consensus::Consensus;
 
-/// What the decision refers to.
+/// The document reference of these decisions. It is stored in the ledger.
 const DOCUMENT: &str = "founding of the registry";
-/// How long a command may find no leader, or no quorum: a new cluster settles first.
+/// How long a command is retried while the new cluster has no leader or no quorum.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// In whose name, with who it is behind it.
+/// Prefix of the actor names. The node or the operator is appended to it.
 const FOUNDING: &str = "registry/founding";
 
 impl Consensus {
-    /// Puts the versions of the rules in force up to this one, each in the name of the
-    /// operator who founds the cluster.
+    /// Activates each rules version up to `through`, with the bootstrapping operator as the
+    /// checker.
     pub(in crate::raft) async fn begin_with_rules(
         &self,
         operator: &str,
@@ -57,7 +59,8 @@ impl Consensus {
         self.decide_at_bootstrap(operator, vec![Controlled::ParameterChange(change)]).await
     }
 
-    /// Proposes the commands in this node's name, and approves them in order in the operator's.
+    /// Proposes the commands with this node as the maker, then approves them in order with the
+    /// operator as the checker.
     async fn decide_at_bootstrap(
         &self,
         operator: &str,
@@ -75,10 +78,10 @@ impl Consensus {
             anyhow::Ok((answer, content))
         });
         let proposed = try_join_all(proposing).await?;
-        // One version after the other.
+        // Approve sequentially, because versions must be activated in order.
         for (answer, content) in proposed {
             let Receipt::Proposed { proposal, content_sha256, .. } = answer.outcome? else {
-                anyhow::bail!("a proposal was answered with something else");
+                anyhow::bail!("unexpected response to a proposal");
             };
             let approval = ApproveRequest {
                 request_id: new_request_id()?,

@@ -1,4 +1,4 @@
-//! How a cluster comes to be.
+//! Cluster bootstrap.
 
 pub(crate) mod bootstrap;
 pub(crate) mod first_rules;

@@ -1,9 +1,9 @@
-//! While one node founds the cluster.
+//! Suppresses elections during a bootstrap, and proposes the genesis.
 //!
-//! It must lead from the first step to the last: nobody else knows what it was asked for. On
-//! a busy machine a heartbeat that comes late would have another member stand for election
-//! halfway. So whoever promised to take part stands for none until the cluster stands, or the
-//! promise is over.
+//! The bootstrapping node must stay leader throughout, because only it knows the request's
+//! parameters. On a busy machine, a late heartbeat could trigger an election halfway. A member that
+//! gave its promise therefore starts no election until the bootstrap completes or the promise
+//! expires.
 
 use std::time::Duration;
 
@@ -15,11 +15,11 @@ use crate::raft::consensus::{Consensus, Unavailable};
 use crate::raft::founding::bootstrap::{BootstrapError, STEP_TIMEOUT, failed};
 
 const INTERVAL: Duration = Duration::from_millis(50);
-/// Time for the founder to put the first rules in force, once there is a genesis.
+/// Time allowed after the genesis for the bootstrapping node to activate the initial rules.
 const RULES_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Consensus {
-    /// Leaves elections to the node that founds the cluster and has this one's promise.
+    /// Disables this node's elections while `founder` bootstraps the cluster.
     pub(in crate::raft) fn stand_back(&self, founder: u64) {
         if self.has_genesis() {
             return;
@@ -29,14 +29,14 @@ impl Consensus {
         tokio::spawn(async move {
             consensus.founded_by(founder).await;
             consensus.raft().runtime_config().elect(true);
-            // Who must be silent by now says so first.
+            // Keep elections disabled if this node was fenced or superseded in the meantime.
             if consensus.serves().is_err() {
                 consensus.raft().runtime_config().elect(false);
             }
         });
     }
 
-    /// Waits until the cluster stands, or the node has no promise any more.
+    /// Waits until the bootstrap completes or the promise to `founder` expires.
     async fn founded_by(&self, founder: u64) {
         let mut genesis_at: Option<Instant> = None;
         while self.inner.promise.holder() == Some(founder) {
@@ -51,8 +51,8 @@ impl Consensus {
         }
     }
 
-    /// Proposes the genesis until it is known what became of it, and answers its place in the
-    /// log: most members of a city may answer late for once.
+    /// Proposes the genesis and returns its log index. Retries while the outcome is unknown,
+    /// because a city's majority may be briefly slow.
     pub(in crate::raft) async fn found(&self, genesis: LogCommand) -> Result<u64, BootstrapError> {
         let (begun, mut may_be_there) = (Instant::now(), false);
         loop {
@@ -63,7 +63,7 @@ impl Consensus {
                         Err(rejection) if rejection.reason != Reason::AlreadyBootstrapped => {
                             Err(failed(rejection))
                         }
-                        // By an earlier proposal of this one, that had no answer.
+                        // An earlier attempt with an unknown outcome was committed after all.
                         Err(_) if may_be_there => Ok(answer.log_index),
                         Err(_) => Err(self.already_bootstrapped()),
                     };
@@ -72,7 +72,7 @@ impl Consensus {
             };
             match why {
                 Unavailable::NotLeader { leader_id: Some(_) } => {
-                    return Err(failed("this node lost the leadership meanwhile"));
+                    return Err(failed("this node lost the leadership during the bootstrap"));
                 }
                 why if begun.elapsed() >= STEP_TIMEOUT => return Err(failed(format!("{why:?}"))),
                 why => may_be_there |= why == Unavailable::OutcomeUnknown,

@@ -1,4 +1,4 @@
-//! Looks at a node before it is added as a learner, promoted to voter or moved.
+//! Checks a node before it is added as a learner, promoted to voter or moved to a new address.
 
 use std::time::Duration;
 
@@ -14,41 +14,43 @@ use crate::raft::membership::leadership_transfer;
 use crate::raft::peers::network::epoch_of;
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
-/// Time for a new learner to have the log; less than a caller waits for one answer.
+/// How long to wait for a new learner to catch up. Shorter than a client's request timeout.
 const LOG_TIMEOUT: Duration = Duration::from_secs(4);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Why a node is not added, promoted or moved.
+/// Why a node cannot be added, promoted or moved.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NotMet {
-    /// It does not answer.
+    /// The node does not respond.
     #[error(
-        "node {node_id} at {address} does not answer ({why}): start it with its own configuration, check the address, then ask again"
+        "node {node_id} at {address} does not respond ({why}): start it with its own \
+         configuration, check the address, then retry"
     )]
     Unreachable {
         node_id: u64,
-        /// Where it was looked for.
+        /// The address that was dialled.
         address: String,
-        /// What happened.
+        /// The cause of the failure.
         why: String,
     },
-    /// It is a learner, and does not have the log.
+    /// The node is a learner that has not caught up with the log.
     #[error(
-        "node {node_id} {why}: it is given no vote, and nobody loses one. Wait until `registryctl cluster status` shows it with the log, then ask again"
+        "node {node_id} {why}: it was not promoted, and the voters are unchanged. Wait until \
+         `registryctl cluster status` shows that it has caught up, then retry"
     )]
     Behind {
         node_id: u64,
-        /// How far it is.
+        /// The learner's replication progress.
         why: String,
     },
-    /// It cannot take part as it is.
+    /// The node's configuration or data folder does not allow it to join.
     #[error("node {node_id} cannot join: {why}")]
     Foreign { node_id: u64, why: String },
 }
 
 impl Consensus {
-    /// Whether this node leads, as far as it knows.
+    /// Fails unless this node believes that it is the leader and may serve clients.
     pub(crate) fn must_lead(&self) -> Result<(), Unavailable> {
         self.serves()?;
         match self.current_leader() {
@@ -57,7 +59,7 @@ impl Consensus {
         }
     }
 
-    /// Asks a node who it is; the id of its data folder, if it may join.
+    /// Sends a hello request to a node and checks that it may join. Returns its storage id.
     pub(crate) async fn meet(
         &self,
         node_id: u64,
@@ -69,13 +71,14 @@ impl Consensus {
         let unreachable =
             |why: String| NotMet::Unreachable { node_id, address: address.clone(), why };
         let client = self.inner.peers.client_at(node_id, &address);
-        let client = client.ok_or_else(|| unreachable("it is no address".to_owned()))?;
+        let client = client.ok_or_else(|| unreachable("the address is not valid".to_owned()))?;
         let hello = hello::ask(Some(client), false, HELLO_TIMEOUT).await;
         let hello = hello.map_err(|why| match &why {
-            // It asks whoever is of a later epoch for the proof, and must know where.
+            // The new node must fetch the proof of the later epoch from this leader, so it needs
+            // the leader's address.
             NoHello::Refused(status) if epoch_of(status).is_some() => {
                 let own = &self.inner.config.node.name;
-                unreachable(format!("{why}; its `members` must list {own}, which leads"))
+                unreachable(format!("{why}; its `members` must list the leader, {own}"))
             }
             _ => unreachable(why.to_string()),
         })?;
@@ -83,8 +86,8 @@ impl Consensus {
         Ok(hello.storage_id)
     }
 
-    /// Whether a member answers at an address: recorded where nobody finds it, it would be
-    /// lost to the others.
+    /// Checks that a member responds at `address`. Recording a wrong address would make it
+    /// unreachable for the other members.
     pub(crate) async fn is_found_at(
         &self,
         member: &ClusterMember,
@@ -99,8 +102,8 @@ impl Consensus {
         Err(NotMet::Foreign { node_id: member.node_id, why: why.to_owned() })
     }
 
-    /// Waits for a learner to have the log: the vote of one that is dead or empty would be
-    /// missing when it is needed. Whether it may be promoted at all the ledger says.
+    /// Waits for a learner to catch up, because a dead or empty voter would weaken the quorum. The
+    /// ledger decides whether the promotion is allowed at all.
     pub(crate) async fn has_log_by_now(&self, node_id: u64) -> Result<(), NotMet> {
         let deadline = Instant::now() + LOG_TIMEOUT;
         loop {
@@ -112,7 +115,7 @@ impl Consensus {
             let metrics = self.raft().metrics().borrow_watched().clone();
             let has_log =
                 leadership_transfer::caught_up(&metrics).iter().any(|(_, id)| *id == node_id);
-            // It may have died a moment ago.
+            // The metrics may be stale, so check that the node is still alive.
             let client = self.inner.peers.client(node_id);
             if has_log && hello::ask(client, false, ANSWER_TIMEOUT).await.is_ok() {
                 return Ok(());
@@ -122,13 +125,14 @@ impl Consensus {
                 let matched = matched.and_then(|(_, log_id)| log_id.as_ref());
                 let why = match matched {
                     _ if self.inner.peer_health.forgetful().contains(&node_id) => {
-                        "came back with another data folder and never gets the log under this id: \
-                         let go of it (`registryctl cluster retire`), admit it under a new one"
+                        "came back with another data folder and cannot receive the log under \
+                         this id: retire it (`registryctl cluster retire`) and admit it under a \
+                         new id"
                             .to_owned()
                     }
-                    None => "does not answer, or has nothing of the log yet".to_owned(),
+                    None => "does not respond, or has no log entries yet".to_owned(),
                     Some(log_id) => format!(
-                        "does not answer, or has the log up to entry {} of {} only",
+                        "does not respond, or has replicated the log only up to entry {} of {}",
                         log_id.index,
                         metrics.last_log_index.unwrap_or(0)
                     ),
@@ -143,23 +147,23 @@ impl Consensus {
         let config = &self.inner.config;
         if hello.cluster_id != config.cluster_id {
             return Err(format!(
-                "it is configured for cluster {}, this is {}",
+                "it is configured for cluster {}, but this cluster is {}",
                 hello.cluster_id, config.cluster_id
             ));
         }
         if hello.layout != config.layout.as_str() {
             let own = config.layout.as_str();
-            return Err(format!("its layout is {}, here it is {own}", hello.layout));
+            return Err(format!("its layout is {}, but this cluster's is {own}", hello.layout));
         }
         if hello.city != city {
             return Err(format!("it is configured for {}, not for {city}", hello.city));
         }
         let known = self.directory().topology();
         let known = known.and_then(|topology| topology.members.get(&hello.node_id).cloned());
-        // One that was added before has some of the log.
+        // A node that was added earlier may already have log entries.
         let is_known = known.is_some_and(|member| member.storage_id[..] == hello.storage_id[..]);
         if hello.has_log && !is_known {
-            return Err("it holds a log already: a node joins with an empty data folder".to_owned());
+            return Err("it already has a log: a new node must join with an empty data folder".to_owned());
         }
         Ok(())
     }

@@ -1,6 +1,8 @@
-//! Who the members are and where they are found: the configuration's list until
-//! the cluster is formed, since then the ledger's record of it. Addresses stay
-//! this node's own view: `dial` and `members` of its configuration come first.
+//! The cluster's members and their addresses.
+//!
+//! Before the bootstrap, the members come from the configuration. Afterwards they come from the
+//! cluster topology in the ledger. Peer addresses in this node's `dial` and `members` settings
+//! override those in the ledger.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -19,28 +21,30 @@ use crate::raft::peers::network::retired;
 use crate::raft::recovery::epochs::Epochs;
 use crate::storage::epoch::Begun;
 
-/// Metadata key of every peer call and every answer to one.
+/// Metadata key for the sender's storage id, on every peer request and response.
 pub(in crate::raft) const STORAGE_ID: &str = "storage-id-bin";
 
-/// Who may not take part, and why.
+/// Why a peer is rejected.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(in crate::raft) enum NotAMember {
-    /// A node came back under its old id with another data folder.
+    /// The node came back under its old id with a different data folder.
     #[error(
-        "node {0} came back with another data folder: it has forgotten what it acknowledged and may not take part under its old id; give it a new node id"
+        "node {0} came back with another data folder: it has lost the entries that it \
+         acknowledged and cannot rejoin under its old id; give it a new node id"
     )]
     Forgetful(u64),
-    /// It was replaced, or given up with its city.
+    /// The node was replaced, or was retired together with its lost city.
     #[error(
-        "node {0} was retired and never takes part again; wipe it (`registryctl failover wipe`) and let it join under a new node id"
+        "node {0} was retired and cannot rejoin under this id; wipe it (`registryctl failover \
+         wipe`) and let it join under a new node id"
     )]
     Retired(u64),
-    /// It was never added.
-    #[error("node {0} is no member; admit it first (`registryctl cluster admit`)")]
+    /// The node was never added.
+    #[error("node {0} is not a member; admit it first (`registryctl cluster admit`)")]
     Unknown(u64),
 }
 
-/// Cheap to clone.
+/// Looks up members and validates the identity of peers. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Directory {
     inner: Arc<Inner>,
@@ -52,9 +56,10 @@ struct Inner {
     /// Random id of this node's data folder.
     own_storage_id: [u8; 16],
     epochs: Arc<Epochs>,
-    /// A member said that the ledger has retired this node, which it may have missed.
+    /// Whether a peer reported that this node was retired. This node may have missed that log
+    /// entry.
     told_retired: AtomicBool,
-    /// Another process takes part as this node.
+    /// Set when another process turns out to be running with this node's id.
     runs_twice: SetOnce<()>,
     raft: OnceLock<Raft>,
 }
@@ -74,14 +79,14 @@ impl Directory {
         Self { inner: Arc::new(inner) }
     }
 
-    /// Lets the directory see who votes.
+    /// Attaches the Raft instance, from which the directory reads the current voters.
     pub(in crate::raft) fn of(&self, raft: &Raft) {
-        // Set once, right after the consensus was made.
+        // Called once, right after the Raft instance is created.
         let _ = self.inner.raft.set(raft.clone());
     }
 
-    /// Whether a node takes part, as recorded. One that was replaced does until
-    /// it votes no more: it may be needed to commit, and to elect, until then.
+    /// Returns whether a member is active. A retired member stays active until it leaves the voter
+    /// sets, because commits and elections may need it until then.
     fn takes_part(&self, topology: &Topology, member: &ClusterMember) -> bool {
         let id = member.node_id;
         let votes = || {
@@ -94,51 +99,52 @@ impl Directory {
             || votes()
     }
 
-    /// The cluster that this node is configured for.
+    /// Returns the id of the cluster that this node is configured for.
     pub(crate) fn cluster_id(&self) -> &str {
         &self.inner.config.cluster_id
     }
 
-    /// The cluster's record as applied here; none before it is formed.
+    /// Returns the applied cluster topology, or `None` before the bootstrap.
     pub(crate) fn topology(&self) -> Option<Arc<Topology>> {
         self.inner.topology.borrow().clone()
     }
 
-    /// Whether a commit is durable in one city only at the moment: also between a recovery
-    /// and its record in the ledger.
+    /// Returns whether commits are currently durable in only one city. That includes the time
+    /// between a recovery and its recording in the ledger.
     pub(crate) fn is_one_city(&self) -> bool {
         !self.is_epoch_recorded()
             || self.topology().is_some_and(|topology| topology.one_city.is_some())
     }
 
-    /// Notes what a refusal says of this node itself.
+    /// Checks whether a peer's rejection says that this node is retired or running twice, and
+    /// records that.
     pub(in crate::raft) fn heed(&self, refusal: &Status) {
         if retired(refusal) == Some(self.inner.config.node.id) {
             self.told_retired();
         }
         if incarnation::is_refused(refusal) {
-            // Once is enough.
+            // An error means that it is already set.
             let _ = self.inner.runs_twice.set(());
         }
     }
 
-    /// Resolves when another node has heard a later process under this node's id.
+    /// Resolves when a peer reports a newer process with this node's id.
     pub(in crate::raft) async fn runs_twice(&self) -> RunsTwice {
         self.inner.runs_twice.wait().await;
         RunsTwice(self.inner.config.node.id)
     }
 
-    /// A member of the same epoch refuses this node, because its ledger retired it.
+    /// Records that a member in the same epoch rejected this node as retired.
     fn told_retired(&self) {
         if !self.inner.told_retired.swap(true, Ordering::AcqRel) {
             tracing::error!(
-                "this node was retired while it was unreachable: it takes no part any more; wipe \
+                "this node was retired while it was unreachable and is no longer a member; wipe \
                  it (`registryctl failover wipe`)"
             );
         }
     }
 
-    /// Whether this node itself was let go.
+    /// Returns whether this node has been retired.
     pub(crate) fn is_retired(&self) -> bool {
         if self.inner.told_retired.load(Ordering::Acquire) {
             return true;
@@ -148,7 +154,7 @@ impl Directory {
         of_own.is_some_and(|(topology, member)| !self.takes_part(topology, member))
     }
 
-    /// A member as this node knows it, retired ones included.
+    /// Returns a member, even a retired one, with this node's address overrides applied.
     pub(crate) fn member(&self, id: u64) -> Option<MemberConfig> {
         let config = &self.inner.config;
         let configured = config.member(id);
@@ -169,7 +175,7 @@ impl Directory {
         })
     }
 
-    /// Every member that takes part, in the order of ids.
+    /// Returns every active member, in id order.
     pub(crate) fn present(&self) -> Vec<MemberConfig> {
         match self.topology() {
             None => self.inner.config.members.clone(),
@@ -181,24 +187,25 @@ impl Directory {
         }
     }
 
-    /// This node's storage id.
+    /// Returns this node's storage id.
     pub(in crate::raft) fn own_storage_id(&self) -> Bytes {
         Bytes::copy_from_slice(&self.inner.own_storage_id)
     }
 
-    /// The same as an array.
+    /// Returns this node's storage id as an array.
     pub(in crate::raft) fn storage_id(&self) -> [u8; 16] {
         self.inner.own_storage_id
     }
 
-    /// This node's storage id as metadata.
+    /// Returns this node's storage id as a gRPC metadata value.
     pub(in crate::raft) fn own_metadata(&self) -> BinaryMetadataValue {
         MetadataValue::from_bytes(&self.inner.own_storage_id)
     }
 
-    /// Refuses who is no member, and a node whose storage id is not the recorded
-    /// one. Before the genesis is applied here nothing is recorded, and nothing can
-    /// be lost.
+    /// Rejects a peer that is not a member, or whose storage id differs from the recorded one.
+    ///
+    /// Storage ids are not checked before this node has applied the genesis, because none is
+    /// recorded and no data can be lost yet.
     pub(in crate::raft) fn check(
         &self,
         node_id: u64,
@@ -206,15 +213,16 @@ impl Directory {
     ) -> Result<(), NotAMember> {
         let checked = self.check_storage(node_id, metadata);
         if let Err(refused) = &checked {
-            tracing::warn!(node_id, %refused, "a node is refused");
+            tracing::warn!(node_id, %refused, "a peer was rejected");
         }
         checked
     }
 
-    /// The same for who leads or wants to. That node may have been added while this one was
-    /// unreachable, which this one learns from the log alone, and that comes from the
-    /// leader (D. Ongaro, Consensus: Bridging Theory and Practice, 4.1): the others are asked
-    /// about it, in [`super::strangers`].
+    /// Like `check`, for a leader or a candidate, but lets an unknown node id pass.
+    ///
+    /// The caller may have been added while this node was unreachable, and this node can learn that
+    /// only from the leader's log (D. Ongaro, Consensus: Bridging Theory and Practice, 4.1).
+    /// [`super::strangers`] verifies such a caller with the other members.
     pub(in crate::raft) fn check_leading(
         &self,
         node_id: u64,
@@ -224,8 +232,8 @@ impl Directory {
         if is_news { Ok(()) } else { self.check(node_id, metadata) }
     }
 
-    /// The same for who only asks who this node is: without a record it refuses nobody,
-    /// or the others would not learn that it came back without its data.
+    /// Like `check`, for a hello request, but accepts every caller while this node has no topology.
+    /// Otherwise its peers could not discover that it has lost its data.
     pub(in crate::raft) fn check_asking(
         &self,
         node_id: u64,
@@ -252,53 +260,55 @@ impl Directory {
         }
     }
 
-    /// Whether a node answers from the data folder that it is recorded with; before anything
-    /// is recorded here, from any.
+    /// Returns whether `storage_id` is the one recorded for the node. Returns true while this node
+    /// has no topology.
     pub(in crate::raft) fn is_recorded(&self, node_id: u64, storage_id: &[u8]) -> bool {
         self.topology().is_none_or(|topology| {
             topology.members.get(&node_id).is_some_and(|of| of.storage_id[..] == *storage_id)
         })
     }
 
-    /// Recovery epochs as this node knows them.
+    /// Returns this node's recovery epoch state.
     pub(in crate::raft) fn epochs(&self) -> &Epochs {
         &self.inner.epochs
     }
 
-    /// The same for whoever must not keep the consensus alive.
+    /// Returns the recovery epoch state as a handle that does not keep the Raft instance alive.
     pub(in crate::raft) fn shared_epochs(&self) -> Arc<Epochs> {
         self.inner.epochs.clone()
     }
 
-    /// The recovery epoch that this node is in.
+    /// Returns this node's recovery epoch.
     pub(crate) fn recovery_epoch(&self) -> u64 {
         self.epochs().own_id().number
     }
 
-    /// Whether the ledger here has recorded what began this node's epoch.
+    /// Returns whether the local ledger has recorded the recovery that began this node's epoch.
     pub(in crate::raft) fn is_epoch_recorded(&self) -> bool {
         let recorded = self.topology().map_or(0, |topology| topology.recovery_epoch);
         recorded >= self.recovery_epoch()
     }
 
-    /// The later epoch that others have begun: this node takes no part meanwhile.
+    /// Returns the later epoch that other nodes have begun, if any. This node neither votes nor
+    /// serves while there is one.
     pub(crate) fn later_epoch(&self) -> Option<u64> {
         self.epochs().later().map(|later| later.id.number)
     }
 
-    /// The recovery that goes on with this node, and was not finished here.
+    /// Returns a recovery that names this node as a survivor, but that this node has not executed
+    /// yet.
     pub(crate) fn unfinished(&self) -> Option<Arc<Begun>> {
         let own = (self.inner.config.node.id, self.recovery_epoch());
         self.epochs().later().filter(|later| later.names(own.0) && later.id.number == own.1 + 1)
     }
 
-    /// The recovery that this node began, and that is not recorded.
+    /// Returns a recovery that this node has executed, but that the ledger has not recorded yet.
     pub(crate) fn unrecorded(&self) -> Option<Arc<Begun>> {
         let own = self.inner.config.node.id;
         self.epochs().own().filter(|begun| begun.names(own) && !self.is_epoch_recorded())
     }
 
-    /// The later epoch in which others go on without this node.
+    /// Returns the later epoch, if any, in which the cluster continues without this node.
     pub(crate) fn superseded_by(&self) -> Option<u64> {
         let later = self.epochs().later().filter(|_| self.unfinished().is_none());
         later.map(|later| later.id.number)

@@ -1,4 +1,4 @@
-//! Asking another node who it is.
+//! The hello request, which queries a peer's identity and status.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,29 +8,29 @@ use tonic::{Code, Request, Status};
 
 use crate::raft::peers::network::PeerClient;
 
-/// Why a node did not say who it is.
+/// Why a hello request failed.
 #[derive(Debug)]
 pub(in crate::raft) enum NoHello {
-    /// Nobody told this node where it is.
+    /// This node has no address for the peer.
     Nowhere,
-    /// It does not answer.
+    /// The peer does not respond.
     Unreachable(String),
-    /// It answers, and refuses.
+    /// The peer rejected the request.
     Refused(Status),
 }
 
 impl fmt::Display for NoHello {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Nowhere => write!(f, "nobody told this node where it is"),
+            Self::Nowhere => write!(f, "its address is not known to this node"),
             Self::Unreachable(why) => write!(f, "{why}"),
             Self::Refused(status) => write!(f, "{}", status.message()),
         }
     }
 }
 
-/// What a node says of itself; with `promise_bootstrap` it is also asked to take part
-/// in this node's bootstrap.
+/// Sends a hello request. With `promise_bootstrap`, it also asks the peer to promise to join this
+/// node's bootstrap.
 pub(in crate::raft) async fn ask(
     client: Option<PeerClient>,
     promise_bootstrap: bool,
@@ -39,14 +39,14 @@ pub(in crate::raft) async fn ask(
     let mut client = client.ok_or(NoHello::Nowhere)?;
     let mut request = Request::new(HelloRequest { promise_bootstrap, stopping: false });
     request.set_timeout(within);
-    let unanswered = || NoHello::Unreachable(format!("no answer within {} ms", within.as_millis()));
+    let unanswered = || NoHello::Unreachable(format!("no response within {} ms", within.as_millis()));
     let reply = tokio::time::timeout(within, client.hello(request)).await;
     let refused = match reply.map_err(|_elapsed| unanswered())? {
         Ok(hello) => return Ok(hello.into_inner()),
         Err(refused) => refused,
     };
-    // A refusal is an answer as well; what the own side makes of a broken connection
-    // has its cause with it.
+    // Distinguish a rejection by the peer from a transport error. Only a locally generated status
+    // has a source.
     match refused.code() {
         Code::DeadlineExceeded | Code::Cancelled => Err(unanswered()),
         _ if std::error::Error::source(&refused).is_some() => {
@@ -56,11 +56,11 @@ pub(in crate::raft) async fn ask(
     }
 }
 
-/// Says that this node was told to stop, so that nobody wonders why it is unreachable.
+/// Announces to a peer that this node is stopping, so that the peer does not report it as failed.
 pub(in crate::raft) async fn say_stopping(client: Option<PeerClient>, within: Duration) {
     let Some(mut client) = client else { return };
     let mut request = Request::new(HelloRequest { stopping: true, ..Default::default() });
     request.set_timeout(within);
-    // Who does not hear of it takes this node for lost, and says so.
+    // Best effort: a peer that misses this reports the node as unreachable.
     let _ = tokio::time::timeout(within, client.hello(request)).await;
 }

@@ -1,5 +1,5 @@
-//! Transfers the leadership to another node without a request that fails: what is
-//! under way ends, what waits is answered NOT_LEADER and retried elsewhere.
+//! Transfers leadership without failing any request. In-flight entries complete first. Queued
+//! commands get `NOT_LEADER` and are retried on the new leader.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -15,22 +15,23 @@ use crate::raft::Raft;
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::hello;
 
-/// Time for entries under way to end, and for the next leader to have them all.
+/// Timeout for in-flight entries to complete before the transfer.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
-/// Time for one candidate to be elected; it needs some round trips.
+/// Timeout for one candidate's election, which takes several round trips.
 const ELECTED_TIMEOUT: Duration = Duration::from_secs(1);
-/// Attempts with one candidate after the other.
+/// Number of transfer attempts, cycling through the candidates.
 const ATTEMPTS: usize = 6;
-/// Longer than the lease that followers give a leader, and an election after it.
+/// How long to suspend heartbeats to force an election. It exceeds the leader lease plus one
+/// election.
 const SILENCE: Duration = Duration::from_secs(6);
-/// A node that did not answer for so long counts as gone.
+/// A node that has not responded for this long counts as unreachable.
 const HEARD: Duration = Duration::from_secs(1);
-/// Time for the others to hear that this node stops.
+/// Timeout for announcing to a peer that this node is stopping.
 const LEAVING_TIMEOUT: Duration = Duration::from_millis(300);
-/// A node this far behind has caught up but for what is under way.
+/// A node at most this many entries behind counts as caught up, which allows for in-flight entries.
 const CAUGHT_UP_ENTRIES: u64 = 256;
 
-/// A leadership that moved.
+/// The result of a successful leadership transfer.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Transferred {
     pub(crate) from: u64,
@@ -39,35 +40,37 @@ pub(crate) struct Transferred {
     pub(crate) took: Duration,
 }
 
-/// Why it did not move.
+/// Why a leadership transfer failed.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum NotTransferred {
-    /// Another node leads: ask that one.
-    #[error("this node does not lead; ask the leader")]
+    /// This node is not the leader.
+    #[error("this node is not the leader; send the request to the leader")]
     NotLeader,
-    /// Nobody there may lead, or has all of the log.
+    /// No eligible voter has caught up with the log.
     #[error(
-        "no voter there has caught up with the log; wait until `registryctl cluster status` shows one that has, then ask again"
+        "no eligible voter has caught up with the log; wait until `registryctl cluster status` \
+         shows one that has, then retry"
     )]
     NobodyReady,
-    /// Entries stayed under way: there may be no quorum.
+    /// In-flight entries did not complete, possibly because there is no quorum.
     #[error(
-        "entries are under way and do not end, so there may be no quorum; the leadership stays, ask again later"
+        "in-flight entries did not commit in time, so there may be no quorum; the leader is \
+         unchanged, retry later"
     )]
     Busy,
     /// The candidate was not elected.
-    #[error("the chosen nodes were not elected; look who leads and ask again")]
+    #[error("none of the chosen nodes was elected; check which node is the leader, then retry")]
     NotElected,
 }
 
-/// Whether a node answered this leader a moment ago.
+/// Returns whether a node recently responded to this leader's heartbeat.
 pub(in crate::raft) fn heard(metrics: &RaftMetrics<TypeConfig>, id: u64) -> bool {
     let heard = metrics.heartbeat.as_ref().and_then(|heard| (*heard.get(&id)?).as_ref());
     heard.is_some_and(|at| openraft::Instant::elapsed(&**at) < HEARD)
 }
 
-/// Nodes that have all but the last entries and answered a moment ago, with how far
-/// they are. Only a leader knows any.
+/// Returns the match index and id of each node that has caught up and responded recently. Empty
+/// unless this node is the leader.
 pub(in crate::raft) fn caught_up(metrics: &RaftMetrics<TypeConfig>) -> Vec<(u64, u64)> {
     let last = metrics.last_log_index.unwrap_or(0);
     let matched = metrics.replication.iter().flatten();
@@ -79,8 +82,7 @@ pub(in crate::raft) fn caught_up(metrics: &RaftMetrics<TypeConfig>) -> Vec<(u64,
         .collect()
 }
 
-/// Sends no heartbeats until it is dropped, which happens as well when whoever asked for
-/// the transfer goes away.
+/// A guard that suspends heartbeats. Dropping it resumes them, even if the transfer is cancelled.
 struct Silent<'a>(&'a Raft);
 
 impl<'a> Silent<'a> {
@@ -97,7 +99,7 @@ impl Drop for Silent<'_> {
 }
 
 impl Consensus {
-    /// Voters that may lead next and have caught up, the furthest first.
+    /// Returns the voters that satisfy `may_lead` and have caught up, highest match index first.
     pub(in crate::raft) fn caught_up(&self, may_lead: impl Fn(u64) -> bool) -> Vec<u64> {
         let own = self.inner.config.node.id;
         let metrics = self.raft().metrics().borrow_watched().clone();
@@ -108,8 +110,10 @@ impl Consensus {
         ready.into_iter().map(|(_, id)| id).collect()
     }
 
-    /// Transfers the leadership to one of those who may lead next. Whoever begins it must see
-    /// it through: a leader takes no entries any more once it has asked another to lead.
+    /// Transfers leadership to a voter that satisfies `may_lead`.
+    ///
+    /// The caller must poll this to completion, because openraft accepts no more entries once a
+    /// transfer has begun.
     pub(crate) async fn transfer_leadership(
         &self,
         may_lead: impl Fn(u64) -> bool + Send,
@@ -126,21 +130,21 @@ impl Consensus {
         let (began, before) = (Instant::now(), self.raft().metrics().borrow_watched().current_term);
         let led_by = |(to, term): (u64, u64)| {
             if to == from {
-                // The chosen does not reach enough others: another attempt would only keep
-                // the writers waiting.
+                // This node was re-elected, so the target cannot reach a quorum. Another attempt
+                // would only delay writes.
                 return Err(NotTransferred::NotElected);
             }
             let took = began.elapsed();
-            tracing::info!(to, term, ?took, "leadership handed over");
+            tracing::info!(to, term, ?took, "leadership transferred");
             let transferred = Transferred { from, to, term, took };
             if may_lead(to) { Ok(transferred) } else { Err(NotTransferred::NotElected) }
         };
         loop {
-            // Whoever has caught up, when none of the chosen leads.
+            // Fall back to any voter that has caught up, if no chosen node is elected.
             let chosen = self.caught_up(&may_lead);
             let others = self.caught_up(|id| !chosen.contains(&id));
             for to in chosen.iter().chain(&others).cycle().take(ATTEMPTS) {
-                tracing::info!(to, "handing the leadership over");
+                tracing::info!(to, "transferring leadership");
                 if self.raft().trigger().transfer_leader(*to).await.is_err() {
                     return Err(NotTransferred::NotLeader);
                 }
@@ -148,8 +152,9 @@ impl Consensus {
                     return led_by(next);
                 }
             }
-            // Fall silent rather than lead without taking entries.
-            tracing::warn!("nobody took the leadership over; the others will elect");
+            // This leader cannot accept entries any more, so stop its heartbeats to force an
+            // election.
+            tracing::warn!("no node took over the leadership; suspending heartbeats to force an election");
             let _silent = Silent::new(self.raft());
             if let Some(next) = self.next_leader((from, before), SILENCE).await {
                 return led_by(next);
@@ -160,8 +165,11 @@ impl Consensus {
         }
     }
 
-    /// Lets another node lead, before a clean stop for instance, so that nobody waits
-    /// for an election. One of the preferred city or of this one goes before the others.
+    /// Transfers leadership if this node is the leader, for example to avoid an election timeout at
+    /// a clean stop.
+    ///
+    /// Nodes in the preferred city are tried first. Without a preferred city, nodes in this node's
+    /// city are.
     pub(crate) async fn step_down(&self, may_lead: impl Fn(u64) -> bool + Send + Sync) {
         if !self.leads() {
             return;
@@ -181,12 +189,11 @@ impl Consensus {
         };
         match transferred {
             Ok(_) | Err(NotTransferred::NotLeader) => {}
-            Err(why) => tracing::warn!(%why, "this node should not lead and could not hand over"),
+            Err(why) => tracing::warn!(%why, "this node should step down, but could not transfer leadership"),
         }
     }
 
-    /// Says to all others that this node was told to stop: whoever misses it knows that
-    /// nothing is wrong with it.
+    /// Announces to all peers that this node is stopping, so that they do not report it as failed.
     pub(crate) async fn say_stopping(&self) {
         self.inner.stopping.store(true, Ordering::Relaxed);
         let others = self.directory().present().into_iter().map(|member| member.id);
@@ -196,8 +203,8 @@ impl Consensus {
         join_all(told).await;
     }
 
-    /// Who leads after `from` did in a term, once that is known here: itself when it was
-    /// elected again.
+    /// Waits for the next leader after `from` led in term `before`, and returns its id and term.
+    /// The id is `from` if that node was re-elected.
     async fn next_leader(
         &self,
         (from, before): (u64, u64),

@@ -1,4 +1,4 @@
-//! Who the members are, who votes, who leads.
+//! Cluster membership: members, voters and leader placement.
 
 pub(crate) mod admission;
 pub(crate) mod directory;

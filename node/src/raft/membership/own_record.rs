@@ -1,5 +1,5 @@
-//! Whether the ledger knows this node as it is: a data folder from elsewhere, or one
-//! of which a part is missing, is found out here and takes no part.
+//! Checks that this node matches its record in the ledger. A node with a foreign or incomplete data
+//! folder is stopped.
 
 use registry_ledger::{Standing, Topology};
 
@@ -7,18 +7,18 @@ use crate::config::Config;
 use crate::raft::consensus::Consensus;
 use crate::storage::epoch::Begun;
 
-/// A data folder that is not this node's: starting it again with the same one changes
-/// nothing.
+/// The error for a data folder that does not belong to this node. Restarting with the same folder
+/// does not help.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub(crate) struct OtherFolder(anyhow::Error);
 
-/// What a check of the folder found, so that whoever starts the node knows it.
+/// Marks a failed check as a data folder error, which has its own exit code.
 pub(in crate::raft) fn of_folder(checked: anyhow::Result<()>) -> Result<(), OtherFolder> {
     checked.map_err(OtherFolder)
 }
 
-/// Refuses a node that the cluster knows with another data folder, or elsewhere.
+/// Fails if the ledger records this node with a different storage id or city.
 pub(in crate::raft) fn check_own_record(
     topology: &Topology,
     config: &Config,
@@ -28,12 +28,14 @@ pub(in crate::raft) fn check_own_record(
     let Some(member) = topology.members.get(&config.node.id) else { return Ok(()) };
     anyhow::ensure!(
         member.storage_id == own,
-        "storage.id under {data} is not the one that node {} was recorded with: part of the folder is damaged or from elsewhere; move it away and let the node rejoin empty under a new node id",
+        "storage.id under {data} does not match the id recorded for node {}: part of the folder \
+         is damaged or comes from another node; move the folder away and let the node rejoin \
+         empty under a new node id",
         config.node.id
     );
     anyhow::ensure!(
         member.city == config.node.city,
-        "node {} stands in {} as the cluster knows it, in {} as configured: correct node.city",
+        "node {} is recorded in {}, but is configured for {}: correct node.city",
         config.node.id,
         member.city,
         config.node.city
@@ -41,8 +43,10 @@ pub(in crate::raft) fn check_own_record(
     Ok(())
 }
 
-/// Refuses an epoch that neither a recovery of this node nor the ledger stands behind.
-/// A node that joined after a recovery finds its own record only behind that.
+/// Fails if this node's epoch is backed neither by its own recovery nor by the ledger.
+///
+/// A node that joined after a recovery passes while it catches up, because the log records the
+/// recovery before it records that node.
 pub(in crate::raft) fn check_own_epoch(
     topology: &Topology,
     config: &Config,
@@ -55,16 +59,20 @@ pub(in crate::raft) fn check_own_epoch(
     let survived = begun.is_some_and(|begun| begun.names(id));
     anyhow::ensure!(
         recorded <= own,
-        "the ledger under {data} is in recovery epoch {recorded}, recovery.epoch beside it says {own}: the file is damaged or from elsewhere; move the data folder away and let the node rejoin empty under a new node id"
+        "the ledger under {data} is in recovery epoch {recorded}, but recovery.epoch says \
+         {own}: that file is damaged or comes from another node; move the data folder away and \
+         let the node rejoin empty under a new node id"
     );
     anyhow::ensure!(
         recorded == own || survived || !is_known,
-        "recovery.epoch under {data} says {own}, and neither the ledger there, which is in {recorded}, nor a recovery of node {id} stands behind it: the file is from elsewhere; remove it, and the node is in the epoch of its ledger again"
+        "recovery.epoch under {data} says {own}, but the ledger is in epoch {recorded} and node \
+         {id} is not a survivor of that recovery: the file comes from another node; remove it \
+         to return the node to its ledger's epoch"
     );
     Ok(())
 }
 
-/// Resolves when the ledger comes to know another node than this one under its id.
+/// Resolves when the ledger records a different storage id or city under this node's id.
 pub(in crate::raft) async fn refused(consensus: &Consensus) -> anyhow::Error {
     let inner = &consensus.inner;
     let mut changed = inner.applied.topology.subscribe();

@@ -1,4 +1,4 @@
-//! What the other nodes answered when they were last asked who they are.
+//! The health of the other members, derived from periodic hello requests.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -8,31 +8,31 @@ use parking_lot::Mutex;
 use registry_ledger::Topology;
 use tokio::time::Instant;
 
-/// Answers by whose quickest a distance is judged: one alone may have waited for a
-/// connection, or for a processor.
+/// Number of recent round trips whose minimum estimates the latency. A single sample may include
+/// connection setup or scheduling delay.
 const ANSWERS: usize = 4;
-/// Who gave no answer so often in a row is repeatedly unreachable: a leader asks twice a
+/// Consecutive failures after which a member is repeatedly unreachable. A leader polls twice per
 /// second.
 const REPEATEDLY: u32 = 10;
-/// Who gave no answer for so long, and more than once, is long unreachable: a follower asks
-/// each five seconds.
+/// Time after which a member that failed more than once is long unreachable. A follower polls every
+/// five seconds.
 const LONG: Duration = Duration::from_secs(4);
 
-/// What one node answered.
+/// One peer's response to a hello request.
 pub(in crate::raft) struct Answer {
     pub(in crate::raft) node_id: u64,
     pub(in crate::raft) storage_id: Bytes,
-    /// It says that it lacks what it had acknowledged.
+    /// Whether the peer reports that it has lost acknowledged entries.
     pub(in crate::raft) is_fenced: bool,
-    /// From the question to the answer.
+    /// The round-trip time.
     pub(in crate::raft) took: Duration,
-    /// Newest version of the rules that it applies.
+    /// Newest rules version that the peer supports.
     pub(in crate::raft) rules_known: u32,
-    /// It was told to stop.
+    /// Whether the peer is stopping.
     pub(in crate::raft) stops: bool,
 }
 
-/// What is known of each of the others.
+/// The health of each of the other members.
 #[derive(Default)]
 pub(in crate::raft) struct PeerHealth {
     known: Mutex<Known>,
@@ -40,28 +40,28 @@ pub(in crate::raft) struct PeerHealth {
 
 #[derive(Default)]
 struct Known {
-    /// Voters that answered from another data folder than the recorded one.
+    /// Voters whose storage id differs from the recorded one.
     forgetful: BTreeSet<u64>,
-    /// Members that said that they are fenced, and nothing else since.
+    /// Members whose latest response said that they are fenced.
     fenced: BTreeSet<u64>,
-    /// Members that did not answer the last time.
+    /// Members that did not respond in the latest round.
     unreachable: BTreeMap<u64, Unreachable>,
     took: BTreeMap<u64, VecDeque<Duration>>,
-    /// Newest version of the rules that all of them apply; none while one is unreachable.
+    /// Newest rules version that all peers support. `None` while any peer is unreachable.
     rules: Option<u32>,
-    /// Members that were told to stop, and when this node heard of it.
+    /// Members that announced a clean stop, and when this node learned of it.
     stopped: BTreeMap<u64, Instant>,
 }
 
 #[derive(Clone, Copy)]
 struct Unreachable {
-    /// How often in a row.
+    /// Number of consecutive failures.
     times: u32,
     since: Instant,
 }
 
 impl PeerHealth {
-    /// All of `asked` were asked then, and these answered.
+    /// Records one round of hello requests, which were sent to `asked` at time `at`.
     pub(in crate::raft) fn asked(
         &self,
         (asked, at): (&BTreeSet<u64>, Instant),
@@ -87,14 +87,16 @@ impl PeerHealth {
                 true => known.fenced.insert(*node_id),
                 false => known.fenced.remove(node_id),
             };
-            // One that stops answers for a while, and what it said before counts no more.
+            // A stopping node keeps responding for a while. Only a request sent after its
+            // announcement can clear the flag.
             if *stops {
                 known.stopped.entry(*node_id).or_insert(at);
             } else if known.stopped.get(node_id).is_some_and(|told| *told < at) {
                 known.stopped.remove(node_id);
             }
             let recorded = recorded.members.get(node_id);
-            // One that is unreachable now stays noted until it answers from that folder.
+            // The flag stays set, even while the node is unreachable, until it responds with the
+            // recorded storage id.
             match recorded.is_none_or(|member| storage_id[..] == member.storage_id[..]) {
                 true => known.forgetful.remove(node_id),
                 false => known.forgetful.insert(*node_id),
@@ -107,34 +109,36 @@ impl PeerHealth {
         }
     }
 
-    /// Voters that came back with another data folder and are refused.
+    /// Returns the voters that are rejected because they came back with a different data folder.
     pub(in crate::raft) fn forgetful(&self) -> Vec<u64> {
         self.known.lock().forgetful.iter().copied().collect()
     }
 
-    /// Newest version of the rules that all others apply; none while one of them is unreachable.
+    /// Returns the newest rules version that all peers support, or `None` while any peer is
+    /// unreachable.
     pub(in crate::raft) fn rules_known(&self) -> Option<u32> {
         self.known.lock().rules
     }
 
-    /// Members that are fenced, by their own word.
+    /// Returns the members that report themselves as fenced.
     pub(in crate::raft) fn fenced(&self) -> Vec<u64> {
         self.known.lock().fenced.iter().copied().collect()
     }
 
-    /// Members that did not answer the last time.
+    /// Returns the members that did not respond in the latest round.
     pub(in crate::raft) fn unreachable(&self) -> Vec<u64> {
         self.known.lock().unreachable.keys().copied().collect()
     }
 
-    /// Those who have not answered for a while.
+    /// Returns the members that failed `REPEATEDLY` rounds in a row.
     pub(in crate::raft) fn repeatedly_unreachable(&self) -> Vec<u64> {
         let known = self.known.lock();
         let repeatedly = known.unreachable.iter().filter(|(_, it)| it.times >= REPEATEDLY);
         repeatedly.map(|(id, _)| *id).collect()
     }
 
-    /// The same however often this node asks.
+    /// Returns the members that have been unreachable for `LONG`, regardless of the polling
+    /// interval.
     pub(in crate::raft) fn long_unreachable(&self) -> Vec<u64> {
         let known = self.known.lock();
         let is_long = |it: &Unreachable| it.times > 1 && it.since.elapsed() >= LONG;
@@ -142,22 +146,22 @@ impl PeerHealth {
         long.map(|(id, _)| *id).collect()
     }
 
-    /// A member says that it was told to stop.
+    /// Records that a member announced a clean stop.
     pub(in crate::raft) fn stops(&self, node_id: u64) {
         self.known.lock().stopped.insert(node_id, Instant::now());
     }
 
-    /// A member has started again: if it is unreachable after that, it died.
+    /// Records that a member has restarted, so any later unreachability counts as a failure.
     pub(in crate::raft) fn has_started(&self, node_id: u64) {
         self.known.lock().stopped.remove(&node_id);
     }
 
-    /// Members that were told to stop, and have not answered since.
+    /// Returns the members that announced a clean stop and have not responded since.
     pub(in crate::raft) fn stopped(&self) -> Vec<u64> {
         self.known.lock().stopped.keys().copied().collect()
     }
 
-    /// Who answers no quicker than that, and how quick.
+    /// Returns the members whose fastest recent round trip took at least `limit`, with that time.
     pub(in crate::raft) fn beyond(&self, limit: Duration) -> Vec<(u64, Duration)> {
         let known = self.known.lock();
         let quickest = known.took.iter().filter(|(_, took)| took.len() == ANSWERS);
@@ -231,7 +235,7 @@ mod tests {
         health.asked((&asked, Instant::now()), &[fenced, answer(23, 23, 1)], &recorded());
         health.asked((&asked, Instant::now()), &[answer(23, 23, 1)], &recorded());
         assert_eq!(health.fenced(), [22]);
-        // Another node took its place.
+        // The fenced node was replaced.
         health.asked((&BTreeSet::from([23]), Instant::now()), &[answer(23, 23, 1)], &recorded());
         assert!(health.fenced().is_empty());
     }
@@ -274,7 +278,7 @@ mod tests {
         health.stops(22);
         assert_eq!(health.stopped(), [22]);
         tokio::time::advance(second).await;
-        // An answer of before that comes late does not count.
+        // A late response to a request sent before the announcement does not clear the flag.
         let asked_at = Instant::now();
         tokio::time::advance(second).await;
         health.stops(22);

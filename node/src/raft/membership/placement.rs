@@ -1,5 +1,5 @@
-//! Keeps the leader where it belongs: never in the third place for longer than a leadership
-//! transfer takes, and in the preferred city when there is one.
+//! Leader placement. Moves leadership off the witness site immediately, and into the preferred city
+//! if one is set.
 
 use std::time::Duration;
 
@@ -10,20 +10,20 @@ use crate::raft::consensus::Consensus;
 use crate::raft::membership::leadership_transfer::NotTransferred;
 
 const INTERVAL: Duration = Duration::from_millis(50);
-/// A city must look well for so long before the leadership goes back to it.
+/// How long the preferred city must have a caught-up voter before leadership moves back to it.
 const STEADY: Duration = Duration::from_secs(5);
-/// Time between two attempts that failed.
+/// Delay after a failed transfer to the preferred city.
 const PAUSE: Duration = Duration::from_secs(10);
-/// The shortest and the longest pause after nodes that seemed ready were not elected: each
-/// attempt keeps writers waiting, and a broken link between others may stay for hours.
+/// Minimum and maximum backoff after caught-up nodes failed to be elected. Each attempt delays
+/// writes, and a link between other nodes may stay broken for hours.
 const NOT_ELECTED: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
 
 /// Why another node should lead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Wish {
-    /// This is the third place: anywhere else, at once.
+    /// This node is the witness, so leadership should move to either city immediately.
     Elsewhere,
-    /// The leader should stand in another city, once that looks well.
+    /// Leadership should move to the preferred city once that city is stable.
     Preferred,
 }
 
@@ -35,7 +35,7 @@ fn wish(topology: &Topology, own_city: &str) -> Option<Wish> {
     preferred.is_some_and(|city| city != own_city).then_some(Wish::Preferred)
 }
 
-/// Runs until the node stops.
+/// Checks the leader's placement until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let own = consensus.inner.config.node.id;
     let own_city = consensus.inner.config.node.city.clone();
@@ -50,7 +50,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             steady_since = None;
             continue;
         };
-        // What is being changed comes first.
+        // Let a membership change finish first.
         if topology.is_changing() {
             steady_since = None;
             continue;
@@ -58,7 +58,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         let city_of = |id: u64| topology.members.get(&id).map(|member| member.city.as_str());
         let preferred = topology.preferred_city.as_deref();
         let may_lead = |id: u64| {
-            // A node whose clock is wrong would transfer it again.
+            // A node with a wrong clock would transfer leadership again.
             consensus.inner.clock.may_lead(id, own)
                 && city_of(id).is_some_and(|city| match wish {
                     Wish::Elsewhere => !topology.is_witness(city),
@@ -77,7 +77,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             Ok(_) => (steady_since, longer) = (None, Duration::ZERO),
             Err(NotTransferred::NotLeader) => steady_since = None,
             Err(why) => {
-                tracing::warn!(%why, ?wish, "the leadership stays here for now");
+                tracing::warn!(%why, ?wish, "the leadership transfer failed; it will be retried");
                 let pause = if wish == Wish::Elsewhere { INTERVAL } else { PAUSE };
                 if why == NotTransferred::NotElected {
                     longer = (longer * 2).clamp(pause.max(NOT_ELECTED.0), NOT_ELECTED.1);

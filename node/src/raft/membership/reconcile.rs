@@ -1,6 +1,7 @@
-//! Brings the voters of the consensus to what the ledger commands, step by step,
-//! and confirms it there. Whoever leads does it, so a change survives the leader
-//! that began it.
+//! Reconciles the Raft membership with the desired membership in the ledger, one step at a time.
+//!
+//! The result is confirmed in the ledger. The current leader does this work, so a change survives a
+//! leader failure.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,44 +18,44 @@ use crate::raft::membership::leadership_transfer;
 use crate::raft::membership::voters;
 
 const INTERVAL: Duration = Duration::from_millis(100);
-/// New voters must have had the log, and answered, for so long: a city that is just
-/// going down must not be made necessary.
+/// How long new voters must be caught up and responsive before they are added. The quorum must not
+/// come to depend on a city that is about to fail.
 const STEADY: Duration = Duration::from_secs(2);
 
-/// A node that takes another's place must answer, or the other one keeps its vote; after
-/// so long the change goes on without it, because nothing else can change meanwhile.
+/// How long a replaced voter keeps its vote while its replacement is not ready. After that the
+/// change proceeds anyway, because it blocks all other membership changes.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What is to be done next.
+/// The next reconciliation step.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
-    /// Everything is as commanded.
+    /// The membership is as desired.
     Nothing,
-    /// New voters do not have the log yet.
+    /// The new voters have not caught up yet.
     Wait,
-    /// The voters are those commanded: say so.
+    /// The voters are as desired, and the ledger needs the confirmation.
     Confirm(VoterSets),
-    /// This node is to vote no more: one of these must lead.
+    /// This node is leaving the voters, so one of these nodes must become leader.
     TransferLeadership(BTreeSet<u64>),
-    /// One entry of the log.
+    /// Append one membership entry to the log.
     Append { voters: VoterSets, nodes: BTreeSet<u64> },
 }
 
-/// What the leader sees of the consensus.
+/// The leader's view of the Raft membership.
 struct Seen {
     own: u64,
     voters: VoterSets,
-    /// Everyone who gets the log.
+    /// All voters and learners.
     nodes: BTreeSet<u64>,
-    /// Who has caught up, this node included.
+    /// The nodes that have caught up, including this node.
     caught_up: BTreeSet<u64>,
-    /// Newcomers were waited for long enough.
+    /// Whether the wait for replacement nodes has timed out.
     is_patience_over: bool,
 }
 
 impl Seen {
-    /// Whether those who take somebody's place are there. Of a city that comes back most
-    /// are enough.
+    /// Returns whether every replacement voter has caught up. The nodes of a returning city are
+    /// exempt, because a majority of them is enough.
     fn has_newcomers(&self, topology: &Topology, next: &VoterSets) -> bool {
         let returning = topology.one_city.as_ref().filter(|one| one.returning);
         let returns = |id: &u64| {
@@ -80,7 +81,8 @@ fn next_step(topology: &Topology, seen: &Seen) -> Step {
             if !voters.contains(&seen.own) {
                 return Step::TransferLeadership(voters);
             }
-            // A set that is new must be able to answer at once.
+            // A new voter set needs a caught-up majority, so that it can acknowledge entries
+            // immediately.
             let is_ready = |set: &BTreeSet<u64>| {
                 seen.voters.contains(set)
                     || set.intersection(&seen.caught_up).count() * 2 > set.len()
@@ -96,19 +98,20 @@ fn next_step(topology: &Topology, seen: &Seen) -> Step {
     }
 }
 
-/// Runs until the node stops.
+/// Reconciles the membership until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let (mut ready_since, mut changing_since) = (None, None);
     loop {
         tokio::time::sleep(INTERVAL).await;
         let own = consensus.inner.config.node.id;
-        // Until then its record may be older than the voters in its log.
+        // Until a leader has applied an entry of its own, its topology may be older than the
+        // membership in its log.
         if consensus.current_leader() != Some(own) || !consensus.has_applied_own() {
             (ready_since, changing_since) = (None, None);
             continue;
         }
         let Some(topology) = consensus.directory().topology() else { continue };
-        // Until a recovery is recorded, the record is that of the epoch before.
+        // Until a recovery is recorded, the topology is that of the previous epoch.
         if topology.recovery_epoch != consensus.directory().recovery_epoch() {
             continue;
         }
@@ -117,8 +120,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         }
         let waited = changing_since.get_or_insert_with(Instant::now).elapsed();
         if let Err(error) = step(&consensus, &topology, &mut ready_since, waited).await {
-            // Another change or another leader came between; the next look tells.
-            tracing::debug!(%error, "membership step did not succeed");
+            // Another membership change or a leader change interfered. The next iteration retries.
+            tracing::debug!(%error, "membership step failed");
         }
     }
 }
@@ -168,7 +171,7 @@ async fn step(
                 .collect();
             let command = Command::ConfirmVoters(ConfirmVoters { voter_sets });
             let answer = consensus.propose_own(command).await?;
-            tracing::info!(?voters, confirmed = answer.outcome.is_ok(), "voters as commanded");
+            tracing::info!(?voters, confirmed = answer.outcome.is_ok(), "the voters match the desired membership");
         }
     }
     Ok(())
@@ -253,7 +256,8 @@ mod tests {
         assert_eq!(next_step(&topology, &ready), Step::Append { voters: both, nodes: ids(ALL) });
     }
 
-    /// The record of a return that was taken back does not say how far it had come.
+    /// After a city's return is cancelled, the topology does not say how far the return had
+    /// progressed.
     #[test]
     fn a_return_that_was_taken_back_is_confirmed_however_far_it_had_come() {
         let mut topology = two_cities();
@@ -266,10 +270,10 @@ mod tests {
         let (two, wuhan) = (&[21, 22, 23][..], vec![ids(&[21, 22, 23])]);
         assert_eq!((topology.in_force.len(), topology.voters()), (2, wuhan.clone()));
 
-        // Shanghai did not vote yet: there is nothing to change.
+        // Shanghai was not voting yet, so there is nothing to change.
         let not_begun = seen(21, &[two], ALL, two);
         assert_eq!(next_step(&topology, &not_begun), Step::Confirm(wuhan.clone()));
-        // It votes already, and may even lead.
+        // Shanghai is already voting, and may even have the leader.
         let out = Step::Append { voters: wuhan.clone(), nodes: ids(ALL) };
         assert_eq!(next_step(&topology, &seen(21, BOTH, ALL, ALL)), out);
         assert_eq!(next_step(&topology, &seen(21, BOTH, ALL, two)), out, "dead since");
@@ -277,12 +281,14 @@ mod tests {
             next_step(&topology, &seen(11, BOTH, ALL, ALL)),
             Step::TransferLeadership(ids(two))
         );
-        // The membership that follows is that of the first case; confirmed, it is the end.
+        // The resulting membership is that of the first case. Once it is confirmed, no step
+        // remains.
         topology.in_force = wuhan;
         assert_eq!(next_step(&topology, &not_begun), Step::Nothing);
     }
 
-    /// In one set of voters of all places, both stand together on the way.
+    /// With one voter set across all sites, the change passes through a joint consensus of the old
+    /// and new sets.
     #[test]
     fn a_return_is_taken_back_halfway_between_two_sets() {
         let members = |ids: &[u64]| {
@@ -313,8 +319,8 @@ mod tests {
         assert_eq!(next_step(&topology, &there), Step::Confirm(vec![ids(rest)]));
     }
 
-    /// A city that is out gets new nodes: no voter changes, and the replaced one gets the
-    /// log no more.
+    /// Replacing a node in a city that is out of the quorum changes no voter. Replication to the
+    /// old node stops.
     #[test]
     fn a_place_of_a_city_that_is_out_is_taken_without_a_change_of_voters() {
         let mut topology = two_cities();
@@ -355,7 +361,7 @@ mod tests {
         let promoted = next_step(&topology, &seen(11, BOTH, &with_new, &with_new));
         let voters: VoterSets = to.iter().map(|set| ids(set)).collect();
         assert_eq!(promoted, Step::Append { voters: voters.clone(), nodes: ids(&with_new) });
-        // One that is dead takes nobody's vote, unless it stays so for long.
+        // A dead replacement does not take over the vote until the wait times out.
         let mut without_new = seen(11, BOTH, &with_new, ALL);
         assert_eq!(next_step(&topology, &without_new), Step::Wait);
         without_new.is_patience_over = true;

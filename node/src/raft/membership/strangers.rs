@@ -1,8 +1,8 @@
-//! A node that leads or wants to, and that this one has no record of.
+//! Handles a leader or candidate that is not in this node's topology.
 //!
-//! It may have been admitted while this node was away, which only the leader's log tells; or it
-//! has a key of the peer authority and nothing else. So it is heard once a member that this node
-//! knows says that it was admitted.
+//! The caller may have been admitted while this node was offline, which only the leader's log would
+//! show. It may also be an impostor with a certificate from the peer CA. This node therefore
+//! accepts it only after a known member confirms its membership.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,7 +18,7 @@ use tonic::Code;
 
 use crate::raft::consensus::Consensus;
 
-/// For the members' answers.
+/// Timeout for asking the members about an unknown peer.
 const ASKING: Duration = Duration::from_secs(2);
 const ASKED_AGAIN_AFTER: Duration = Duration::from_millis(250);
 
@@ -29,7 +29,8 @@ pub(in crate::raft) struct Strangers {
 }
 
 impl Consensus {
-    /// Whether the ledger has admitted a node, or the log has, as far as they are known here.
+    /// Returns whether a node is a member according to the local ledger or the local Raft
+    /// membership.
     pub(in crate::raft) fn is_member(&self, node_id: u64) -> bool {
         let topology = self.directory().topology();
         let recorded = topology.as_ref().and_then(|topology| topology.members.get(&node_id));
@@ -38,10 +39,12 @@ impl Consensus {
             || metrics.borrow_watched().membership_config.membership().get_node(&node_id).is_some()
     }
 
-    /// Whether a caller that leads is to be heard; if not, the members are asked about it.
+    /// Returns whether a leader or candidate is known or confirmed. If it is not, queries the
+    /// members in the background.
     pub(in crate::raft) fn is_vouched_for(&self, node_id: u64) -> bool {
         let (config, strangers) = (&self.inner.config, &self.inner.strangers);
-        // The configuration is the operators' word, for when all that this node knew are gone.
+        // Trust the operator's configuration too, in case all the members that this node knew are
+        // gone.
         let is_known =
             self.directory().topology().is_none_or(|of| of.members.contains_key(&node_id))
                 || config.member(node_id).is_some()
@@ -66,7 +69,7 @@ impl Consensus {
         while let Some(answer) = answers.next().await {
             let is_member = match answer {
                 Ok(answer) => answer.into_inner().is_member,
-                // An earlier program cannot tell, and listens to every such caller itself.
+                // An older release lacks this RPC and accepts every such caller itself.
                 Err(refused) => refused.code() == Code::Unimplemented,
             };
             if is_member {
@@ -74,6 +77,6 @@ impl Consensus {
                 return;
             }
         }
-        tracing::warn!(node_id, "a node that no member knows wants to lead, and is refused");
+        tracing::warn!(node_id, "rejected a leader or candidate that no member knows");
     }
 }

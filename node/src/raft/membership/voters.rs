@@ -1,11 +1,10 @@
-//! The standing membership: one set of voters per city, all of which must agree,
-//! or one set of all in the layouts that say so.
+//! The permanent Raft membership. The dual-city layout has one voter set per city and needs a
+//! majority of each. The other layouts have a single voter set.
 //!
-//! The library's own `add_learner` and `change_membership` flatten a standing
-//! joint membership to its last set, which drops a city from the quorum without
-//! a word. So this module is the only one that changes membership, always
-//! through `append_membership`, and the node compares what it sees with what the
-//! ledger commands.
+//! Openraft's `add_learner` and `change_membership` flatten a joint membership to its last set,
+//! which would silently drop a city from the quorum. Only this module changes the membership, and
+//! it always uses `append_membership`. The node also checks the actual membership against the
+//! desired membership in the ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,8 +17,8 @@ use crate::config::{Config, Layout};
 use crate::consensus_types::{LogId, Membership, StoredMembership};
 use crate::raft::Raft;
 
-/// The voter sets that a cluster is formed with: one per city, in order of their
-/// least id, or one of all.
+/// Returns the initial voter sets: one per city, ordered by lowest node id, or a single set of all
+/// nodes.
 pub(in crate::raft) fn layout_sets(config: &Config) -> VoterSets {
     let mut by_city: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
     for member in &config.members {
@@ -37,8 +36,8 @@ pub(in crate::raft) fn layout_sets(config: &Config) -> VoterSets {
     }
 }
 
-/// Whether every commit needs the majorities that are commanded, or those on the
-/// way from the voters in force to the voters commanded.
+/// Returns whether `sets` is the desired membership, or a valid intermediate step from the voters
+/// in force towards it.
 pub(in crate::raft) fn is_as_layout(
     config: &Config,
     topology: Option<&Topology>,
@@ -54,8 +53,8 @@ pub(in crate::raft) fn is_as_layout(
     }
 }
 
-/// Replaces the membership in one entry, `nodes` being all who get the log.
-/// Refused by the library when another change came between.
+/// Replaces the membership with one log entry. `nodes` are all voters and learners. Fails if the
+/// membership has changed since `current`.
 pub(in crate::raft) async fn append(
     raft: &Raft,
     nodes: &BTreeSet<u64>,
@@ -73,8 +72,8 @@ pub(in crate::raft) async fn append(
     Ok(reply.log_id)
 }
 
-/// A planted bug: a cluster that was formed with one set of all voters keeps it, whatever
-/// the ledger commands.
+/// Planted bug: a cluster that was bootstrapped with a single voter set keeps it, regardless of the
+/// ledger.
 #[cfg(feature = "planted")]
 fn stays_flat(sets: VoterSets, current: &StoredMembership) -> VoterSets {
     let planted = crate::planted::is(crate::planted::Bug::MembershipFlattened);

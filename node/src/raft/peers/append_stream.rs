@@ -1,8 +1,8 @@
-//! How an append stream ends at the leader that opened it: requests and answers together.
+//! Closes both directions of a leader's append stream together.
 //!
-//! HTTP/2 goes on sending requests whose answers nobody reads any more, and the consensus
-//! library opens no other stream to that member before the requests of the last one are
-//! dropped. They may be in the middle of waiting, for entries to read or for room on the way.
+//! HTTP/2 keeps sending requests after the responses are dropped. Openraft opens no new stream to a
+//! member until the previous request stream is dropped, and that stream may be blocked on reading
+//! entries or on flow control.
 
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tonic::Status;
 
-/// Requests that end with their [`Ends`], whether somebody waits for the next one or not.
+/// A request stream that ends when its [`Ends`] guard is dropped, even if it is not being polled.
 pub(in crate::raft) struct Requests<S>(Arc<Mutex<Open<S>>>);
 
-/// Drops the requests when it is dropped.
+/// A guard that drops the request stream when it is dropped.
 pub(in crate::raft) struct Ends<S>(Arc<Mutex<Open<S>>>);
 
 struct Open<S> {
@@ -55,8 +55,8 @@ impl<S> Drop for Ends<S> {
     }
 }
 
-/// The answers until the member is let go, which is an error: where a stream only ends, the
-/// library opens the next one and goes on.
+/// Yields responses until `let_go` fires, then yields an error. If the stream merely ended,
+/// openraft would open a new one and continue.
 pub(in crate::raft) fn until_let_go<T, S>(
     answers: impl Stream<Item = Result<T, Status>> + Unpin,
     let_go: watch::Receiver<()>,
@@ -67,7 +67,7 @@ pub(in crate::raft) fn until_let_go<T, S>(
         let answer = match select(answers.next(), pin!(let_go.changed())).await {
             Either::Left((answer, _)) => answer?,
             Either::Right(_) => {
-                let why = "the node lags by more than the log is kept for: a snapshot follows";
+                let why = "the node lags by more than the retained log: it will be sent a snapshot";
                 return Some((Err(Status::aborted(why)), None));
             }
         };

@@ -1,18 +1,20 @@
-//! The consensus library tells each follower of each commit, in a message of its own unless
-//! entries wait at that very moment. Under load that is every second message between nodes, and
-//! the entries that follow a moment later say the same.
+//! Coalesces commit notifications.
+//!
+//! Openraft sends each follower a separate message for each commit, unless entries are waiting at
+//! that moment. Under load that is half of all peer messages, although the next entries carry the
+//! same commit index.
 
 use std::time::Duration;
 
 use futures::{Stream, StreamExt as _, stream};
 use tokio::time::{Instant, timeout_at};
 
-/// So long a message without entries waits for a later one. A reader at the follower waits
-/// longer for its quorum round.
+/// How long a message without entries waits to be superseded. The delay is harmless, because a
+/// follower read waits longer for its quorum round.
 const LINGER: Duration = Duration::from_millis(2);
 
-/// The messages of an append stream, without the empty ones that another follows soon. The
-/// library knows an answer by the entries that it acknowledges, and misses none.
+/// Drops each empty message of an append stream that is soon followed by another message. This is
+/// safe because openraft matches responses by the entries that they acknowledge.
 pub(in crate::raft) fn with_next_entries<T>(
     messages: impl Stream<Item = T> + Unpin,
     is_empty: fn(&T) -> bool,
@@ -35,7 +37,8 @@ mod tests {
 
     use super::*;
 
-    /// What leaves of messages that come at these milliseconds, and when. Numbers are entries.
+    /// Returns the messages that are sent, and when, given their arrival times in ms. A bare number
+    /// is an entry.
     async fn sent(come: &[(u64, &'static str)]) -> Vec<(u64, &'static str)> {
         let began = Instant::now();
         let messages = stream::iter(come).then(|(ms, message)| async move {

@@ -1,12 +1,13 @@
-//! Each start of a node is an incarnation with a random id, which every call to another
-//! node names. A machine that is copied while it runs gives two processes one identity:
-//! both would vote and lead as the same node. Whoever has heard of a later incarnation
-//! refuses the earlier ones; any two majorities have a node in common, so only the latest
-//! can lead or be counted.
+//! Detects two processes that run as the same node.
 //!
-//! Only processes with the same storage id compete. A process with another data directory, such
-//! as an empty one that was started by mistake, is refused for its storage id and must not
-//! displace the running node.
+//! Each start of a node is an incarnation with a random id, which is sent with every peer call.
+//! Cloning a running machine creates two processes that would both vote and lead as the same node.
+//! A peer that has seen a newer incarnation rejects the older ones. Any two majorities overlap, so
+//! only the newest incarnation can lead or count towards a quorum.
+//!
+//! Only processes with the same storage id compete. A process with another data directory, such as
+//! an empty one that was started by mistake, is rejected for its storage id and must not displace
+//! the running node.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -17,45 +18,45 @@ use tonic::{Request, Status};
 
 use crate::raft::membership::directory::STORAGE_ID;
 
-/// Metadata key of every peer call. Nodes of earlier programs do not send it.
+/// Metadata key for the incarnation id, on every peer call. Older releases do not send it.
 const HEADER: &str = "incarnation-bin";
-/// Metadata key of a refusal: another process goes by the caller's node id.
+/// Metadata key that marks a rejection because another process uses the caller's node id.
 const REFUSED: &str = "runs-twice";
 const BYTES: usize = 16;
-/// Of each node; a node that starts more often while an earlier process of it still
-/// calls is not met in practice.
+/// Number of incarnations remembered per node. In practice no node restarts this often while an
+/// older process is still calling.
 const REMEMBERED: usize = 64;
 
-/// Another process takes part under this node's id.
+/// The error for a node whose id is in use by a newer process.
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
-    "another process takes part as node {0}, and was started later: this machine, or its data \
-     folder, was copied while it ran. This process stops, so that nobody votes twice. Find the \
-     other one and stop it before this one is started again; if it has taken part for more than a \
-     moment, replace the node (`registryctl runbook node-replaced`)"
+    "another process takes part as node {0} and was started later: this machine or its data \
+     folder was cloned while the node was running. This process stops, so that the node cannot \
+     vote twice. Find and stop the other process before you restart this one. If the other \
+     process ran for more than a moment, replace the node (`registryctl runbook node-replaced`)"
 )]
 pub struct RunsTwice(pub(in crate::raft) u64);
 
-/// This process's own, for the metadata of its calls.
+/// Generates this process's incarnation id as a metadata value.
 pub(in crate::raft) fn own() -> anyhow::Result<BinaryMetadataValue> {
     Ok(MetadataValue::from_bytes(&registry_core::ids::random_bytes::<BYTES>()?))
 }
 
-/// Says on a call which incarnation makes it.
+/// Adds this process's incarnation id to a call's metadata.
 pub(in crate::raft) fn name(metadata: &mut MetadataMap, own: &BinaryMetadataValue) {
     metadata.insert_bin(HEADER, own.clone());
 }
 
-/// Whether a refusal says that another process goes by the caller's node id.
+/// Returns whether a rejection says that another process uses the caller's node id.
 pub(in crate::raft) fn is_refused(refusal: &Status) -> bool {
     refusal.metadata().contains_key(REFUSED)
 }
 
-/// Who called in the name of a node.
+/// The process that made a peer call.
 #[derive(Clone, Debug)]
 pub(in crate::raft) struct Caller {
     node_id: u64,
-    /// `None` of an earlier program.
+    /// `None` if the caller runs an older release.
     incarnation: Option<Incarnation>,
 }
 
@@ -74,13 +75,13 @@ impl Caller {
     }
 }
 
-/// The incarnations of each node that this one has heard, the latest last.
+/// The incarnations seen for each node, newest last.
 #[derive(Default)]
 pub(in crate::raft) struct Incarnations(Mutex<BTreeMap<u64, VecDeque<Incarnation>>>);
 
 impl Incarnations {
-    /// Refuses whoever a later incarnation of the same node has followed; says whether this
-    /// one is heard for the first time.
+    /// Rejects a caller that a newer incarnation has superseded. Returns whether this incarnation
+    /// is new.
     pub(in crate::raft) fn check(&self, caller: &Caller) -> Result<bool, Status> {
         let Some(incarnation) = &caller.incarnation else { return Ok(false) };
         let mut known = self.0.lock();
@@ -95,7 +96,7 @@ impl Incarnations {
                 return Ok(false);
             }
             let refused = RunsTwice(caller.node_id);
-            tracing::error!(node_id = caller.node_id, "two processes take part as one node");
+            tracing::error!(node_id = caller.node_id, "two processes are running as the same node");
             let mut status = Status::permission_denied(refused.to_string());
             status.metadata_mut().insert(REFUSED, caller.node_id.into());
             return Err(status);

@@ -1,4 +1,4 @@
-//! What nodes say to each other, and over what.
+//! Communication between nodes: the peer protocol and its transport.
 
 pub(crate) mod append_stream;
 pub(crate) mod commit_news;

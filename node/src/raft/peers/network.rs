@@ -1,5 +1,5 @@
-//! How this node calls the others: one lazy mutual-TLS channel per target,
-//! log entries pipelined, snapshots streamed file by file.
+//! The client side of the peer protocol. Each target has a lazily connected mutual TLS channel. Log
+//! entries are pipelined, and snapshots are streamed file by file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -53,24 +53,26 @@ use crate::raft::snapshots::stuck::StuckSnapshots;
 use crate::security::{Certificates, Port};
 use crate::storage::SnapshotFolder;
 
-/// Entries of several MiB may be on their way to the other city at once.
+/// HTTP/2 flow control window. Several MiB of entries may be in flight to the other city.
 pub(in crate::raft) const WINDOW_BYTES: u32 = 16 << 20;
-/// One replication message: at most 2 MiB of entries, or a single larger one.
+/// Size limit of a peer message. A replication message has at most 2 MiB of entries, or a single
+/// larger entry.
 pub(in crate::raft) const PEER_MESSAGE_BYTES: usize = 64 << 20;
-/// For name look-up and TCP; TLS has five seconds behind it, also on a busy machine.
+/// Timeout for DNS lookup and TCP connect. The TLS handshake then has another five seconds, which
+/// allows for a busy machine.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-/// A link that swallows everything is noticed after interval plus timeout.
+/// A link that silently drops all packets is detected after this interval plus the timeout.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(2);
-/// The same for snapshots: what asks whether the link lives waits behind megabytes of
-/// them, for many seconds on a slow one.
+/// Keepalive timeout on snapshot connections. A ping queues behind megabytes of snapshot data,
+/// which takes many seconds on a slow link.
 const SNAPSHOT_KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Between two attempts to send the log to a node that did not take it. The first two
-/// messages to one that is back wait so long as well.
+/// Backoff after a failed replication attempt. The first two messages to a node that is reachable
+/// again are also delayed by this.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The same for a snapshot, in addition.
+/// Additional backoff after a failed snapshot transfer.
 const SNAPSHOT_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Metadata keys that every peer call carries.
@@ -78,11 +80,11 @@ pub(in crate::raft) mod header {
     pub(crate) const CLUSTER_ID: &str = "cluster-id";
     pub(crate) const RECOVERY_EPOCH: &str = "recovery-epoch";
     pub(crate) const NODE_ID: &str = "node-id";
-    /// Of a refusal: the caller was retired by the refusing node's ledger.
+    /// Set on a rejection: the id of the caller, which the rejecting node's ledger has retired.
     pub(crate) const RETIRED: &str = "retired-node-id";
 }
 
-/// Says on every call who calls and for which cluster.
+/// An interceptor that adds the caller's identity, cluster and epoch to every call.
 #[derive(Clone)]
 pub(in crate::raft) struct CallerHeaders {
     cluster_id: MetadataValue<tonic::metadata::Ascii>,
@@ -99,7 +101,7 @@ impl Interceptor for CallerHeaders {
         metadata.insert(header::NODE_ID, self.node_id.clone());
         metadata.insert(protocol::HEADER, protocol::spoken());
         let epoch = self.directory.epochs().own_id().to_string();
-        let epoch = epoch.parse().map_err(|_| Status::internal("an epoch is no header"))?;
+        let epoch = epoch.parse().map_err(|_| Status::internal("the recovery epoch is not a valid header value"))?;
         metadata.insert(header::RECOVERY_EPOCH, epoch);
         metadata.insert_bin(STORAGE_ID, self.storage_id.clone());
         incarnation::name(metadata, &self.incarnation);
@@ -109,26 +111,28 @@ impl Interceptor for CallerHeaders {
 
 pub(in crate::raft) type PeerClient = RaftServiceClient<InterceptedService<Channel, CallerHeaders>>;
 
-/// By node: where it was dialled, with which certificates, and how. Made on first use,
-/// and anew when the node is found elsewhere or the certificates were renewed: who is
-/// called over an older connection looks whether that certificate is good still. What is
-/// under way there goes on.
+/// Cached clients by node id, each with its address and the number of the certificates that it
+/// uses.
+///
+/// A client is created on first use. It is replaced when the address changes or the certificates
+/// are renewed, because the peer keeps checking the certificate of an open connection. Calls in
+/// flight on the old connection continue.
 type Clients = Arc<Mutex<BTreeMap<u64, (String, u64, PeerClient)>>>;
 
 /// Channels to the other members.
 #[derive(Clone)]
 pub(crate) struct Peers {
     clients: Clients,
-    /// Over connections of their own: what of a snapshot waits to be written
-    /// takes nothing of the room for log entries.
+    /// Separate connections for snapshots, so that buffered snapshot data does not use up the flow
+    /// control window for log entries.
     snapshots: Clients,
     slow: SlowMembers,
     stuck: StuckSnapshots,
-    /// After so long without a commit this node has stalled.
+    /// Time without a commit after which this node counts as stalled.
     stall_after: Duration,
-    /// What each node last said of its own time.
+    /// Each node's most recently reported local time, which the leader echoes back.
     own_times: Arc<Mutex<BTreeMap<u64, u64>>>,
-    /// Nodes that did not answer when they were last asked, or refused.
+    /// Nodes whose latest call failed or was rejected.
     unreachable: Arc<Mutex<BTreeSet<u64>>>,
     pace: SnapshotPace,
     #[cfg(feature = "planted")]
@@ -176,46 +180,46 @@ impl Peers {
         })
     }
 
-    /// Members that do not keep up, and what snapshots this node sent them.
+    /// Returns the tracker of slow members and the snapshots sent to them.
     pub(in crate::raft) fn slow_members(&self) -> &SlowMembers {
         &self.slow
     }
 
-    /// What this node knows about the revocation lists of the other members.
+    /// Returns this node's state of the revocation list exchange.
     pub(in crate::raft) fn list_exchange(&self) -> &ListExchange {
         &self.list_exchange
     }
 
-    /// Says once that a node answers no more, and once that it does again.
+    /// Logs once when a node becomes unreachable, and once when it responds again.
     fn heard(&self, node_id: u64, refusal: Option<&Status>) {
         let changed = match refusal {
             None => self.unreachable.lock().remove(&node_id),
             Some(_) => self.unreachable.lock().insert(node_id),
         };
         match refusal {
-            None if changed => tracing::info!(node_id, "the node answers again"),
+            None if changed => tracing::info!(node_id, "the node responds again"),
             Some(why) if changed => {
                 tracing::warn!(
                     node_id,
                     why = why.message(),
-                    "the node does not answer, or refuses"
+                    "the node does not respond, or rejects calls"
                 );
             }
             None | Some(_) => {}
         }
     }
 
-    /// Whether an answer comes from the data folder that the node is known by.
+    /// Returns whether a response comes from a member with its recorded storage id.
     pub(in crate::raft) fn is_known(&self, node_id: u64, answer: &MetadataMap) -> bool {
         self.directory.check(node_id, answer).is_ok()
     }
 
-    /// A client of one member; `None` when nobody knows where it is.
+    /// Returns a client for a member, or `None` if its address is unknown.
     pub(in crate::raft) fn client(&self, node_id: u64) -> Option<PeerClient> {
         self.client_among(&self.clients, node_id, KEEP_ALIVE_TIMEOUT)
     }
 
-    /// The same for a snapshot.
+    /// Returns a client on the member's snapshot connection.
     pub(in crate::raft) fn snapshot_client(&self, node_id: u64) -> Option<PeerClient> {
         self.client_among(&self.snapshots, node_id, SNAPSHOT_KEEP_ALIVE_TIMEOUT)
     }
@@ -241,8 +245,8 @@ impl Peers {
         }
     }
 
-    /// A client of a node that need not be a member yet; `None` when the address is
-    /// none.
+    /// Returns a client for a node that need not be a member yet, or `None` if the address is
+    /// invalid.
     pub(in crate::raft) fn client_at(&self, node_id: u64, address: &str) -> Option<PeerClient> {
         self.client_over(node_id, address, KEEP_ALIVE_TIMEOUT)
     }
@@ -255,7 +259,7 @@ impl Peers {
     ) -> Option<PeerClient> {
         let channel = self.channel(node_id, address, keep_alive_timeout);
         if let Err(error) = &channel {
-            tracing::warn!(node_id, address, %error, "the node cannot be dialled");
+            tracing::warn!(node_id, address, %error, "cannot dial the node");
         }
         let client = RaftServiceClient::with_interceptor(channel.ok()?, self.headers.clone());
         Some(
@@ -265,9 +269,9 @@ impl Peers {
         )
     }
 
-    /// A leader's message, with what it knows of the others at this moment.
+    /// Encodes an append request, adding the leader's current watermarks and freshness data.
     ///
-    /// The request itself may have waited: its `leader_commit` is older than the echo.
+    /// The request may have been queued, so its `leader_commit` can be older than the echoed time.
     fn append_out(
         &self,
         target: u64,
@@ -279,20 +283,20 @@ impl Peers {
         if is_first {
             message.watermarks = self.durability.told();
         }
-        // Read before the leader's own knowledge, which must not be older.
+        // Read the echoed time first, because the leader's state must be at least as recent.
         let echoed_time = self.own_times.lock().get(&target).copied().unwrap_or_default();
         let Some(known) = self.freshness.look_at_oneself() else { return message };
         peer::AppendRequest {
             echoed_time,
             quorum_age_ms: whole_ms(known.quorum_at.elapsed()),
             committed_index: known.committed_index.unwrap_or_default(),
-            // One that knows of no commit says so as well.
+            // `u64::MAX` means that this leader knows of no commit.
             commit_age_ms: Some(self.freshness.commit_age().map_or(u64::MAX, whole_ms)),
             ..message
         }
     }
 
-    /// What became of it.
+    /// Decodes an append response, and updates the durability and freshness trackers.
     fn append_in(
         &self,
         target: u64,
@@ -307,7 +311,7 @@ impl Peers {
         let result = wire::append_result_in(reply).map_err(unreachable)?;
         match &result {
             Err(StreamAppendError::Conflict(at)) if self.durability.has_refused(target, at) => {
-                return Err(unreachable("the node lacks what it had acknowledged"));
+                return Err(unreachable("the node has lost log entries that it acknowledged"));
             }
             Err(StreamAppendError::HigherVote(_)) => return Ok(result),
             Err(StreamAppendError::Conflict(_)) => {}
@@ -317,10 +321,11 @@ impl Peers {
         Ok(result)
     }
 
-    /// Whoever takes no part sends nothing: it leads nobody and elects nobody.
+    /// Fails if this node is superseded, fenced or in its startup check. Such a node sends neither
+    /// entries nor vote requests.
     fn takes_part(&self) -> Result<(), Unreachable<TypeConfig>> {
         if let Some(epoch) = self.directory.later_epoch() {
-            return Err(unreachable(format!("others are in recovery epoch {epoch}")));
+            return Err(unreachable(format!("other nodes are in recovery epoch {epoch}")));
         }
         self.durability.no_part().map_or(Ok(()), |why| Err(unreachable(why)))
     }
@@ -329,12 +334,13 @@ impl Peers {
         Some(self.certificates.of(Port::Peer)?.revoked.clone())
     }
 
-    /// A leader that commits nothing is silent towards a follower whose snapshot is stuck.
+    /// Like `takes_part`, but also fails if this leader is stalled and its snapshot to `target` is
+    /// stuck. The missing heartbeats then trigger an election.
     fn speaks_to(&self, target: u64, vote: &Vote) -> Result<(), Unreachable<TypeConfig>> {
         if self.stuck.is_stuck(target, vote.leader_id)
             && self.freshness.without_commit() > self.stall_after
         {
-            return Err(unreachable("no snapshot gets through: another node should lead"));
+            return Err(unreachable("the snapshot cannot be delivered: another node should become leader"));
         }
         self.takes_part()
     }
@@ -349,7 +355,7 @@ impl Peers {
         let dialler = simulation().map(|simulation| simulation.dialler());
         let tls = Some(in_use.dialling(node_id)?);
         let connector = NodeConnector::new(dialler, tls, CONNECT_TIMEOUT).patient();
-        // It is the connector that does TLS.
+        // The scheme is `http` because the connector handles TLS.
         let endpoint = Endpoint::from_shared(format!("http://{address}"))?
             .origin(format!("https://{address}").parse()?)
             .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
@@ -378,7 +384,7 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
     }
 }
 
-/// One target as the consensus library calls it.
+/// Openraft's network client for one target node.
 pub(crate) struct Peer {
     target: u64,
     peers: Peers,
@@ -395,10 +401,10 @@ impl Peer {
     }
 
     fn nowhere(&self) -> Unreachable<TypeConfig> {
-        unreachable(format!("nobody has told this node where node {} is", self.target))
+        unreachable(format!("this node has no address for node {}", self.target))
     }
 
-    /// The answer, if the node is still the one that the cluster was formed with.
+    /// Unwraps a response, after checking that the peer is a member with its recorded storage id.
     fn answer<T>(&self, reply: Result<Response<T>, Status>) -> Result<T, Unreachable<TypeConfig>> {
         self.peers.heard(self.target, reply.as_ref().err());
         let reply = reply.map_err(|status| {
@@ -449,14 +455,14 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
-        // The default sends one request per round trip; between the cities that
-        // would be the throughput limit, so requests follow each other here.
+        // Pipeline the requests. Openraft's default of one request per round trip would limit
+        // throughput between the cities.
         Box::pin(async move {
             let mut input = input;
-            // The pause after a failure lies in the first poll of the input: whatever
-            // fails before that, fails in a tight loop.
+            // Openraft applies its backoff in the first poll of the input. Failing before that poll
+            // would retry in a tight loop.
             let Some(first) = input.next().await else {
-                // Nothing is to be sent any more, and the input is not to be asked again.
+                // The input has ended and must not be polled again.
                 let nothing: BoxStream<'s, _> = Box::pin(futures::stream::empty());
                 return Ok(nothing);
             };
@@ -472,7 +478,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let rest = futures::stream::unfold(rest, move |rest| async move {
                 let (mut input, peers, under_way, revoked) = rest;
                 let request = input.next().await?;
-                // The next stream has a new connection, whose other end is checked anew.
+                // End the stream when the revocation lists change. The next stream opens a new
+                // connection, which verifies the peer again.
                 if peers.revoked() != revoked {
                     return None;
                 }
@@ -530,9 +537,9 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let (slow, pace) = (&self.peers.slow, &self.peers.pace);
         let cancel = pin!(cancel);
         if let Some(until) = slow.pause(self.target) {
-            tracing::info!(node_id = self.target, "the next snapshot for the node waits");
+            tracing::info!(node_id = self.target, "delaying the next snapshot for the node");
             return match select(pin!(pace.quiet_or(until)), cancel).await {
-                Either::Left(_) => Err(unreachable("a newer snapshot goes in its place").into()),
+                Either::Left(_) => Err(unreachable("a newer snapshot will be sent instead").into()),
                 Either::Right((closed, _)) => Err(StreamingError::Closed(closed)),
             };
         }
@@ -550,7 +557,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         stuck.ended(target, vote.leader_id, reply.as_ref().err());
         if let Err(status) = &reply {
             let why = status.message();
-            tracing::warn!(target, why, log_index, "a snapshot was not taken; trying again");
+            tracing::warn!(target, why, log_index, "the snapshot transfer failed; retrying");
             if status.code() == Code::DataLoss {
                 send::stop_if_damaged(folder).await;
             }
@@ -577,12 +584,12 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     }
 }
 
-/// Who was retired, as a refusal says that is for this reason.
+/// Returns the node id that a rejection names as retired, if any.
 pub(in crate::raft) fn retired(refusal: &Status) -> Option<u64> {
     refusal.metadata().get(header::RETIRED)?.to_str().ok()?.parse().ok()
 }
 
-/// The recovery epoch that a refusal names: the node that refuses is in it.
+/// Returns the recovery epoch that a rejecting node reports, if any.
 pub(in crate::raft) fn epoch_of(refusal: &Status) -> Option<&str> {
     refusal.metadata().get(header::RECOVERY_EPOCH)?.to_str().ok()
 }

@@ -1,4 +1,4 @@
-//! What the other nodes call on the peer port.
+//! The server side of the peer protocol.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ use crate::raft::state_machine::as_snapshot;
 use crate::storage::epoch::EpochId;
 use crate::storage::{SnapshotFolder, SnapshotStore};
 
-/// The peer port's one service.
+/// The only service on the peer port.
 #[derive(Clone)]
 pub(crate) struct PeerService {
     pub(in crate::raft) config: Arc<Config>,
@@ -49,7 +49,8 @@ fn stopped(error: impl std::fmt::Display) -> Status {
     Status::unavailable(error.to_string())
 }
 
-/// Lets consensus take a snapshot, unless it has a newer one; answers this node's vote.
+/// Passes a snapshot to openraft, which installs it unless it has newer state. Returns this node's
+/// vote.
 async fn install(
     raft: &Raft,
     header: peer::SnapshotHeader,
@@ -62,15 +63,16 @@ async fn install(
 }
 
 impl PeerService {
-    /// Refuses whoever may not take part with this node, and everyone while this node
-    /// takes no part itself. Returns the caller's node id.
+    /// Validates the caller and returns its node id. Rejects all callers while this node is
+    /// superseded, fenced or in its startup check.
     fn admit<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let caller = self.admit_of_epoch(request, Directory::check)?;
         self.takes_part()?;
         Ok(caller)
     }
 
-    /// The same for what only who leads or wants to sends.
+    /// Like `admit`, for calls from a leader or candidate, which this node's topology may not list
+    /// yet.
     fn admit_leading<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let caller = self.admit_of_epoch(request, Directory::check_leading)?;
         if !self.consensus.is_vouched_for(caller) {
@@ -80,7 +82,7 @@ impl PeerService {
         Ok(caller)
     }
 
-    /// Refuses whoever is of another epoch, no member, or not known as it is.
+    /// Rejects a caller that is in another cluster or recovery epoch, or that fails `check`.
     fn admit_of_epoch<T>(
         &self,
         request: &Request<T>,
@@ -99,7 +101,8 @@ impl PeerService {
         Ok(caller)
     }
 
-    /// Refuses whoever is of another cluster, or not who the certificate says.
+    /// Rejects a caller with a wrong cluster id, a node id that differs from its certificate, an
+    /// incompatible protocol or a superseded incarnation.
     fn admit_of_cluster<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let certified = crate::security::peer_node_id(request)?;
         let text = |key: &str| {
@@ -107,19 +110,19 @@ impl PeerService {
         };
         if text(header::CLUSTER_ID) != self.config.cluster_id {
             return Err(Status::permission_denied(format!(
-                "this node belongs to cluster {}, the caller to {:?}",
+                "this node belongs to cluster {}, but the caller belongs to {:?}",
                 self.config.cluster_id,
                 text(header::CLUSTER_ID)
             )));
         }
         if text(header::NODE_ID) != certified.to_string() {
             return Err(Status::permission_denied(format!(
-                "the certificate is of node {certified}, the caller claims {:?}",
+                "the certificate belongs to node {certified}, but the caller claims to be {:?}",
                 text(header::NODE_ID)
             )));
         }
         protocol::check(certified, request.metadata()).map_err(|refused| {
-            tracing::warn!(%refused, "a node is refused");
+            tracing::warn!(%refused, "a peer was rejected");
             Status::failed_precondition(refused.to_string())
         })?;
         if self.incarnations.check(&Caller::of(certified, request))? {
@@ -128,22 +131,21 @@ impl PeerService {
         Ok(certified)
     }
 
-    /// Nodes of different recovery epochs have nothing to say to each other but why.
+    /// Rejects a caller from another recovery epoch. The rejection names this node's epoch.
     fn check_epoch(&self, caller: u64, callers: &str) -> Result<(), Status> {
         let epochs = self.directory().epochs();
         if epochs.met(caller, callers) {
             return Ok(());
         }
         let own = epochs.own_id();
-        let message = format!("this node is in recovery epoch {own}, the caller in {callers:?}");
+        let message = format!("this node is in recovery epoch {own}, but the caller is in {callers:?}");
         Err(self.of_epoch(Status::permission_denied(message), own))
     }
 
-    /// A node that others went on without, or whose log is not known to have all that it
-    /// acknowledged, takes no part and says why.
+    /// Fails with the reason if this node is superseded, fenced or in its startup check.
     fn takes_part(&self) -> Result<(), Status> {
         if let Some(later) = self.directory().epochs().later() {
-            let message = format!("others are in recovery epoch {}", later.id);
+            let message = format!("other nodes are in recovery epoch {}", later.id);
             return Err(self.of_epoch(Status::permission_denied(message), later.id));
         }
         match self.consensus.inner.durability.no_part() {
@@ -160,7 +162,7 @@ impl PeerService {
         refused
     }
 
-    /// Every answer says from which data folder it comes.
+    /// Builds a response that carries this node's storage id.
     fn answer<T>(&self, message: T) -> Response<T> {
         let mut response = Response::new(message);
         response.metadata_mut().insert_bin(STORAGE_ID, self.directory().own_metadata());
@@ -171,8 +173,8 @@ impl PeerService {
         self.consensus.directory()
     }
 
-    /// A leader says what everybody had acknowledged to it, or to those who led before. This
-    /// node takes nothing from it once that shows that its log lacks some of it.
+    /// Merges the watermarks in a leader's message. Rejects the message if they show that this node
+    /// has lost acknowledged entries.
     fn learn(&self, message: &mut peer::AppendRequest) -> Result<(), Status> {
         let told = std::mem::take(&mut message.watermarks).into_iter().map(wire::watermark_in);
         let told = told.collect::<Result<Vec<_>, _>>().map_err(refused)?;
@@ -180,19 +182,19 @@ impl PeerService {
         self.takes_part()
     }
 
-    /// A leader spoke: how old what this node knows may be.
+    /// Updates this node's freshness from a leader's message.
     fn heard(&self, message: &peer::AppendRequest) {
         let committed = Some(message.committed_index).filter(|index| *index > 0);
         let applied = *self.consensus.inner.applied.index.borrow();
         let quorum_age = Duration::from_millis(message.quorum_age_ms);
         let freshness = self.consensus.freshness();
         freshness.heard(message.echoed_time, quorum_age, committed, applied);
-        // An earlier version tells of no commits: the quorum stands for them.
+        // An older release sends no commit age, so use the quorum age instead.
         let commit_age = message.commit_age_ms.map_or(quorum_age, Duration::from_millis);
         freshness.heard_of_commit(message.echoed_time, commit_age);
     }
 
-    /// What became of a leader's message, with this node's own time.
+    /// Builds an append response, adding this node's local time and the log id that it holds.
     fn append_reply(&self, result: &StreamAppendResult<TypeConfig>) -> peer::AppendReply {
         let own_time = self.consensus.freshness().own_time();
         let held = self.consensus.inner.durability.own_held();
@@ -224,7 +226,7 @@ impl RaftService for PeerService {
         request: Request<Streaming<peer::AppendRequest>>,
     ) -> Result<Response<Self::StreamAppendStream>, Status> {
         let caller = Caller::of(self.admit_leading(&request)?, &request);
-        // A broken or malformed stream simply ends; the leader opens another.
+        // A broken or malformed stream just ends, and the leader opens another.
         let stream = (request.into_inner(), self.clone(), caller);
         let input = futures::stream::unfold(stream, |(mut stream, service, caller)| async move {
             let mut message = stream.message().await.ok().flatten()?;
@@ -353,8 +355,8 @@ impl RaftService for PeerService {
         &self,
         request: Request<peer::HelloRequest>,
     ) -> Result<Response<peer::HelloReply>, Status> {
-        // Answered to survivors who want to know whether this node lives. A promise binds,
-        // so it is for those alone that this node was configured with.
+        // Respond even while fenced or superseded, because survivors use this call to check whether
+        // a node is alive. A promise is binding, so only a known member may request one.
         let is_binding = request.get_ref().promise_bootstrap;
         let check = if is_binding { Directory::check } else { Directory::check_asking };
         let caller = self.admit_of_epoch(&request, check)?;
@@ -395,7 +397,7 @@ impl RaftService for PeerService {
         self.admit_leading(&request)?;
         let peer::CosignRequest { policy_event, checkpoint } = request.into_inner();
         let checkpoint =
-            checkpoint.parse().map_err(|_| Status::invalid_argument("no checkpoint"))?;
+            checkpoint.parse().map_err(|_| Status::invalid_argument("not a valid log checkpoint"))?;
         let signed = self.consensus.cosign_to_the_end(policy_event, checkpoint).await;
         let signature = signed.map_err(Status::failed_precondition)?.to_string();
         Ok(self.answer(peer::CosignReply { signature }))

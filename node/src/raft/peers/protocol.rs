@@ -1,25 +1,25 @@
-//! The protocol of the peer port has versions: every call says which ones the caller
-//! speaks, and a node refuses whoever speaks none of its own.
+//! Version negotiation for the peer protocol. Every call states the versions that the caller
+//! supports, and a node rejects a caller with no version in common.
 //!
-//! A change that an earlier program could misunderstand is a new version. The program
-//! that brings it speaks both for one release, so that nodes are upgraded one by one.
+//! A change that an older release could misinterpret needs a new version. The release that
+//! introduces it supports both versions, so that a rolling upgrade is possible.
 
 use std::ops::RangeInclusive;
 
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 
-/// What this program speaks.
+/// The protocol versions that this release supports.
 const SPOKEN: RangeInclusive<u32> = 1..=1;
-/// The same, as every call says it.
+/// `SPOKEN` formatted as a header value.
 const TOLD: &str = "1-1";
-/// Metadata key of every call.
+/// Metadata key for the supported versions, on every call.
 pub(in crate::raft) const HEADER: &str = "peer-protocol";
 
-/// A caller that this node would misunderstand.
+/// The error for a caller with no protocol version in common with this node.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
-    "this node speaks versions {} to {} of the peer protocol, node {node_id} {theirs}: nodes are \
-     upgraded one release at a time; run a program here or there that speaks what the other does",
+    "this node supports versions {} to {} of the peer protocol, but node {node_id} {theirs}: \
+     upgrade one release at a time, so that both nodes have a protocol version in common",
     own.start(),
     own.end()
 )]
@@ -29,12 +29,12 @@ pub(in crate::raft) struct Incompatible {
     theirs: String,
 }
 
-/// What every call says.
+/// Returns the header value that lists this release's versions.
 pub(in crate::raft) fn spoken() -> MetadataValue<Ascii> {
     MetadataValue::from_static(TOLD)
 }
 
-/// Refuses a caller without a version in common.
+/// Rejects a caller with no version in common.
 pub(in crate::raft) fn check(node_id: u64, metadata: &MetadataMap) -> Result<(), Incompatible> {
     check_against(SPOKEN, node_id, metadata)
 }
@@ -49,8 +49,8 @@ fn check_against(
         Some(theirs) if theirs.start() <= own.end() && own.start() <= theirs.end() => {
             return Ok(());
         }
-        Some(theirs) => format!("versions {} to {}", theirs.start(), theirs.end()),
-        None => "does not say which".to_owned(),
+        Some(theirs) => format!("supports versions {} to {}", theirs.start(), theirs.end()),
+        None => "does not state its versions".to_owned(),
     };
     Err(Incompatible { node_id, own, theirs })
 }

@@ -33,7 +33,7 @@ const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(5);
 /// A response with more lists for one port is ignored, because each list costs a signature check.
 const LISTS_PER_PORT_LIMIT: usize = 256;
 
-/// What this node knows about the revocation lists of the other members.
+/// This node's knowledge of the other members' revocation lists.
 pub(in crate::raft) struct ListExchange {
     certificates: Arc<Certificates>,
     members: Mutex<BTreeMap<u64, MemberLists>>,
@@ -66,7 +66,7 @@ impl ListExchange {
         Self { certificates, members: Mutex::default(), has_fetched: watch::Sender::new(false) }
     }
 
-    /// Answers a peer's request. The lists are left out if the peer already has them.
+    /// Responds to a peer's request. The lists are omitted if the peer already has them.
     pub(super) fn respond(&self, request: &RevocationListsRequest) -> RevocationListsReply {
         let OfferedLists { client, peer } = self.certificates.offered_lists();
         let mut hash = Sha256::new().chain_update(client.len().to_be_bytes());
@@ -197,14 +197,16 @@ impl Consensus {
         let _ = timeout(FETCH_TIMEOUT, has_fetched.wait_for(|has_fetched| *has_fetched)).await;
     }
 
-    /// A member with a list that this node needs and cannot verify.
+    /// Returns a member that has a list which this node needs and cannot verify.
     pub(crate) fn unverified_revocation_list(&self) -> Option<(u64, UnverifiedList)> {
         let members = self.inner.peers.list_exchange().members.lock();
         members.iter().find_map(|(id, member)| Some((*id, member.unverified.clone()?)))
     }
 
-    /// The members that have not confirmed this node's lists in time. A member that was stopped on
-    /// purpose is left out: it serves nobody, and it fetches the lists when it starts.
+    /// Returns the members that have not confirmed this node's lists in time.
+    ///
+    /// A member that was stopped on purpose is omitted: it serves no clients, and it fetches the
+    /// lists when it starts.
     pub(crate) fn members_without_revocation_lists(&self) -> Vec<u64> {
         let stopped = self.inner.peer_health.stopped();
         let mut unconfirmed = self.inner.peers.list_exchange().unconfirmed();

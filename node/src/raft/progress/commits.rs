@@ -1,9 +1,9 @@
-//! Whether entries are committed, and who keeps up with them: what `serving` rests on.
+//! Tracks commit progress and lagging members. The `serving` health status depends on this.
 //!
-//! A leader notes when its commit index moves, and tells the others with each message.
-//! One that has nothing to write writes an empty entry now and then, as every new leader
-//! does: nothing less shows that the disks of most voters of each city take entries. It
-//! changes nothing, and every version of this program applies it.
+//! The leader records when its commit index advances, and sends that age with each message. An idle
+//! leader periodically writes a no-op entry, as every new leader does. Only a commit proves that a
+//! majority in each city can still write to disk. A no-op changes no state, and every release can
+//! apply it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,21 +18,21 @@ use crate::consensus_types::TypeConfig;
 use crate::raft::consensus::Consensus;
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// After so long without a commit a leader writes an empty entry: 17,280 a day, of some
-/// twenty bytes each, when nobody writes anything.
+/// Time without a commit after which the leader writes a no-op entry. An idle cluster writes 17,280
+/// of them per day, at about 20 bytes each.
 const IDLE: Duration = Duration::from_secs(5);
-/// Between two of them that were not taken.
+/// Minimum delay before an idle leader proposes another no-op entry.
 const RETRY: Duration = Duration::from_secs(1);
-/// A member that answers and lacks for so long what was committed lags.
+/// A member counts as lagging once it has been missing a committed entry for this long.
 const LAGS_AFTER: Duration = Duration::from_secs(10);
 
-/// Nobody serves who knows of no commit for longer: an idle leader's pause, and the time
-/// in which another one is elected.
+/// Returns how long a node keeps serving without a known commit. This covers the no-op interval
+/// plus the time to elect a new leader.
 pub(in crate::raft) fn stall_after(config: &RaftConfig) -> Duration {
     IDLE + 4 * Duration::from_millis(config.election_timeout_max_ms)
 }
 
-/// What a leader has seen of its commits; empty on the others.
+/// The leader's record of commit progress. Empty on other nodes.
 #[derive(Default)]
 pub(in crate::raft) struct Commits(Mutex<Option<Leading>>);
 
@@ -41,36 +41,37 @@ struct Leading {
     /// Greatest index known to be committed.
     index: u64,
     looked_at: Instant,
-    /// What each member is to have next.
+    /// The index that each member must reach next.
     goals: BTreeMap<u64, Goal>,
 }
 
-/// Committed up to here at that time.
+/// A commit index that a member must reach, and the time when it was set.
 #[derive(Clone, Copy)]
 struct Goal {
     index: u64,
     since: Instant,
-    /// The member reached the goal before this one too late, as all since then.
+    /// Start of the current unbroken run of goals that the member reached late, if any.
     late_since: Option<Instant>,
 }
 
 impl Goal {
-    /// Since when the member lags if it has this goal only now.
+    /// Returns the time since which the member has been lagging, if this goal is overdue.
     fn late(&self) -> Option<Instant> {
         let is_late = self.since.elapsed() > LAGS_AFTER;
         is_late.then(|| self.late_since.unwrap_or(self.since))
     }
 }
 
-/// A member and the last index that it is known to have.
+/// A member's id and match index.
 type Matched = (u64, u64);
 
 impl Commits {
-    /// Whether anything was committed in this term since the last look; if so, not
-    /// before the time that it answers.
+    /// Updates the goals. If the commit index has advanced in this term since the previous call,
+    /// returns a lower bound for the time of that commit.
     fn look(&self, term: u64, own: Option<u64>, matched: &[Matched]) -> Option<Instant> {
         let (now, mut leading) = (Instant::now(), self.0.lock());
-        // Until a leader has committed an entry of its own, its index is its predecessor's.
+        // Until a leader has committed an entry of its own term, its commit index is its
+        // predecessor's and does not count.
         let index = own.unwrap_or(0);
         let before = leading.take().filter(|before| before.term == term);
         let (known, looked_at, mut goals) = match before {
@@ -92,7 +93,7 @@ impl Commits {
         *self.0.lock() = None;
     }
 
-    /// Members that have lacked for a while what was committed, and for how long.
+    /// Returns the lagging members and how long each has lagged.
     fn lagging(&self, matched: &[Matched]) -> Vec<(u64, Duration)> {
         let leading = self.0.lock();
         let Some(leading) = &*leading else { return Vec::new() };
@@ -109,14 +110,14 @@ fn matched(metrics: &RaftMetrics<TypeConfig>) -> Vec<Matched> {
     members.map(|(id, matched)| (*id, matched.as_ref().map_or(0, |id| id.index))).collect()
 }
 
-/// Up to where a leader has committed entries of its own.
+/// Returns the commit index, if it refers to an entry of this leader's own term.
 fn own_committed(metrics: &RaftMetrics<TypeConfig>) -> Option<u64> {
     let committed = metrics.cluster_committed.as_ref();
     committed.filter(|id| id.leader_id == metrics.vote.leader_id).map(|id| id.index)
 }
 
 impl Consensus {
-    /// Lets a leader note what it has committed since this was last called.
+    /// Records the leader's commit progress since the previous call.
     pub(in crate::raft) fn note_commits(&self, metrics: &RaftMetrics<TypeConfig>) {
         let commits = &self.inner.commits;
         if metrics.state != ServerState::Leader {
@@ -128,7 +129,7 @@ impl Consensus {
         }
     }
 
-    /// As [`Commits::lagging`]; only a leader knows any.
+    /// See [`Commits::lagging`]. Empty unless this node is the leader.
     pub(in crate::raft) fn lagging(
         &self,
         metrics: &RaftMetrics<TypeConfig>,
@@ -137,7 +138,7 @@ impl Consensus {
     }
 }
 
-/// Looks until the node stops.
+/// Tracks commits, and writes no-op entries when idle, until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let mut proved_at: Option<Instant> = None;
     loop {
@@ -147,7 +148,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         if metrics.state != ServerState::Leader {
             continue;
         }
-        // What is under way proves as much once it is committed.
+        // No no-op is needed while an entry is in flight, because its commit proves the same.
         let own = own_committed(&metrics);
         let is_idle = own.is_some() && own == metrics.last_log_index;
         let age = consensus.freshness().commit_age();
@@ -161,10 +162,10 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
 }
 
 async fn write_empty(consensus: Consensus) {
-    // A leadership transfer waits for it, as for every entry.
+    // Register as in flight, so that a leadership transfer waits for this entry too.
     let _under_way = consensus.inner.batcher.begun().await;
     if let Err(error) = consensus.raft().write_blank().await {
-        tracing::debug!(%error, "an empty entry was not written");
+        tracing::debug!(%error, "cannot write a no-op entry");
     }
 }
 
@@ -198,7 +199,7 @@ mod tests {
         for index in 8..30 {
             later(1).await;
             commits.look(3, Some(index), &[(12, index), (13, 7)]);
-            // One that is always a little behind keeps up.
+            // A member that is always slightly behind does not count as lagging.
             commits.look(3, Some(index + 1), &[(12, index), (13, 7)]);
         }
         let lagging = commits.lagging(&[(12, 29), (13, 7)]);
@@ -212,7 +213,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_member_that_gets_on_and_stays_behind_lags_all_the_time() {
         let commits = Commits::default();
-        // Twenty entries behind, at one a second.
+        // The member stays twenty entries behind, at one entry per second.
         let has = |second: u64| second.saturating_sub(20);
         for second in 1..100 {
             later(1).await;

@@ -1,21 +1,21 @@
-//! Whether every member still has what it acknowledged.
+//! Detects nodes that have lost acknowledged log entries, for example after a VM snapshot was
+//! restored.
 //!
-//! A disk that is put back from an older copy takes back whatever its node wrote down of
-//! itself. So the others keep it: with each heartbeat a leader tells what every member
-//! holds of what is committed, its watermark, and all write that down. A watermark never
-//! goes back: no leader replaces what is committed, and a snapshot stands for the entries
-//! that it replaced. Whoever has less is fenced: it neither votes nor acknowledges any more
-//! (decision 13).
+//! Such a node cannot detect this itself, because its own metadata was rolled back too. The leader
+//! therefore sends each member's highest acknowledged, committed entry (its watermark) with every
+//! heartbeat, and all members persist it. A watermark never decreases: no leader overwrites a
+//! committed entry, and a snapshot counts as the entries that it covers. A node whose log ends
+//! before its watermark is fenced: it stops voting and acknowledging (decision 13).
 //!
-//! - Only what is committed counts, so nobody is accused for a tail that was rightly cut off.
-//!   Watermarks go to disk with the log, at most once a second; no write waits for them.
-//! - Whoever starts asks before it votes or acknowledges, until a majority of each city has
-//!   answered or five seconds are over.
-//! - A fence outlasts a restart. The check goes on all the time, since a machine may be put back
-//!   with its memory.
-//! - A recovery has lost nothing if enough survivors have all that anybody knows of them, and each
-//!   is vouched for by one that ran all the time since a majority of each city confirmed it.
-//!   Otherwise the command says which entries may be lost.
+//! - Only committed entries count, so a legitimately truncated tail fences no node.
+//! - Watermarks are persisted with the log, at most once per second. No write waits for them.
+//! - A starting node queries its watermark before it votes or acknowledges. It waits for a majority
+//!   of each city, for at most five seconds.
+//! - Fencing survives a restart. The check also runs continuously, because a machine may be rolled
+//!   back together with its memory.
+//! - A recovery has lost nothing if enough survivors have reached every watermark known for them.
+//!   Each also needs confirmation from a node that has run continuously since a majority of each
+//!   city confirmed that node. Otherwise the command reports which entries may be lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -35,36 +35,38 @@ use crate::raft::consensus::Consensus;
 use crate::storage::epoch::EpochId;
 use crate::storage::{LogStore, StorageError, Watermarks};
 
-/// Between two times that watermarks are written down, at least: a power cut that takes all
-/// nodes at once may take what they heard in it.
+/// Interval between writes of the watermarks. A power failure on all nodes can lose the updates
+/// from this interval.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Whoever starts waits so long for the others at most. Its log may name voters that were
-/// replaced long ago; then a leader will tell.
+/// Maximum duration of the startup check. The log may list voters that were replaced long ago. In
+/// that case the leader supplies the watermark later.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Why a node takes no part.
+/// Why this node neither votes nor acknowledges entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NoPart {
-    /// It started a moment ago.
-    #[error("this node has just started, and asks the others what it had acknowledged")]
+    /// The node has just started and is querying its watermark.
+    #[error("this node has just started, and is checking with its peers that it has every entry it \
+         acknowledged")]
     Asking,
-    /// For good.
+    /// The node has lost acknowledged entries. This state is permanent.
     #[error(
-        "this node is fenced: it had acknowledged log entry {lacks}, and its log lacks it; replace it (`registryctl runbook node-replaced`)"
+        "this node is fenced: it had acknowledged log entry {lacks}, which is missing from its \
+         log; replace it (`registryctl runbook node-replaced`)"
     )]
     Fenced {
-        /// Index of the last entry that it is known to have had.
+        /// Index of the last entry that the node is known to have acknowledged.
         lacks: u64,
     },
 }
 
-/// What this node knows of everybody's log, and so of its own part.
+/// The watermarks of all members, and whether this node may vote.
 pub(crate) struct Durability {
     own: u64,
     log: LogStore,
     raft: OnceLock<Raft>,
     state: Mutex<State>,
-    /// Something must be on the disk soon.
+    /// Signals that the watermarks must be persisted without delay.
     urgent: Notify,
 }
 
@@ -72,23 +74,23 @@ struct State {
     watermarks: Watermarks,
     is_written: bool,
     no_part: Option<NoPart>,
-    /// A majority of each city has said that this node lacks nothing. It goes for as long as
-    /// the process lives.
+    /// Whether a majority of each city has confirmed that this node lost no entries. Not persisted
+    /// across restarts.
     is_confirmed: bool,
-    /// Others that refused entries which they had acknowledged; programs that know nothing
-    /// of watermarks do not fence themselves.
+    /// Peers that reported a conflict at an entry that they had acknowledged. Releases without
+    /// watermarks do not fence themselves.
     lacking: BTreeSet<u64>,
 }
 
 impl Durability {
-    /// As it was written down beside the log.
+    /// Loads the watermarks that are stored with the log.
     pub(in crate::raft) fn open(
         own: u64,
         epoch: EpochId,
         log: LogStore,
     ) -> Result<Self, StorageError> {
         let watermarks = log.watermarks(epoch)?;
-        // Whoever holds nothing has nothing to lose.
+        // A node with an empty log skips the startup check, because it has nothing to lose.
         let is_new = log.is_empty();
         let state = State {
             watermarks,
@@ -103,21 +105,23 @@ impl Durability {
         Ok(known)
     }
 
-    /// Lets it see what this node's followers acknowledged, and stop it.
+    /// Attaches the Raft instance, to read the followers' match indexes and to silence this node if
+    /// it is fenced.
     pub(in crate::raft) fn of(&self, raft: &Raft) {
-        // Set once, right after the consensus was made.
+        // Called once, right after the Raft instance is created.
         let _ = self.raft.set(raft.clone());
         if matches!(self.no_part(), Some(NoPart::Fenced { .. })) {
             self.fall_silent();
         }
     }
 
-    /// Why this node takes no part, unless it does.
+    /// Returns why this node may not vote, or `None` if it may.
     pub(crate) fn no_part(&self) -> Option<NoPart> {
         self.state.lock().no_part
     }
 
-    /// The entry that this node had acknowledged and lacks, for which it is fenced.
+    /// If this node is fenced, returns the index of the acknowledged entry that is missing from its
+    /// log.
     pub(crate) fn lacks(&self) -> Option<u64> {
         match self.no_part()? {
             NoPart::Fenced { lacks } => Some(lacks),
@@ -125,31 +129,30 @@ impl Durability {
         }
     }
 
-    /// The same as others know it, with who wrote it.
+    /// Like `lacks`, but returns the full log id of this node's watermark.
     pub(in crate::raft) fn lacked(&self) -> Option<LogId> {
         let state = self.state.lock();
         let is_fenced = matches!(state.no_part, Some(NoPart::Fenced { .. }));
         state.watermarks.get(&self.own).filter(|_| is_fenced).copied()
     }
 
-    /// Others that came back with less than they had acknowledged, as a leader found out by
-    /// itself.
+    /// Returns the peers that this node, as leader, found to have lost acknowledged entries.
     pub(in crate::raft) fn lacking(&self) -> Vec<u64> {
         self.state.lock().lacking.iter().copied().collect()
     }
 
-    /// What this node says of itself to a leader.
+    /// Returns the log id that this node reports to the leader as held.
     pub(in crate::raft) fn own_held(&self) -> Option<peer::LogId> {
         self.log.held().as_ref().map(wire::log_id_out)
     }
 
-    /// What a member held, as far as this node knows.
+    /// Returns a member's watermark as known to this node.
     pub(in crate::raft) fn held_by(&self, node_id: u64) -> Option<LogId> {
         self.learn(self.of_followers());
         self.state.lock().watermarks.get(&node_id).copied()
     }
 
-    /// What a leader tells everybody.
+    /// Returns the watermarks that the leader broadcasts.
     pub(in crate::raft) fn told(&self) -> Vec<peer::Watermark> {
         self.learn(self.of_followers());
         let state = self.state.lock();
@@ -161,7 +164,7 @@ impl Durability {
         members.map(told).collect()
     }
 
-    /// Somebody tells what members held, this node perhaps among them.
+    /// Merges the given watermarks, and fences this node if its log ends before its own watermark.
     pub(in crate::raft) fn learn(&self, told: impl IntoIterator<Item = (u64, LogId)>) {
         let mut state = self.state.lock();
         for (node_id, held) in told {
@@ -173,7 +176,8 @@ impl Durability {
         self.judge(&mut state);
     }
 
-    /// As a leader, from what the others acknowledged to it.
+    /// Returns each follower's match index, capped at the commit index. Empty unless this node is
+    /// the leader.
     fn of_followers(&self) -> Vec<(u64, LogId)> {
         let Some(raft) = self.raft.get() else { return Vec::new() };
         let metrics = raft.metrics();
@@ -186,8 +190,8 @@ impl Durability {
         matched.filter_map(|(id, matched)| Some((*id, (*matched)?.min(committed)))).collect()
     }
 
-    /// These have answered since they were asked what this node held, and of `known` it was
-    /// known; `voter_sets` are those that this node knows of.
+    /// Updates the startup check. `by` are the peers that have responded, and `known` are those
+    /// that had a watermark for this node. Each needs a majority of every set in `voter_sets`.
     pub(in crate::raft) fn answered(
         &self,
         by: &BTreeSet<u64>,
@@ -196,8 +200,8 @@ impl Durability {
     ) {
         let are_most = |answered: &BTreeSet<u64>| {
             let here = |id: &&u64| **id == self.own || answered.contains(id);
-            // Right after its start the consensus has not said yet who votes: then nobody's
-            // word is enough.
+            // Right after startup, openraft has not published the voters yet, so no set of
+            // responses is enough.
             !voter_sets.is_empty()
                 && voter_sets.iter().all(|set| set.iter().filter(here).count() * 2 > set.len())
         };
@@ -208,9 +212,11 @@ impl Durability {
         state.is_confirmed |= state.no_part.is_none() && are_most(known);
     }
 
-    /// A follower of this leader says what it holds. An entry of this leader that it has
-    /// itself no more: its machine was put back with all that it had in memory, and it would
-    /// write something else in the same place.
+    /// Checks the log id that a follower reports to this leader.
+    ///
+    /// If the follower holds an entry from this leader that the leader itself is missing, the
+    /// leader's machine was rolled back together with its memory. The leader is then fenced,
+    /// because it would reuse that log id for different content.
     pub(in crate::raft) fn heard_back(&self, leader: LeaderId, held: Option<peer::LogId>) {
         let held = held.and_then(|held| wire::log_id_in(held).ok());
         if let Some(held) = held.filter(|held| held.leader_id == leader)
@@ -220,8 +226,8 @@ impl Durability {
         }
     }
 
-    /// Whether a follower refuses what follows an entry that it had acknowledged, or this
-    /// one. Such a node would refuse for ever what this leader sends next.
+    /// Returns whether a follower's conflict at `at` is at or before its watermark, which means
+    /// that it lost acknowledged entries. Such a follower would reject every later append.
     pub(in crate::raft) fn has_refused(&self, node_id: u64, at: &LogId) -> bool {
         let mut state = self.state.lock();
         let lacks = state.watermarks.get(&node_id) >= Some(at);
@@ -229,19 +235,19 @@ impl Durability {
             tracing::error!(
                 node_id,
                 log_index = at.index,
-                "the node refuses what it had acknowledged: its disk was put back from an older \
-                 copy; replace it (`registryctl runbook node-replaced`)"
+                "the node rejects entries that it had acknowledged: its disk was restored from \
+                 an older copy; replace it (`registryctl runbook node-replaced`)"
             );
         }
         lacks
     }
 
-    /// A follower took what this leader sent.
+    /// Records that a follower accepted this leader's append.
     pub(in crate::raft) fn has_taken(&self, node_id: u64) {
         self.state.lock().lacking.remove(&node_id);
     }
 
-    /// What a recovery can rest on.
+    /// Returns the watermarks and the confirmation status, as evidence for a recovery.
     pub(crate) fn evidence(&self) -> Evidence {
         let state = self.state.lock();
         let held = state.watermarks.iter().map(|(node_id, held)| HeldLog {
@@ -253,7 +259,7 @@ impl Durability {
         Evidence { confirmed: state.is_confirmed, held: held.collect() }
     }
 
-    /// Where each member's log must end at least.
+    /// Returns the minimum position at which each member's log must end.
     pub(in crate::raft) fn positions(&self) -> BTreeMap<u64, LogPosition> {
         let of = |held: &LogId| (held.leader_id.term, held.leader_id.node_id, held.index);
         let state = self.state.lock();
@@ -274,8 +280,8 @@ impl Durability {
         tracing::error!(
             acknowledged_log_index = held.index,
             last_log_index = end.map_or(0, |end| end.index),
-            "this node had acknowledged more than its log has: its disk was put back from an \
-             older copy. It is fenced and takes no part any more; replace it \
+            "this node's log is missing entries that it had acknowledged: its disk was restored \
+             from an older copy. The node is fenced and no longer votes or serves; replace it \
              (`registryctl runbook node-replaced`)"
         );
         self.fall_silent();
@@ -289,11 +295,12 @@ impl Durability {
         }
     }
 
-    /// Who has waited for too few goes on: whoever leads tells it what it held.
+    /// Ends the startup check after its timeout. The leader will supply this node's watermark
+    /// later.
     fn wait_no_longer(&self) {
         let mut state = self.state.lock();
         if state.no_part == Some(NoPart::Asking) {
-            tracing::warn!("too few others have said what this node had acknowledged; going on");
+            tracing::warn!("too few peers responded to the startup check for lost log entries; continuing");
             state.no_part = None;
         }
     }
@@ -310,7 +317,7 @@ impl Durability {
     }
 }
 
-/// Writes down what is news, until the node stops.
+/// Persists changed watermarks until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let (durability, began) = (&consensus.inner.durability, Instant::now());
     loop {
@@ -319,17 +326,18 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             durability.wait_no_longer();
         }
         durability.learn(durability.of_followers());
-        // An empty node takes the epoch of the cluster that it joins.
+        // Read the epoch each time, because an empty node adopts the epoch of the cluster that it
+        // joins.
         let epoch = consensus.directory().epochs().own_id();
         if durability.write_down(epoch).await.is_err() {
-            // The log's writer has ended, and the node with it.
+            // The log writer has stopped, so the node is stopping too.
             return;
         }
     }
 }
 
-/// The voters whose word counts, as this node knows them. After a recovery its log may still
-/// name those of before.
+/// Returns the voter sets that count for the startup check. Right after a recovery these are the
+/// survivors, because the log may still list the old voters.
 pub(in crate::raft) fn voter_sets(consensus: &Consensus) -> Vec<BTreeSet<u64>> {
     let metrics = consensus.raft().metrics();
     let metrics = metrics.borrow_watched();
@@ -403,13 +411,13 @@ mod tests {
         assert_eq!(node.no_part(), fenced, "whatever others say");
         node.write_down(EpochId::default()).await.expect("written");
         drop(node);
-        // Nobody has to tell it again.
+        // The node stays fenced after a restart, without input from its peers.
         let node = |epoch| {
             let log = reopen(folder.path()).expect("log");
             Durability::open(OWN, epoch, log).expect("opened")
         };
         assert_eq!(node(EpochId::default()).no_part(), fenced);
-        // Maker and checker went on with what there is.
+        // An approved recovery starts a new epoch, which discards the old watermarks.
         let next = EpochId { number: 1, plan_sha256: [7; 32] };
         assert_eq!(node(next).no_part(), Some(NoPart::Asking));
     }
@@ -419,7 +427,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("temporary folder");
         let mut log = LogStore::open(folder.path(), &StorageThreads::default()).expect("log");
         append(&mut log, (0..=9).map(|index| entry(3, index, 10)).collect()).await;
-        // What leader 3 did not get committed, leader 4 replaced.
+        // The leader of term 4 replaced the uncommitted entries of term 3.
         log.truncate_after(Some(log_id(3, 5))).await.expect("cut");
         append(&mut log, vec![entry(4, 6, 10)]).await;
         let node = Durability::open(OWN, EpochId::default(), log).expect("opened");

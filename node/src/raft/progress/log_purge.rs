@@ -1,16 +1,17 @@
-//! Purges log entries that a snapshot has, but not those that a member needs
-//! which lags a little or is being sent a snapshot: under load it would never
-//! catch up. How much log may be kept for that is bounded in bytes.
+//! Purges log entries that a snapshot covers.
 //!
-//! A member that lives and is slow reads the log all the time, and the consensus library
-//! purges nothing that an open append stream still reads. So the leader ends the stream of
-//! one that lags by more than the bound. Then the library purges, finds that the member
-//! lacks what is gone, and sends it a snapshot.
+//! Entries are retained, up to a byte limit, for a member that lags slightly or is receiving a
+//! snapshot. Otherwise that member would never catch up under load.
 //!
-//! No commit waits for that. Who lacks what a snapshot has is not needed for commits: a
-//! majority of each city has it all. If so many of these die that the slow one is needed,
-//! nothing is committed until it has caught up. So streams end only while entries are being
-//! committed: a member that is needed goes on with the log, which does not grow meanwhile.
+//! A slow but live member reads the log continuously, and openraft does not purge entries that an
+//! open append stream is reading. The leader therefore ends the stream of a member that lags by
+//! more than the limit. Openraft then purges the log, finds that the member needs purged entries,
+//! and sends it a snapshot.
+//!
+//! This delays no commit, because a majority of each city already has every entry in the snapshot.
+//! If enough of those nodes fail that the slow member is needed, commits stop until it has caught
+//! up. Streams are therefore ended only while entries are being committed. A member that is needed
+//! keeps catching up from the log, which does not grow in the meantime.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -25,31 +26,31 @@ use crate::raft::progress::written_log::WrittenLog;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// This node's log, and those who need it.
+/// The state of this node's log, and the members that replicate from it.
 #[derive(Default)]
 struct Seen {
     snapshot: u64,
     purged: u64,
     committed: u64,
-    /// Only a leader knows any.
+    /// Empty unless this node is the leader.
     members: Vec<Member>,
 }
 
 struct Member {
     id: u64,
-    /// Greatest index that it is known to have.
+    /// The member's match index.
     matched: u64,
-    /// Up to where the last snapshot reaches that this node sent it, or sends: it will need
-    /// the log from there on.
+    /// Last index of the latest snapshot sent, or being sent, to the member. It will need the log
+    /// after this index.
     sent: u64,
 }
 
-/// Purges until the node stops.
+/// Purges the log periodically until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus, settings: RaftConfig) {
     let mut tick = interval(LOOK_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut written = WrittenLog::new(settings.lagging_log_bytes);
-    // Up to where it was to be purged at the last look, and what was committed by then.
+    // The purge target and the log state from the previous iteration.
     let (mut wanted, mut before) = (0, Seen::default());
     loop {
         tick.tick().await;
@@ -73,9 +74,11 @@ pub(in crate::raft) async fn run(consensus: Consensus, settings: RaftConfig) {
     }
 }
 
-/// Ends the append streams of members. One that has been unreachable for a while may be down,
-/// and was not too slow then; or its line is full, and it holds the log as any other. A single
-/// answer that did not come is what a slow member is known by.
+/// Ends the append streams of members that block a purge.
+///
+/// A repeatedly unreachable member is not reported as slow, because it may be down. Its stream is
+/// still ended, because its link may just be saturated. A single missed response does not count as
+/// unreachable, since that is typical of a slow member.
 fn let_go(consensus: &Consensus, members: impl Iterator<Item = u64>) {
     let unreachable = consensus.inner.peer_health.repeatedly_unreachable();
     let slow = consensus.inner.peers.slow_members();
@@ -85,13 +88,15 @@ fn let_go(consensus: &Consensus, members: impl Iterator<Item = u64>) {
         } else if slow.let_go(node_id) {
             tracing::warn!(
                 node_id,
-                "the node takes the log too slowly: its append stream ends, and a snapshot follows"
+                "the node replicates the log too slowly: closing its append stream and sending \
+                 a snapshot instead"
             );
         }
     }
 }
 
-/// Whether their streams were ended or timed out by themselves makes no difference.
+/// Records that reachable members fell behind the retained log, whether their streams were ended or
+/// timed out.
 fn note_fallen_behind(consensus: &Consensus, members: impl Iterator<Item = u64>) {
     let unreachable = consensus.inner.peer_health.repeatedly_unreachable();
     for node_id in members.filter(|id| !unreachable.contains(id)) {
@@ -118,7 +123,7 @@ impl Seen {
         }
     }
 
-    /// The greatest index that nobody needs any more.
+    /// Returns the highest index that can be purged.
     fn purge_upto(&self, settings: &RaftConfig, kept_bytes: impl Fn(u64) -> u64) -> Option<u64> {
         let unneeded = self.snapshot.checked_sub(settings.snapshot_keep_entries)?;
         let bound = settings.lagging_log_bytes;
@@ -128,15 +133,16 @@ impl Seen {
         Some(lagging.min().unwrap_or(unneeded))
     }
 
-    /// Members that read what was to be purged up to `wanted` a moment ago and is still
-    /// there. One that is being sent a snapshot reads nothing.
+    /// Returns the members whose append streams block the purge up to `wanted`. A member that is
+    /// receiving a snapshot does not read the log.
     fn holding(&self, wanted: u64) -> impl Iterator<Item = u64> {
         let is_there = wanted > self.purged;
         let reads = move |it: &&Member| is_there && it.matched < wanted && it.sent <= it.matched;
         self.members.iter().filter(reads).map(|member| member.id)
     }
 
-    /// Members that could go on with the log at an earlier look, and now need a snapshot.
+    /// Returns the members that could catch up from the log in the state `before`, but now need a
+    /// snapshot.
     fn left_behind_since(&self, before: &Self) -> impl Iterator<Item = u64> {
         let is_left = |then: &&Member| {
             let now = self.members.iter().find(|now| now.id == then.id);
@@ -165,7 +171,7 @@ mod tests {
             lagging_log_bytes: 5_000,
             ..RaftConfig::default()
         };
-        // Ten bytes an entry, 2,000 entries.
+        // The log has 2,000 entries of ten bytes each.
         let kept_bytes = |behind: u64| (2_000 - behind) * 10;
         let upto = |members: &[(u64, u64)]| seen(members).purge_upto(&settings, kept_bytes);
         assert_eq!(upto(&[]), Some(1_800), "a follower knows of nobody");

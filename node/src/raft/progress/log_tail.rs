@@ -1,10 +1,10 @@
-//! What a node's log holds behind what it knows to be committed.
+//! Inspects the unapplied tail of the log before a recovery.
 //!
-//! Each such entry may have been committed, and acted on, by a leader that this node
-//! does not hear any more: a city may be out, or the right to recover may have moved,
-//! though the ledger here does not say so yet. No recovery may rest on the record
-//! before an entry by which the other city needs nobody here, or by which others here
-//! vote. What leaves both as they are does not matter.
+//! A leader that this node cannot reach may have committed and applied any entry in the tail. For
+//! example, a city may have left the quorum or the right to recover may have moved, although the
+//! local ledger does not show it. A recovery cannot rely on the local topology if the tail has an
+//! entry that lets the other city commit without this one, or that changes this city's voters.
+//! Other entries are irrelevant.
 
 use std::collections::BTreeSet;
 
@@ -18,10 +18,11 @@ use crate::operations::decode_command;
 use crate::raft::consensus::Consensus;
 
 impl Consensus {
-    /// Why the other city may have gone on in a way that this node does not know: a
-    /// sentence for each decision.
+    /// Returns one sentence for each reason why the other city may have continued without this
+    /// node's knowledge.
     pub(crate) fn uncertain(&self) -> Vec<String> {
-        // First, so that what is applied meanwhile is in the tail as well as on record.
+        // Read the index first, so that an entry applied in the meantime appears in both the tail
+        // and the topology.
         let applied = *self.inner.applied.index.borrow();
         let topology = self.directory().topology();
         let own_city = &self.inner.config.node.city;
@@ -29,33 +30,33 @@ impl Consensus {
         let own = Own { city: own_city, topology: topology.as_deref() };
         let tail = match self.inner.log.entries_behind(applied) {
             Ok(tail) => tail.iter().filter_map(|entry| own.changed_by(entry)).collect(),
-            Err(error) => vec![format!("the log behind entry {applied} cannot be read: {error}")],
+            Err(error) => vec![format!("cannot read the log after entry {applied}: {error}")],
         };
-        let unknown = |what: String| format!("{what}, and nobody here knows whether it is final");
+        let unknown = |what: String| format!("{what}, and this node does not know whether it was committed");
         out.into_iter().chain(tail.into_iter().map(unknown)).collect()
     }
 }
 
-/// Whether a city was taken out; until its return is recorded the others commit
-/// without it, from when on nobody there can know.
+/// Describes the removal of `city` from the quorum, if it is out. The other nodes commit without it
+/// until its return is recorded, and its own nodes cannot know since when.
 fn out_of_quorum(topology: &Topology, city: &str) -> Option<String> {
     let one = topology.one_city.as_ref().filter(|one| one.city_out == city)?;
     let (since_ms, document) = (one.since.0, &one.document);
     Some(format!(
-        "{city} was taken out of the quorum ({document}, at {since_ms} ms), so others commit \
-         without it"
+        "{city} was taken out of the quorum ({document}, at {since_ms} ms), so the other nodes \
+         commit without it"
     ))
 }
 
-/// Those who recover, as the record has them.
+/// The recovering city, with the topology that this node has applied.
 struct Own<'a> {
     city: &'a str,
     topology: Option<&'a Topology>,
 }
 
 impl Own<'_> {
-    /// Whether a majority of this city's voters, as they are or are to be, must agree to
-    /// every commit of these sets.
+    /// Returns whether every commit under `sets` needs a majority of this city's current or desired
+    /// voters.
     fn is_needed_by(&self, sets: &[BTreeSet<u64>]) -> bool {
         let Some(topology) = self.topology else { return false };
         let is_own = |id: &u64| topology.members.get(id).is_some_and(|it| it.city == self.city);
@@ -65,8 +66,8 @@ impl Own<'_> {
         own.any(|set| sets.contains(set))
     }
 
-    /// How an entry may have let others go on without this city, or changed who votes
-    /// in it.
+    /// Describes how an entry may let the other nodes commit without this city, or may change this
+    /// city's voters.
     fn changed_by(&self, entry: &Entry) -> Option<String> {
         let index = entry.log_id.index;
         let payload = match &entry.payload {
@@ -83,7 +84,7 @@ impl Own<'_> {
         for command in &batch.commands {
             match decode_command(command) {
                 Ok((_, command)) if self.may_be_changed(&command) => {
-                    return Some(format!("log entry {index} has a decision about the cluster"));
+                    return Some(format!("log entry {index} contains a decision about the cluster"));
                 }
                 Ok(_) => {}
                 Err(_) => return unreadable(),
@@ -97,7 +98,8 @@ impl Own<'_> {
             Command::Genesis(_) => true,
             Command::Cluster(command) => self.may_be_changed_by(command),
             Command::Approve(approval) => {
-                // What is approved goes with the approval, or was proposed before.
+                // If the approval does not carry the command, assume that the command affects the
+                // cluster.
                 approval.content.as_ref().is_none_or(|content| self.may_be_changed(&content.1))
             }
             _ => false,

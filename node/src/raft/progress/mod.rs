@@ -1,4 +1,4 @@
-//! How far every member is: what is committed, acknowledged, kept for it or purged.
+//! Replication progress: which entries are committed, acknowledged, retained or purged.
 
 pub(crate) mod commits;
 pub(crate) mod durability;

@@ -1,11 +1,10 @@
-//! Members that take the log slower than it is written, as the node that sends it to them
-//! remembers them.
+//! The leader's record of members that replicate more slowly than the log is written.
 //!
-//! One that is slow for good falls behind after every snapshot. Without a pause it would be
-//! sent one after the other, which takes most of its line and of its disk and helps nobody.
-//! So the next one waits for [`PAUSES`] times as long as the last one took, or until nothing
-//! is written: then it can catch up. That is so at once when it is needed, for nothing is
-//! committed without it. People are told of such a member.
+//! A permanently slow member falls behind again after every snapshot. Sending it snapshots back to
+//! back would saturate its link and its disk to no benefit. The next snapshot therefore waits
+//! [`PAUSES`] times as long as the previous one took, or until writes stop and the member can catch
+//! up. If the quorum needs the member, writes stop immediately. Slow members are reported to
+//! operators.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,9 +18,11 @@ use tokio::time::Instant;
 use crate::consensus_types::TypeConfig;
 use crate::raft::consensus::Consensus;
 
-/// A member is sent snapshots for a fifth of the time at most.
+/// Ratio of the pause to the previous transfer time. A member receives snapshots for at most a
+/// fifth of the time.
 const PAUSES: u32 = 4;
-/// Whoever falls behind again within this time is too slow, and counts as that for as long.
+/// A member that falls behind twice within this period is reported as too slow, for the same
+/// period.
 const AGAIN_WITHIN: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone, Default)]
@@ -29,12 +30,12 @@ pub(in crate::raft) struct SlowMembers(Arc<Mutex<BTreeMap<u64, Member>>>);
 
 #[derive(Default)]
 struct Member {
-    /// Up to where the last snapshot reaches that it was sent, or is being sent.
+    /// Last index of the latest snapshot sent, or being sent, to the member.
     snapshot_index: u64,
     next_snapshot_at: Option<Instant>,
-    /// Its append streams end when this is sent.
+    /// Sending on this channel ends the member's append streams.
     let_go: watch::Sender<()>,
-    /// No snapshot has followed yet.
+    /// Whether its streams were ended for slowness and no snapshot has begun since.
     is_let_go: bool,
     fell_behind_at: Option<Instant>,
     fell_behind_again_at: Option<Instant>,
@@ -49,7 +50,7 @@ impl SlowMembers {
         work(self.0.lock().entry(id).or_default())
     }
 
-    /// Resolves when the streams end that are open by now.
+    /// Returns a receiver that fires when the member's currently open streams must end.
     pub(in crate::raft) fn streams_of(&self, id: u64) -> watch::Receiver<()> {
         self.with(id, |member| member.let_go.subscribe())
     }
@@ -59,7 +60,8 @@ impl SlowMembers {
         self.with(id, |member| member.let_go.send_replace(()));
     }
 
-    /// The same because it is too slow; whether that is news.
+    /// Ends the streams of a slow member. Returns true the first time since its last snapshot
+    /// began.
     pub(in crate::raft) fn let_go(&self, id: u64) -> bool {
         self.end_streams(id);
         self.with(id, |member| !std::mem::replace(&mut member.is_let_go, true))
@@ -69,7 +71,7 @@ impl SlowMembers {
         self.with(id, |member| (member.snapshot_index, member.is_let_go) = (log_index, false));
     }
 
-    /// The log that the member needs went while it answered.
+    /// Records that entries which a reachable member still needed were purged.
     pub(in crate::raft) fn fell_behind(&self, id: u64) {
         self.with(id, |member| {
             if is_lately(member.fell_behind_at.replace(Instant::now())) {
@@ -83,18 +85,19 @@ impl SlowMembers {
         self.with(id, |member| member.next_snapshot_at = at);
     }
 
-    /// Until when the next snapshot waits. Whoever asks waits so long, and nobody after.
+    /// Returns the time until which the next snapshot must wait. This consumes the pause, so only
+    /// one caller waits.
     pub(in crate::raft) fn pause(&self, id: u64) -> Option<Instant> {
         let at = self.with(id, |member| member.next_snapshot_at.take());
         at.filter(|at| *at > Instant::now())
     }
 
-    /// The member will need the log behind this index, 0 when it was sent no snapshot.
+    /// Returns the last index of the latest snapshot sent to the member, or 0 if none was sent.
     pub(in crate::raft) fn snapshot_index(&self, id: u64) -> u64 {
         self.with(id, |member| member.snapshot_index)
     }
 
-    /// Those who fell behind again and again.
+    /// Returns the members that repeatedly fell behind.
     pub(in crate::raft) fn too_slow(&self) -> Vec<u64> {
         let members = self.0.lock();
         let slow = members.iter().filter(|(_, member)| is_lately(member.fell_behind_again_at));
@@ -103,7 +106,7 @@ impl SlowMembers {
 }
 
 impl Consensus {
-    /// As [`SlowMembers::too_slow`]; only a leader tells.
+    /// See [`SlowMembers::too_slow`]. Empty unless this node is the leader.
     pub(in crate::raft) fn too_slow(&self, metrics: &RaftMetrics<TypeConfig>) -> Vec<u64> {
         if metrics.state != ServerState::Leader {
             return Vec::new();
@@ -138,7 +141,7 @@ mod tests {
             assert!(!members.let_go(13), "its stream was still open");
             members.fell_behind(13);
             members.snapshot_begins(13, 7);
-            // After a connection that broke.
+            // A retry after a broken connection.
             members.snapshot_begins(13, 8);
         };
         falls_behind();

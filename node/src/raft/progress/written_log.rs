@@ -1,20 +1,20 @@
-//! How many bytes of the log lie behind an index. The database tells that of its files
-//! only, which an entry reaches after many others; here it counts once it is written.
+//! Estimates the size of the log after a given index. RocksDB's own estimate covers only flushed
+//! files, whereas this one counts an entry as soon as it is written.
 
 use std::collections::VecDeque;
 
-/// Marks within the greatest size that is asked for: so exact is the answer.
+/// Number of samples within the largest size of interest. This sets the precision of the estimate.
 const PARTS: u64 = 64;
 
 pub(in crate::raft) struct WrittenLog {
-    /// Between two marks lie at least so many bytes.
+    /// Minimum number of bytes between two samples.
     step_bytes: u64,
-    /// The oldest first.
+    /// The samples, oldest first.
     marks: VecDeque<Mark>,
     written_bytes: u64,
 }
 
-/// What lies behind this index was written after so many bytes.
+/// A sample: every entry after `log_index` was written after the first `written_bytes` bytes.
 struct Mark {
     log_index: u64,
     written_bytes: u64,
@@ -26,13 +26,13 @@ impl WrittenLog {
         Self { step_bytes, marks: VecDeque::new(), written_bytes: 0 }
     }
 
-    /// So much had been written before the log was seen to end at `last_index`.
+    /// Takes a sample. `written_bytes` must be read before `last_index`.
     pub(in crate::raft) fn look(&mut self, written_bytes: u64, last_index: u64, purged_index: u64) {
         self.written_bytes = written_bytes;
         while self.marks.get(1).is_some_and(|next| next.log_index <= purged_index) {
             self.marks.pop_front();
         }
-        // Another leader's entries may have taken the place of the last ones.
+        // A new leader may have truncated the log.
         while self.marks.back().is_some_and(|last| last.log_index > last_index) {
             self.marks.pop_back();
         }
@@ -42,7 +42,8 @@ impl WrittenLog {
         }
     }
 
-    /// No less than is there, of what was written since the first look.
+    /// Returns an upper bound on the bytes after `log_index`, counting only writes since the first
+    /// sample.
     pub(in crate::raft) fn bytes_behind(&self, log_index: u64) -> u64 {
         let before = self.marks.iter().rev().find(|mark| mark.log_index <= log_index);
         let before = before.or_else(|| self.marks.front());
@@ -58,7 +59,7 @@ mod tests {
     fn what_lies_behind_an_index_is_known_but_for_a_step() {
         let mut log = WrittenLog::new(6_400);
         assert_eq!(log.bytes_behind(0), 0);
-        // Ten bytes an entry, seven entries between two looks.
+        // Ten bytes per entry, and seven entries between samples.
         for last_index in (1_000..3_000).step_by(7) {
             log.look(last_index * 10, last_index, 0);
         }

@@ -1,5 +1,5 @@
-//! The leader collects signatures of what it has applied: every second while events come, and at
-//! once when somebody waits for a proof.
+//! Collects cosignatures for log checkpoints. The leader runs a round every second while events
+//! arrive, and immediately when a client waits for a proof.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,40 +19,44 @@ use crate::raft::consensus::{Consensus, Unavailable};
 use crate::security::signing_keys;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Between two rounds on average, for each costs every node an fsync; a few may follow at once.
+/// Minimum average interval between rounds, because each round costs every node an fsync. `BURST`
+/// allows a few rounds back to back.
 const PACE: Duration = Duration::from_millis(100);
 const BURST: Duration = Duration::from_millis(400);
-/// For a node's answer.
+/// Timeout for one node's signature.
 const ROUND: Duration = APPLIED_WITHIN.saturating_add(Duration::from_millis(500));
-/// A checkpoint that lacks signatures is asked for again so long, unless a later one is waited
-/// for: nodes that lag would never sign the very newest.
+/// How long a checkpoint with too few signatures is retried, unless a client waits for a newer one.
+/// Lagging nodes could never sign the very newest checkpoint.
 const ASKED_AGAIN_FOR: Duration = Duration::from_secs(10);
-/// An unchanged tree is signed anew, so that who follows the log sees that it lives.
+/// Interval at which an unchanged tree is signed again, so that monitors can see that the log is
+/// live.
 const SIGNED_ANEW_AFTER: Duration = Duration::from_secs(60);
-/// Who waits for a proof gets what there is after this time.
+/// How long a proof request waits for enough signatures. After that it gets the signatures
+/// collected so far.
 const WAITED_FOR: Duration = Duration::from_secs(3);
-/// People are told when signatures lack for so long.
+/// Time without enough signatures after which an alarm is raised.
 const STALLS_AFTER: Duration = Duration::from_secs(15);
-/// Between two attempts to have a policy signed under the one before.
+/// Interval between attempts to get a policy signed under its predecessor.
 const HANDOVER_RETRY: Duration = Duration::from_secs(10);
-/// After so many of them a policy that is over is tried hourly: its keys may be lost for good.
+/// Number of attempts after which the handover of a superseded policy is retried only hourly. The
+/// keys may be permanently lost.
 const QUICK_HANDOVERS: u32 = 30;
 const SLOW_HANDOVER_RETRY: Duration = Duration::from_secs(3_600);
 
-/// A checkpoint with the signatures that it has.
+/// A log checkpoint with the signatures collected for it.
 pub(crate) struct Collected {
     pub(crate) signed: SignedCheckpoint,
-    /// Why they are not enough.
+    /// Why the signatures do not satisfy the policy, if they do not.
     pub(crate) lacking: Option<String>,
     policy_event: u64,
     begun: Instant,
 }
 
-/// What a leader has; nothing on the others.
+/// The leader's signature collection state. Empty on other nodes.
 #[derive(Default)]
 pub(in crate::raft) struct Checkpoints {
     latest: watch::Sender<Option<Arc<Collected>>>,
-    /// The most events that anybody has waited for.
+    /// The largest tree size that any client has waited for.
     wanted: Mutex<u64>,
     waiting: Notify,
     lacking_since: Mutex<Option<Instant>>,
@@ -65,8 +69,8 @@ impl Collected {
 }
 
 impl Consensus {
-    /// A checkpoint of at least so many events that this leader has applied, under a policy. It
-    /// lacks signatures when they do not come in time.
+    /// Returns a checkpoint of at least `size` applied events, under the policy of `policy_event`
+    /// or a later one. It has too few signatures if they do not arrive in time.
     pub(crate) async fn checkpoint(
         &self,
         policy_event: u64,
@@ -91,14 +95,15 @@ impl Consensus {
         found.unwrap_or_else(|_| latest.borrow().clone().filter(fits)).ok_or(Unavailable::NoQuorum)
     }
 
-    /// Why this leader has had no checkpoint with enough signatures for a while.
+    /// Returns the reason, if this leader has been unable to collect enough signatures for
+    /// `STALLS_AFTER`.
     pub(crate) fn checkpoints_stall(&self) -> Option<String> {
         let checkpoints = &self.inner.checkpoints;
         checkpoints.lacking_since.lock().filter(|since| since.elapsed() > STALLS_AFTER)?;
         checkpoints.latest.borrow().as_ref()?.lacking.clone()
     }
 
-    /// This node's tree as it is, to be signed under a policy.
+    /// Builds an unsigned checkpoint of this node's current tree, for the policy of `policy_event`.
     async fn begin(&self, policy_event: u64) -> Option<(Policy, Collected)> {
         let ledger = &self.ledger().read().await.ledger;
         let (policy, tree) = (signing_under(ledger, policy_event)?, ledger.journal());
@@ -110,7 +115,8 @@ impl Consensus {
         Some((policy, Collected { signed, lacking: None, policy_event, begun: Instant::now() }))
     }
 
-    /// Asks every member, until enough have signed or all have answered.
+    /// Requests a signature from every member, and waits until the policy is satisfied or all have
+    /// responded.
     async fn collect(&self, policy: &Policy, mut it: Collected) -> Collected {
         let text = it.signed.checkpoint.to_string();
         let mut answers = self.ask_all(it.policy_event, &it.signed.checkpoint);
@@ -122,7 +128,7 @@ impl Consensus {
             let checked = answer.and_then(|line| {
                 let mut all = policy.witnesses().iter();
                 let witness = all.find(|of| of.key.signed_at_s(&text, &line).is_some());
-                Ok((witness.ok_or("its signature does not fit")?.name.as_str(), line))
+                Ok((witness.ok_or("its signature is not valid")?.name.as_str(), line))
             });
             match checked {
                 Ok((witness, line)) => drop(by_witness.insert(witness, line)),
@@ -140,7 +146,8 @@ impl Consensus {
         it
     }
 
-    /// Each question runs to its end, also when nobody waits for it any more.
+    /// Sends the request to every member. Each request runs to completion, even if the receiver is
+    /// dropped.
     fn ask_all(
         &self,
         policy_event: u64,
@@ -152,7 +159,7 @@ impl Consensus {
                 (self.clone(), checkpoint.clone(), answer.clone());
             tokio::spawn(async move {
                 let asked = timeout(ROUND, consensus.ask(member.id, policy_event, checkpoint));
-                let signed = asked.await.unwrap_or_else(|_| Err("it does not answer".to_owned()));
+                let signed = asked.await.unwrap_or_else(|_| Err("it does not respond".to_owned()));
                 let _ = answer.send((member.name, signed));
             });
         }
@@ -168,15 +175,17 @@ impl Consensus {
         if node_id == self.inner.config.node.id {
             return self.cosign_to_the_end(policy_event, checkpoint).await;
         }
-        let mut client = self.inner.peers.client(node_id).ok_or("nobody knows where it is")?;
+        let mut client = self.inner.peers.client(node_id).ok_or("its address is unknown")?;
         let request = CosignRequest { policy_event, checkpoint: checkpoint.to_string() };
         let reply = client.cosign(Request::new(request)).await;
         let line = reply.map_err(|refused| refused.message().to_owned())?.into_inner().signature;
         line.parse().map_err(|why: registry_proof::Malformed| why.to_string())
     }
 
-    /// As [`Consensus::cosign`], also when who asked gives up: the first one reads all events, and
-    /// none must be left between its look at the disk and its write.
+    /// Runs [`Consensus::cosign`] in a task that survives the caller's cancellation.
+    ///
+    /// The first signature reads all events, and signing must not be interrupted between reading
+    /// and writing the last signed checkpoint.
     pub(in crate::raft) async fn cosign_to_the_end(
         &self,
         policy_event: u64,
@@ -188,7 +197,7 @@ impl Consensus {
         signing.await.map_err(|why| why.to_string())?.map_err(|why| why.to_string())
     }
 
-    /// One round, if one is due.
+    /// Runs one signing round, if one is due.
     async fn sign_what_is_due(&self, policy_event: u64) {
         let checkpoints = &self.inner.checkpoints;
         let Some((policy, mut next)) = self.begin(policy_event).await else { return };
@@ -210,8 +219,8 @@ impl Consensus {
         checkpoints.latest.send_replace(Some(Arc::new(collected)));
     }
 
-    /// Has the tree with a policy's event signed under the policy before, and the ledger keep that:
-    /// the former keys may be gone when a court asks.
+    /// Gets a tree that contains a new policy's event signed under the previous policy, and stores
+    /// the result in the ledger. The old keys may be gone by the time a court needs the proof.
     async fn hand_over(self, policy_event: u64, before: u64) {
         let Some((policy, begun)) = self.begin(before).await else { return };
         let collected = self.collect(&policy, begun).await;
@@ -224,12 +233,12 @@ impl Consensus {
             }
         };
         if let Err(why) = kept {
-            tracing::warn!(policy_event, %why, "the policy is not signed under the one before yet");
+            tracing::warn!(policy_event, %why, "the signing policy has not been signed under the previous policy yet");
         }
     }
 }
 
-/// Looks until the node stops.
+/// Collects signatures and hands over policies until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let checkpoints = &consensus.inner.checkpoints;
     let (mut free_at, mut handed_over) = (Instant::now(), BTreeMap::new());

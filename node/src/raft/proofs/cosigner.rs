@@ -1,5 +1,8 @@
-//! A node's signature of a checkpoint. It says: this is my own tree, and it goes on from all that
-//! I have signed of this origin. What it signs is on its disk before the signature leaves.
+//! Cosigns log checkpoints.
+//!
+//! A signature attests that the checkpoint matches this node's own tree, and is consistent with
+//! every checkpoint of the same origin that the node has signed. The checkpoint is persisted before
+//! the signature is returned.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,30 +18,30 @@ use crate::raft::consensus::Consensus;
 use crate::security::accepted_policies::AcceptedPolicies;
 use crate::security::signing_keys;
 
-/// So long a node waits for the events of a checkpoint.
+/// How long a node waits to apply the events that a checkpoint covers.
 pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(1);
-/// So long people are told of two histories: the next leader may be honest, and the matter is not
-/// over for that.
+/// How long conflicting histories are reported. The alarm must outlast a change to an honest
+/// leader.
 const CONFLICT_TOLD_FOR: Duration = Duration::from_secs(24 * 3_600);
 
-/// Why a node does not sign.
+/// Why a node refuses to sign.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::raft) enum NotSigned {
-    #[error("it has not applied so many events")]
+    #[error("it has not yet applied all events of the checkpoint")]
     Behind,
-    #[error("it has signed {0} events already")]
+    #[error("it has already signed a checkpoint of {0} events")]
     Shrunk(u64),
-    #[error("nothing of this origin is signed under this policy")]
+    #[error("it does not sign checkpoints of this origin under this policy")]
     NotInForce,
     #[error("{0}")]
     NoKey(String),
     #[error("{0}")]
     NotAccepted(String),
-    #[error("the leader's first {0} events are not those of this node")]
+    #[error("the leader's first {0} events differ from this node's")]
     OtherHistory(u64),
-    #[error("its first {0} events are not those that it has signed")]
+    #[error("its first {0} events differ from those that it signed earlier")]
     Rewritten(u64),
-    #[error("its stored events do not add up to the root in its ledger")]
+    #[error("its stored events do not match the Merkle root in its ledger")]
     Damaged,
     #[error("{0}")]
     Storage(String),
@@ -46,14 +49,15 @@ pub(in crate::raft) enum NotSigned {
 
 #[derive(Default)]
 pub(in crate::raft) struct Cosigner {
-    /// One signature after the other.
+    /// Serializes signing.
     turn: tokio::sync::Mutex<()>,
-    /// Of the last attempt under the policy in force, until one succeeds.
+    /// The error of the last attempt under the policy in force. Cleared by the next success.
     unable: Mutex<Option<NotSigned>>,
     conflict: Mutex<Option<(Instant, NotSigned)>>,
 }
 
-/// Whether a tree of so many leaves with that root may sign `asked`, after `last`.
+/// Checks that `asked` is a prefix of this node's tree and extends `last`, the checkpoint that it
+/// signed last.
 fn judge<T: Tiles<Error: ToString>>(
     (tree, root): (&TiledTree<'_, T>, Hash),
     last: Option<&Checkpoint>,
@@ -82,7 +86,8 @@ fn judge<T: Tiles<Error: ToString>>(
     }
 }
 
-/// The policy of an event, if it is in force or is still to sign the one after it.
+/// Returns the policy of `policy_event`, if it is in force or has yet to sign the handover to its
+/// successor.
 pub(super) fn signing_under(ledger: &Ledger, policy_event: u64) -> Option<Policy> {
     let before = ledger.awaited_handovers().map(|(_, before)| before);
     let mut signing = ledger.signing_policy().into_iter().chain(before);
@@ -90,7 +95,7 @@ pub(super) fn signing_under(ledger: &Ledger, policy_event: u64) -> Option<Policy
 }
 
 impl Consensus {
-    /// This node's signature under a policy, by the number of its event.
+    /// Signs a checkpoint under the policy that event `policy_event` introduced.
     pub(in crate::raft) async fn cosign(
         &self,
         policy_event: u64,
@@ -103,13 +108,14 @@ impl Consensus {
             Err(NotSigned::Behind | NotSigned::Shrunk(_) | NotSigned::NotInForce) => {}
             Ok(_)
             | Err(NotSigned::NoKey(_) | NotSigned::NotAccepted(_) | NotSigned::Storage(_)) => {
-                // The keys of an earlier policy may be lost for good, which nobody can mend.
+                // Report only failures under the policy in force. An earlier policy's keys may be
+                // permanently lost, which an operator cannot fix.
                 if in_force == Some(policy_event) {
                     *cosigner.unable.lock() = signed.as_ref().err().cloned();
                 }
             }
             Err(why) => {
-                tracing::error!(%why, checkpoint = %asked, "a checkpoint is refused");
+                tracing::error!(%why, checkpoint = %asked, "refusing to sign a log checkpoint");
                 *cosigner.conflict.lock() = Some((Instant::now(), why.clone()));
             }
         }
@@ -124,9 +130,10 @@ impl Consensus {
         let storage = |why: &dyn ToString| NotSigned::Storage(why.to_string());
         let mut applied = self.journal().last();
         let reached = async { applied.wait_for(|last| *last >= asked.size).await.map(drop) };
-        // Whether it came so far is judged below.
+        // A timeout is detected below, as `NotSigned::Behind`.
         let _ = tokio::time::timeout(APPLIED_WITHIN, reached).await;
-        // A recovery's record says whether the origin has ended.
+        // Only the ledger's record of a recovery shows whether the origin has ended, so wait for
+        // it.
         if self.serves().is_err() || !self.directory().is_epoch_recorded() {
             return Err(NotSigned::NotInForce);
         }
@@ -168,19 +175,19 @@ impl Consensus {
         Ok(key.sign(&secret, &asked.to_string(), now_s))
     }
 
-    /// Why this node cannot sign, if it cannot.
+    /// Returns why this node cannot sign, if its last attempt failed.
     pub(crate) fn cannot_cosign(&self) -> Option<String> {
         self.inner.cosigner.unable.lock().as_ref().map(NotSigned::to_string)
     }
 
-    /// The path of the list of accepted policies, if the ledger has a policy and the list does not
-    /// exist. A registry without a policy signs nothing, so it needs no list.
+    /// Returns the path of the accepted policies file, if the ledger has a policy and the file is
+    /// missing. A registry without a policy signs nothing and needs no such file.
     pub(crate) async fn missing_accepted_policies(&self) -> Option<PathBuf> {
         let has_policy = self.ledger().read().await.ledger.signing_policies().next().is_some();
         has_policy.then(|| AcceptedPolicies::missing_file(&self.inner.config.tls)).flatten()
     }
 
-    /// Where this node has lately met two histories.
+    /// Describes the conflicting histories that this node recently detected, if any.
     pub(crate) fn conflict_of_histories(&self) -> Option<String> {
         let conflict = self.inner.cosigner.conflict.lock();
         let lately = conflict.as_ref().filter(|(at, _)| at.elapsed() < CONFLICT_TOLD_FOR);
@@ -195,7 +202,7 @@ mod tests {
 
     use super::*;
 
-    /// Fewer than a tile has.
+    /// Leaf hashes that fit in a single tile.
     struct Leaves(Vec<Hash>);
 
     impl Tiles for Leaves {
@@ -206,7 +213,7 @@ mod tests {
         }
     }
 
-    /// A history in which one event is another, if any is.
+    /// Builds the leaf hashes of a history, with a different event at `other_at` if given.
     fn history(size: u8, other_at: Option<u8>) -> Vec<Hash> {
         (0..size).map(|at| leaf_hash(&[at, u8::from(other_at == Some(at))])).collect()
     }

@@ -1,5 +1,7 @@
-//! Checkpoints that both cities sign. None of it is part of the state machine: the leader collects
-//! signatures of what it has applied, and each node decides by itself whether it signs.
+//! Log checkpoints that both cities sign.
+//!
+//! This is outside the state machine. The leader collects signatures for the events that it has
+//! applied, and each node decides independently whether to sign.
 
 pub(crate) mod checkpoints;
 pub(crate) mod cosigner;

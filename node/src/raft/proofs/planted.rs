@@ -1,4 +1,4 @@
-//! Planted bugs: leaders that have something else signed than their own tree.
+//! Planted bugs: leaders that request signatures for a tree other than their own.
 
 use registry_proof::{Checkpoint, TiledTree};
 

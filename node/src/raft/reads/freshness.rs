@@ -1,4 +1,4 @@
-//! How old what a node knows may be, for those who read without a quorum.
+//! Bounds the staleness of this node's state, for reads that skip the quorum round.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -14,27 +14,27 @@ use crate::raft::clocks::clock::now_ms;
 use crate::raft::reads::heartbeat_acks::{HeartbeatAcks, UnderWay};
 use crate::raft::state_machine::Applied;
 
-/// Of [`Freshness::own_time`] so many bits are milliseconds, the others say of which
-/// process.
+/// Number of low bits of [`Freshness::own_time`] that hold milliseconds. The other bits identify
+/// the process.
 const TIME_BITS: u32 = 40;
 
-/// When this node last knew that nothing newer was committed, and that a quorum
-/// stood. Both are told by the leader with each message.
+/// Tracks when this node was last known to be up to date, and when a quorum last existed. The
+/// leader sends the data for both with each message.
 ///
-/// How long a message was on its way nobody can know from one clock. So the leader
-/// echoes what this node last said of its own time: the message is no older than that.
+/// A single clock cannot measure a message's transit time. The leader therefore echoes the local
+/// time that this node last reported. The message cannot be older than that time.
 pub(crate) struct Freshness {
     own: OnceLock<(Raft, Arc<Applied>)>,
     acks: Mutex<HeartbeatAcks>,
     heard: Mutex<Heard>,
-    /// Zero of this process's own time.
+    /// The origin of this process's local time.
     zero: Instant,
     process: u64,
 }
 
 impl Default for Freshness {
     fn default() -> Self {
-        // Without a source of chance the clock tells one process from the next.
+        // Without a random source, use the clock to distinguish processes.
         let drawn = random_bytes().unwrap_or_else(|_| now_ms().to_le_bytes());
         let process = (u64::from_le_bytes(drawn) | 1) << TIME_BITS;
         let (own, acks, heard) = Default::default();
@@ -42,7 +42,7 @@ impl Default for Freshness {
     }
 }
 
-/// All that was committed at a time has its place up to this index of the log.
+/// Every entry that was committed at time `at` has an index of at most `log_index`.
 #[derive(Clone, Copy)]
 struct Mark {
     at: Instant,
@@ -51,33 +51,34 @@ struct Mark {
 
 #[derive(Clone, Copy, Default)]
 struct Heard {
-    /// The leader heard a quorum then.
+    /// When a quorum last acknowledged the leader.
     quorum_at: Option<Instant>,
-    /// This node has applied all that was committed then.
+    /// The latest time for which this node has applied every committed entry.
     current_at: Option<Instant>,
-    /// What is to be applied next, and the newest of which is known: that one moves on
-    /// while others write.
+    /// The commit point that this node is catching up to. It is kept separately from `latest`,
+    /// which keeps advancing under load and might never be reached.
     awaited: Option<Mark>,
     latest: Option<Mark>,
-    /// The leader committed something then.
+    /// When the leader last committed an entry.
     committed_at: Option<Instant>,
 }
 
-/// What a leader knows of the others.
+/// The leader's latest quorum acknowledgement, and its commit index at that time.
 pub(in crate::raft) struct Known {
-    /// When most voters of each city last acknowledged it.
+    /// When a majority of each voter set last acknowledged the leader.
     pub(in crate::raft) quorum_at: Instant,
-    /// All that was committed then has its place up to here.
+    /// Upper bound on the index of every entry that was committed at `quorum_at`.
     pub(in crate::raft) committed_index: Option<u64>,
 }
 
-/// An age in milliseconds: it is told as no less than it is.
+/// Converts an age to milliseconds, rounding up so that it is never understated.
 pub(crate) fn whole_ms(age: Duration) -> u64 {
     u64::try_from(age.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
 
 impl Heard {
-    /// Takes in what was committed, if that is news, and how far this node is.
+    /// Records a newer commit point, if any, and advances `current_at` to the points that are
+    /// applied.
     fn learn(&mut self, committed: Option<Mark>, applied_index: u64) {
         if let Some(mark) = committed
             && self.latest.is_none_or(|latest| latest.at < mark.at)
@@ -95,22 +96,23 @@ impl Heard {
 }
 
 impl Freshness {
-    /// Lets a leader look at itself.
+    /// Attaches the Raft instance and the applied state, which a leader reads for its own
+    /// freshness.
     pub(in crate::raft) fn of(&self, raft: &Raft, applied: &Arc<Applied>) {
-        // Set once, right after the consensus was made.
+        // Called once, right after the Raft instance is created.
         let _ = self.own.set((raft.clone(), applied.clone()));
     }
 
-    /// A node answered the oldest of a leader's messages that had no answer, and has
-    /// elected nobody later.
+    /// Records that a node acknowledged the oldest outstanding message, and so had not voted in a
+    /// later term.
     pub(in crate::raft) fn took(&self, node_id: u64, under_way: &UnderWay) {
         if let Some(sent) = under_way.answered() {
             self.acks.lock().took(node_id, sent);
         }
     }
 
-    /// Since a leader last heard a quorum; none when this node does not lead, or
-    /// never heard one.
+    /// Returns the time since a quorum last acknowledged this leader. Returns `None` if this node
+    /// is not the leader or has had no quorum yet.
     pub(in crate::raft) fn own_quorum_age(&self) -> Option<Duration> {
         self.own_quorum_at().map(|at| at.elapsed())
     }
@@ -123,30 +125,30 @@ impl Freshness {
             return None;
         }
         let voter_sets = metrics.membership_config.membership().get_joint_config();
-        // Nobody is asked by the only voter. Others may have deposed this leader before it
-        // notices; it still led when it took in the answers of which the library tells.
+        // A sole voter is its own quorum. Any other leader may have been deposed without knowing
+        // it, but was still leader at openraft's last quorum acknowledgement.
         let own = match voter_sets.iter().flatten().all(|id| *id == metrics.id) {
             true => now,
-            // A pause after `now` makes it older, never newer.
+            // A pause after `now` was read can only make the result older, which is safe.
             false => now.checked_sub(metrics.last_quorum_acked?.into_inner().elapsed())?,
         };
         self.acks.lock().quorum_at(metrics.vote.leader_id, own, voter_sets)
     }
 
-    /// This node's own time, for the leader to echo; never 0.
+    /// Returns this node's local time, for the leader to echo. Never 0.
     pub(in crate::raft) fn own_time(&self) -> u64 {
         let ms = u64::try_from(self.zero.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.process | ms.min((1 << TIME_BITS) - 1)
     }
 
-    /// When this process said so.
+    /// Converts an echoed local time to an instant. Returns `None` if another process issued it.
     fn said_at(&self, own_time: u64) -> Option<Instant> {
         let ms = own_time.checked_sub(self.process).filter(|ms| ms >> TIME_BITS == 0)?;
         self.zero.checked_add(Duration::from_millis(ms))
     }
 
-    /// A leader spoke, after it had this node's own time from it: so long before it had
-    /// heard a quorum, and it says up to where all is committed, if it knows.
+    /// Processes a leader's message that echoes this node's local time. `quorum_age` is the time
+    /// since the leader's last quorum, and `committed_index` is its commit index if known.
     pub(in crate::raft) fn heard(
         &self,
         echoed_time: u64,
@@ -161,7 +163,7 @@ impl Freshness {
         heard.learn(committed_index.map(|log_index| Mark { at, log_index }), applied_index);
     }
 
-    /// A leader spoke: so long before it had last committed something.
+    /// Processes a leader's report that its last commit was `age` before it sent the message.
     pub(in crate::raft) fn heard_of_commit(&self, echoed_time: u64, age: Duration) {
         let spoken = self.said_at(echoed_time);
         if let Some(at) = spoken.and_then(|at| at.checked_sub(age)) {
@@ -169,25 +171,24 @@ impl Freshness {
         }
     }
 
-    /// Something was committed at that time.
+    /// Records that an entry was committed at time `at`.
     pub(in crate::raft) fn committed(&self, at: Instant) {
         let mut heard = self.heard.lock();
         heard.committed_at = heard.committed_at.max(Some(at));
     }
 
-    /// Since something was committed, as far as this node knows.
+    /// Returns the time since the last commit that this node knows of.
     pub(crate) fn commit_age(&self) -> Option<Duration> {
         self.heard.lock().committed_at.map(|at| at.elapsed())
     }
 
-    /// Since when nothing has been committed, as far as this node can know: since its
-    /// start when it has heard of no commit.
+    /// Returns the time since the last known commit, or since startup if no commit is known.
     pub(in crate::raft) fn without_commit(&self) -> Duration {
         self.commit_age().unwrap_or_else(|| self.zero.elapsed())
     }
 
-    /// A leader knows by itself what is committed, and does not apply it at once. None as
-    /// for [`Self::own_quorum_age`].
+    /// Updates the leader's own freshness, since its applied index can trail its commit index.
+    /// Returns `None` in the same cases as [`Self::own_quorum_age`].
     pub(in crate::raft) fn look_at_oneself(&self) -> Option<Known> {
         let quorum_at = self.own_quorum_at()?;
         let committed = self.own_committed(quorum_at);
@@ -196,27 +197,27 @@ impl Freshness {
         Some(Known { quorum_at, committed_index: committed.map(|mark| mark.log_index) })
     }
 
-    /// What was committed as a leader knows it that heard a quorum then. Before it has
-    /// committed something of its own it may lack what the leader before it had.
+    /// Returns the leader's commit point as of `quorum_at`. Returns `None` until it has committed
+    /// an entry of its own term, because its commit index may be stale before that.
     fn own_committed(&self, quorum_at: Instant) -> Option<Mark> {
         let (raft, applied) = self.own.get()?;
         let metrics = raft.metrics();
         let metrics = metrics.borrow_watched();
         let committed = metrics.local_committed.as_ref();
         let own = committed.filter(|id| id.leader_id == metrics.vote.leader_id)?;
-        // The library may tell later of an entry than it is applied here and answered.
+        // Openraft's metrics may report an entry only after it has been applied and acknowledged.
         let log_index = own.index.max(*applied.index.borrow());
         Some(Mark { at: quorum_at, log_index })
     }
 
-    /// Since this node last knew that a quorum stood.
+    /// Returns the time since a quorum last existed, as far as this node knows.
     pub(crate) fn quorum_age(&self) -> Option<Duration> {
         let heard = self.heard.lock().quorum_at.map(|at| at.elapsed());
         [self.own_quorum_age(), heard].into_iter().flatten().min()
     }
 
-    /// Since when, at most, something newer may have been committed than this node
-    /// has applied, which is all up to this index.
+    /// Returns an upper bound on the staleness of the state at `applied_index`, or `None` if it is
+    /// unknown.
     pub(crate) fn stale(&self, applied_index: u64) -> Option<Duration> {
         #[cfg(feature = "planted")]
         if crate::planted::is(crate::planted::Bug::AgeUnderstated) {

@@ -1,7 +1,7 @@
-//! When the others last acknowledged a heartbeat of this node as their leader.
+//! Tracks when each follower last acknowledged this leader.
 //!
-//! The consensus library keeps such a time as well, but takes an answer as one to every
-//! message that ends at the same entry: an old answer can make its time too new.
+//! Openraft tracks this too, but it credits a response to every message that ends at the same
+//! entry. An old response can therefore make its time too recent.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -11,43 +11,43 @@ use tokio::time::Instant;
 
 use crate::consensus_types::LeaderId;
 
-/// A leader's message, by when it went out.
+/// The leader id and the send time of a message.
 type Sent = (LeaderId, Instant);
 
-/// Messages of one stream that have no answer yet, the oldest first: they are answered in
-/// order.
+/// The unanswered messages of one stream, oldest first. Responses arrive in the same order.
 #[derive(Clone, Default)]
 pub(in crate::raft) struct UnderWay(Arc<Mutex<VecDeque<Sent>>>);
 
 impl UnderWay {
-    /// A message goes out now; whether it is the only one.
+    /// Records that a message is being sent. Returns whether it is the only one in flight.
     pub(in crate::raft) fn sent(&self, leader: LeaderId) -> bool {
         let mut under_way = self.0.lock();
         under_way.push_back((leader, Instant::now()));
         under_way.len() == 1
     }
 
-    /// Who sent the message that is answered next.
+    /// Returns the leader id of the oldest unanswered message.
     pub(in crate::raft) fn leader(&self) -> Option<LeaderId> {
         self.0.lock().front().map(|(leader, _)| *leader)
     }
 
-    /// The message that an answer belongs to.
+    /// Removes and returns the oldest unanswered message, to which the next response belongs.
     pub(in crate::raft) fn answered(&self) -> Option<Sent> {
         self.0.lock().pop_front()
     }
 }
 
-/// Who took this leader's messages.
+/// The followers' acknowledgements of the current leader.
 #[derive(Default)]
 pub(in crate::raft) struct HeartbeatAcks {
     leader: Option<LeaderId>,
-    /// By node: when the latest message went out that it took.
+    /// The send time of the latest message that each node acknowledged.
     sent_at: BTreeMap<u64, Instant>,
 }
 
 impl HeartbeatAcks {
-    /// A node took a message, so it had elected nobody later when that went out.
+    /// Records an acknowledgement. It proves that the node had not voted in a later term when the
+    /// message was sent.
     pub(in crate::raft) fn took(&mut self, node_id: u64, (leader, sent_at): Sent) {
         if self.leader < Some(leader) {
             *self = Self { leader: Some(leader), sent_at: BTreeMap::new() };
@@ -58,8 +58,8 @@ impl HeartbeatAcks {
         }
     }
 
-    /// When most voters of each set still acknowledged this leader, which did so itself at
-    /// `own`.
+    /// Returns the latest time at which a majority of every voter set acknowledged `leader`. `own`
+    /// is the time that counts for the leader itself.
     pub(in crate::raft) fn quorum_at(
         &self,
         leader: LeaderId,
@@ -75,7 +75,7 @@ impl HeartbeatAcks {
             latest.sort_unstable_by(|one, other| other.cmp(one));
             latest.get(set.len() / 2).copied()
         };
-        // None is the least: each set must have a quorum.
+        // `None` sorts first, so the result is `None` unless every set has a majority.
         voter_sets.iter().map(quorum_of).min().flatten()
     }
 }

@@ -1,11 +1,11 @@
-//! Whether this node still leads, asked of the other voters. Any number of such
-//! rounds may be under way at once: the consensus library's own round waits for
-//! the answers to the one before.
+//! Confirms with the other voters that this node is still the leader.
 //!
-//! A voter that acknowledges this leader's vote has granted no later one, so no
-//! later leader had a majority in each city when the question was asked, and
-//! all that was committed then is in this leader's log up to its commit index
-//! (Ongaro, "Consensus: Bridging Theory and Practice", section 6.4).
+//! Any number of rounds can run concurrently, whereas openraft's own round waits for the previous
+//! one.
+//!
+//! A voter that acknowledges this leader's vote has not granted a later vote. So no later leader
+//! had a quorum when the round began, and this leader's commit index covers every entry that was
+//! committed by then (Ongaro, "Consensus: Bridging Theory and Practice", section 6.4).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,21 +24,22 @@ use crate::raft::Raft;
 use crate::raft::consensus::Unavailable;
 use crate::raft::peers::network::Peers;
 
-/// Questions that one voter may leave open; one that is cut off is asked no more.
+/// Maximum number of outstanding requests per voter. An unreachable voter is skipped once it
+/// reaches the limit.
 const OPEN_QUESTIONS: usize = 64;
 
-/// What this node, if it leads, wants confirmed.
+/// The leadership claim that a round confirms.
 struct Claim {
     vote: Vote,
-    /// Index up to which all was committed when the question is asked; none
-    /// before this leader has committed an entry of its own.
+    /// The commit index at the start of the round. `None` until this leader has committed an entry
+    /// of its own term.
     committed: Option<u64>,
-    /// A majority in each must acknowledge the vote.
+    /// The voter sets. A majority of each must acknowledge the vote.
     voter_sets: Vec<BTreeSet<u64>>,
 }
 
 impl Claim {
-    /// `None` when this node does not lead.
+    /// Returns `None` if this node is not the leader.
     fn of(state: &RaftState<TypeConfig>, node_id: u64) -> Option<Self> {
         let vote = *state.vote_ref();
         let leads = state.server_state == ServerState::Leader
@@ -52,7 +53,7 @@ impl Claim {
         })
     }
 
-    /// Whether those who acknowledge the vote are a majority in each voter set.
+    /// Returns whether `acknowledged_by` contains a majority of every voter set.
     fn is_confirmed_by(&self, acknowledged_by: &BTreeSet<u64>) -> bool {
         let majority =
             |set: &BTreeSet<u64>| set.intersection(acknowledged_by).count() * 2 > set.len();
@@ -64,7 +65,7 @@ fn open_questions() -> Arc<Semaphore> {
     Arc::new(Semaphore::new(OPEN_QUESTIONS))
 }
 
-/// Asks the voters.
+/// Runs leadership confirmation rounds.
 #[derive(Clone)]
 pub(in crate::raft) struct Leadership {
     raft: Raft,
@@ -87,7 +88,8 @@ impl Leadership {
         }
     }
 
-    /// One round: the index up to which all was committed when it began.
+    /// Runs one round and returns the read index, which is the commit index at the start of the
+    /// round.
     pub(in crate::raft) async fn confirm(&self, timeout: Duration) -> Result<u64, Unavailable> {
         let claimed = tokio::time::timeout(timeout, self.claim()).await;
         let (claim, committed) = claimed.map_err(|_| Unavailable::NoQuorum)??;
@@ -111,9 +113,10 @@ impl Leadership {
         Ok(committed)
     }
 
-    /// Asks every other voter; those who acknowledge the vote come out. A question
-    /// runs to its end even when nobody waits for it: streams that are broken
-    /// off by the hundred look like an attack to the other side.
+    /// Queries every other voter, and returns a channel of the voters that acknowledge the vote.
+    ///
+    /// Each request runs to completion even if the round has ended, because the peer would treat
+    /// hundreds of reset streams as an attack.
     fn ask_all(&self, claim: &Claim, timeout: Duration) -> mpsc::UnboundedReceiver<u64> {
         let (acknowledged_by, answers) = mpsc::unbounded_channel();
         let voters: BTreeSet<u64> = claim.voter_sets.iter().flatten().copied().collect();
@@ -135,7 +138,7 @@ impl Leadership {
                     && peers.is_known(voter, reply.metadata())
                     && reply.into_inner().confirmed
                 {
-                    // The round may have ended without this answer.
+                    // The round may have ended without this response.
                     let _ = acknowledged_by.send(voter);
                 }
             });
@@ -143,8 +146,8 @@ impl Leadership {
         answers
     }
 
-    /// What is to be confirmed, and up to where all is committed: a new leader waits until
-    /// it has committed an entry of its own.
+    /// Returns the claim to confirm and the commit index. A new leader first waits until it has
+    /// committed an entry of its own term.
     async fn claim(&self) -> Result<(Claim, u64), Unavailable> {
         let (node_id, mut metrics) = (self.node_id, self.raft.metrics());
         loop {
@@ -156,7 +159,8 @@ impl Leadership {
             if let Some(committed) = claim.committed {
                 return Ok((claim, committed));
             }
-            // Not asked before there is news: every question makes the library tell of itself.
+            // Wait for a relevant change before querying again. Every query makes openraft publish
+            // metrics, which would cause a busy loop.
             loop {
                 metrics.changed().await.map_err(|_| Unavailable::Stopped)?;
                 let now = metrics.borrow_watched();
@@ -171,8 +175,8 @@ impl Leadership {
     }
 }
 
-/// Whether this node acknowledges a leader's vote, as its consensus core knows it:
-/// what the core publishes elsewhere may be older than a vote it has granted.
+/// Returns whether this node acknowledges a leader's vote. It queries the Raft core, because the
+/// published metrics may predate a vote that the core has granted.
 pub(in crate::raft) async fn acknowledges(raft: &Raft, asked: &Vote) -> Result<bool, Unavailable> {
     let own = raft.with_raft_state(|state| *state.vote_ref()).await;
     Ok(own.map_err(|_| Unavailable::Stopped)?.leader_id == asked.leader_id)

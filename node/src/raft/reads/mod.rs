@@ -1,4 +1,4 @@
-//! What a read rests on: a quorum round, or how old this node's own state may be.
+//! Read consistency: quorum rounds for linearizable reads, and staleness bounds for the others.
 
 pub(crate) mod freshness;
 pub(crate) mod heartbeat_acks;

@@ -1,7 +1,8 @@
-//! Linearizable reads: one quorum round answers every reader that was waiting
-//! when it began. Rounds overlap, so that a reader waits for little more than
-//! its own. No clock-based leases: a paused leader must not serve yesterday's
-//! pledges.
+//! Linearizable reads with the read index protocol.
+//!
+//! One quorum round serves every reader that was waiting when it began. Rounds overlap, so a reader
+//! waits little longer than one round. There are no clock-based leases, because a paused leader
+//! must never serve stale data such as a released pledge.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,32 +21,33 @@ use crate::raft::consensus::Unavailable;
 use crate::raft::peers::network::Peers;
 use crate::raft::reads::leadership::Leadership;
 
-/// A round without a majority in each city within this time is no answer.
+/// A round fails if it has no quorum within this time.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(3);
-/// While rounds are under way the next one begins so long after the one before:
-/// a quarter of a round trip between the cities, and little work for the voters.
+/// Minimum interval between the starts of overlapping rounds. It is a quarter of the round trip
+/// between the cities, and keeps the load on the voters low.
 const PACE: Duration = Duration::from_millis(3);
 const QUEUE: usize = 16_384;
 
 type Reader = oneshot::Sender<Result<u64, Unavailable>>;
 
-/// Handle of the reading task.
+/// A handle to the tasks that run the quorum rounds.
 pub(in crate::raft) struct ReadGate {
     readers: mpsc::Sender<Reader>,
     leader_readers: mpsc::Sender<Reader>,
     rounds: Arc<Rounds>,
 }
 
-/// Quorum rounds since the start.
+/// Counters for the quorum rounds since the node started.
 #[derive(Default)]
 pub(in crate::raft) struct Rounds {
     pub(in crate::raft) count: AtomicU64,
-    /// Time that they took together.
+    /// Total duration of all rounds.
     pub(in crate::raft) total_us: AtomicU64,
 }
 
 impl ReadGate {
-    /// Starts the tasks: one for this node's readers, one for rounds as leader.
+    /// Starts two tasks: one serves this node's readers, and one runs the rounds while it is the
+    /// leader.
     pub(in crate::raft) fn start(raft: &Raft, peers: &Peers, node_id: u64) -> Self {
         let rounds = Arc::new(Rounds::default());
         let (leader_readers, waiting) = mpsc::channel(QUEUE);
@@ -69,12 +71,12 @@ impl ReadGate {
         Self { readers, leader_readers, rounds }
     }
 
-    /// The index that a reader on this node must have applied.
+    /// Returns the read index, which this node must have applied before it serves the read.
     pub(in crate::raft) async fn round(&self) -> Result<u64, Unavailable> {
         ask(&self.readers).await
     }
 
-    /// The same, answered only when this node leads.
+    /// Like `round`, but fails unless this node is the leader.
     pub(in crate::raft) async fn leader_round(&self) -> Result<u64, Unavailable> {
         ask(&self.leader_readers).await
     }
@@ -93,10 +95,11 @@ async fn ask(readers: &mpsc::Sender<Reader>) -> Result<u64, Unavailable> {
     answer.await.map_err(|_| Unavailable::Stopped)?
 }
 
-/// Whoever waits when a round begins shares it; who comes later waits for the
-/// next, because this one may have confirmed an index too old for them. The
-/// next begins when none is under way, or some time after the one before, so that
-/// many readers share few rounds.
+/// Runs rounds for the waiting readers.
+///
+/// All readers that are waiting when a round begins share it. A later reader waits for the next
+/// round, because the current round's index may be too old for it. The next round begins when no
+/// round is in flight, or `PACE` after the previous one began.
 async fn serve<F>(mut waiting: mpsc::Receiver<Reader>, round: impl Fn() -> F)
 where
     F: Future<Output = Result<u64, Unavailable>>,
@@ -118,7 +121,7 @@ where
                 under_way.push(async move {
                     let outcome = outcome.await.unwrap_or(Err(Unavailable::NoQuorum));
                     for reader in sharing {
-                        // Who has gone away meanwhile needs no answer.
+                        // The reader may have been cancelled.
                         let _ = reader.send(outcome.clone());
                     }
                 });
@@ -162,13 +165,13 @@ mod tests {
 
     type Finish = oneshot::Sender<Result<u64, Unavailable>>;
 
-    /// Rounds that end when the test says so.
+    /// Fake rounds that the test completes explicitly.
     struct Rounds {
         begun: mpsc::UnboundedReceiver<Finish>,
     }
 
     impl Rounds {
-        /// A gate's queue and its rounds, once `serve` is given the third.
+        /// Returns the test's handle and the round function to pass to `serve`.
         fn new() -> (Self, impl Fn() -> oneshot::Receiver<Result<u64, Unavailable>>) {
             let (begin, begun) = mpsc::unbounded_channel();
             let begin = Arc::new(Mutex::new(begin));
