@@ -1,4 +1,4 @@
-// The frame of every page: header, bands, and the page that the address names.
+// The frame of every page: the header, the warning banners, and the page that the URL selects.
 import { html, render, useEffect, useState } from './vendor/ui.js';
 import settings from './settings.js';
 import { Bands } from './bands.js';
@@ -9,15 +9,15 @@ import { language, t } from './words.js';
 
 /** @import { Now } from './line.js' */
 
-/** Where a role begins. @type {Record<string, string>} */
+/** The start page of each role. @type {Record<string, string>} */
 const START = { firm: 'account', bank: 'pledges', province: 'compliance', operator: 'cluster' };
 
-/** @param {Now} now @param {string} named in the address */
+/** @param {Now} now @param {string} named the page in the URL */
 function pageOf({ pages, role }, named) {
   return [named, START[role], 'settlement'].find((page) => pages.includes(page)) ?? pages[0];
 }
 
-/** A page's code is loaded when it is first looked at. @param {string | undefined} page */
+/** Loads a page's module when the page is first opened. @param {string | undefined} page */
 function usePage(page) {
   const [loaded, setLoaded] = useState(/** @type {{ page?: string, Page?: Function }} */ ({}));
   useEffect(() => {
@@ -32,7 +32,7 @@ function usePage(page) {
 function App() {
   const route = useRoute();
   const [, redraw] = useState({});
-  // A console that is started again on the same port may be somebody else's.
+  // A console that restarts on the same port may run under another identity.
   const who = useLine(({ now }) => now && `${now.role}/${now.name}`);
   const { now } = present();
   const page = now ? pageOf(now, route.page) : undefined;

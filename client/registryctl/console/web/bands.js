@@ -1,4 +1,4 @@
-// What nobody may overlook, across the whole page.
+// Warning banners that span the whole page.
 import { html } from './vendor/ui.js';
 import { moment } from './format.js';
 import { useLine } from './line.js';
@@ -13,40 +13,40 @@ const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 function asOf(now) {
   if (!now?.stamp) return '';
   const told = t('Figures as of {time}.', { time: moment(now.stamp.as_of_ms) });
-  return now.stamp.stale_ms === -1 ? `${told} ${t('How much has happened since is not known.')}` : told;
+  return now.stamp.stale_ms === -1 ? `${told} ${t('Later changes are unknown.')}` : told;
 }
 
-/** Why the figures are not the present's. @param {Line} line @returns {Band | undefined} */
+/** Returns the banner that explains why the figures are not current. @param {Line} line @returns {Band | undefined} */
 function ofLine({ now, state }) {
   if (state === 'refused') {
     const more = t('Open the link that registryctl console printed when it started.');
-    return { kind: 'refused', says: `${t('This browser has no valid key.')} ${asOf(now)}`, more };
+    return { kind: 'refused', says: `${t('This browser has no valid access key.')} ${asOf(now)}`, more };
   }
   if (state === 'stopped') {
     const more = t('Start registryctl console again.');
-    return { kind: 'stopped', says: `${t('The console does not answer.')} ${asOf(now)}`, more };
+    return { kind: 'stopped', says: `${t('The console is not responding.')} ${asOf(now)}`, more };
   }
   if (!now || now.is_current) return undefined;
   if (now.error) {
     const more = `${now.error.hint} (${now.error.reason})`;
-    return { kind: 'unreachable', says: `${t('No node gives an answer.')} ${asOf(now)}`, more };
+    return { kind: 'unreachable', says: `${t('No node is responding.')} ${asOf(now)}`, more };
   }
-  const more = t('Nothing can be verified until it is back.');
-  return { kind: 'no-quorum', says: `${t('No majority in both cities.')} ${asOf(now)}`, more };
+  const more = t('Nothing can be verified until the quorum is restored.');
+  return { kind: 'no-quorum', says: `${t('The cluster has no quorum.')} ${asOf(now)}`, more };
 }
 
 /** @param {Now} now @returns {Band | undefined} */
 function ofCities({ stamp, one_city }) {
   if (!stamp?.one_city && !one_city) return undefined;
-  return { kind: 'one-city', says: t('One city is out: what is booked is on disk in the other alone.'), more: one_city ?? '' };
+  return { kind: 'one-city', says: t('One city is out of the quorum: new entries are stored only in the other city.'), more: one_city ?? '' };
 }
 
 /** @param {Now} now @returns {Band | undefined} */
 function ofCertificate({ expires_at_ms: end }) {
   if (end - Date.now() > CERTIFICATE_WARNING_MS) return undefined;
   const time = moment(end);
-  const says = end > Date.now() ? t('Your certificate ends on {time}.', { time }) : t('Your certificate ended on {time}.', { time });
-  return { kind: 'certificate', says, more: t('Have it renewed: the console takes the new file by itself.') };
+  const says = end > Date.now() ? t('Your certificate expires on {time}.', { time }) : t('Your certificate expired on {time}.', { time });
+  return { kind: 'certificate', says, more: t('Have it renewed. The console loads the new file automatically.') };
 }
 
 export function Bands() {

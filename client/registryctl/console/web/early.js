@@ -1,4 +1,4 @@
-// Before anything is painted: the look that was chosen, and the key out of the address.
+// Runs before the first paint: applies the saved theme and moves the access key from the URL to local storage.
 {
   const takeKey = () => {
     const key = /^#key=(\w+)$/.exec(location.hash)?.[1];

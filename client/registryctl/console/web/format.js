@@ -1,5 +1,5 @@
-// Figures as people read them. Amounts arrive as decimal texts and are counted in whole fen:
-// no float touches money. Times are Beijing's, wherever the browser stands.
+// Formats figures for display. Amounts arrive as decimal strings and are computed in whole fen, never as floats. Times
+// are shown in Beijing time, regardless of the browser's time zone.
 import { isChinese, named, t } from './words.js';
 
 /** @typedef {string | number | bigint | null | undefined} Figure */
@@ -9,14 +9,17 @@ const BEIJING_MS = 8 * 3_600_000;
 /** @param {string} yuan with two decimals, or empty */
 export const fen = (yuan) => BigInt(yuan.replace('.', ''));
 
-/** With groups of three and a real minus; what is not known stays empty. @param {Figure} figure */
+/**
+ * Adds thousands separators and a typographic minus sign. An unknown value gives an empty string.
+ * @param {Figure} figure
+ */
 export function grouped(figure) {
   const [whole, fraction] = String(figure ?? '').split('.');
   const groups = whole.replace(/\B(?=(\d{3})+$)/g, ',').replace('-', '−');
   return fraction === undefined ? groups : `${groups}.${fraction}`;
 }
 
-/** A number of hundredths, such as fen, with its two decimals. @param {bigint} count */
+/** Formats a count of hundredths, such as fen, with two decimals. @param {bigint} count */
 export function hundredths(count) {
   const digits = String(count < 0n ? -count : count).padStart(3, '0');
   return grouped(`${count < 0n ? '-' : ''}${digits.slice(0, -2)}.${digits.slice(-2)}`);
@@ -25,17 +28,21 @@ export function hundredths(count) {
 /** @param {bigint} count of hundredths */
 export const signed = (count) => `${count > 0n ? '+' : ''}${hundredths(count)}`;
 
-/** Rounded half away from zero. @param {bigint} part @param {bigint} whole greater than 0 */
+/**
+ * Divides `part` by `whole`, rounding half away from zero.
+ * @param {bigint} part
+ * @param {bigint} whole greater than 0
+ */
 export const share = (part, whole) => (2n * part + (part < 0n ? -whole : whole)) / (2n * whole);
 
-/** In hundredths of a per cent. @param {bigint} part @param {bigint} whole */
+/** Returns the ratio in hundredths of a per cent. @param {bigint} part @param {bigint} whole */
 export const perCent = (part, whole) => (whole > 0n ? share(part * 10_000n, whole) : 0n);
 
 /**
- * A headline's figure and its unit: 8.17 亿元, 817.22 million CNY.
+ * Returns a headline figure and its unit, such as 8.17 亿元, 817.22 million CNY.
  * @param {bigint} count of hundredths
  * @param {string} unit
- * @param {string} exact how it is written while it is small
+ * @param {string} exact the text for a figure that is too small to abbreviate
  * @returns {[string, string]}
  */
 function headline(count, unit, exact) {
@@ -52,7 +59,7 @@ export const yuanHeadline = (amount) => headline(amount, t('CNY'), hundredths(am
 /** @param {bigint} tonnes */
 export const tonnesHeadline = (tonnes) => headline(tonnes * 100n, t('t'), grouped(tonnes));
 
-/** What a posting moved in an account. @param {import('./line.js').Row} posting */
+/** Describes the allowances or cash that a posting moved. @param {import('./line.js').Row} posting */
 export function posted(posting) {
   return 'quantity_tco2e' in posting
     ? `${posting.instrument} ${named(posting.position, 'POSITION_PART_')} ${grouped(posting.quantity_tco2e)} ${t('t')}`
@@ -65,8 +72,8 @@ const beijing = (ms) => new Date(ms + BEIJING_MS).toISOString();
 export const dateOf = (ms) => beijing(ms).slice(0, 10);
 /** @param {number} ms */
 export const clock = (ms) => beijing(ms).slice(11, 19);
-/** Empty for a moment that is not set. @param {number | null | undefined} ms */
+/** Formats a time in Beijing time. An unset time gives an empty string. @param {number | null | undefined} ms */
 export const moment = (ms) => (ms ? `${dateOf(ms)} ${clock(ms)}` : '');
 
-/** Digits as a Chinese keyboard may have typed them. @param {string} typed */
+/** Converts the full-width characters of a Chinese keyboard to ASCII. @param {string} typed */
 export const narrow = (typed) => typed.normalize('NFKC').trim();

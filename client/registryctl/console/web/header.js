@@ -1,4 +1,4 @@
-// Menu, choices of language and theme, and the line between the cities.
+// The page header: the menu, the language and theme switches, and the status of both cities.
 import { html } from './vendor/ui.js';
 import settings from './settings.js';
 import { clock, moment } from './format.js';
@@ -23,13 +23,13 @@ export const titles = () => ({
   drills: t('Drills'),
 });
 
-/** @param {Row[]} nodes @returns {[string, Row[]][]} in the order of their names */
+/** @param {Row[]} nodes @returns {[string, Row[]][]} sorted by city name */
 export function byCity(nodes) {
   const cities = [...new Set(nodes.map((node) => node.city ?? ''))].sort();
   return cities.map((name) => [name, nodes.filter((node) => (node.city ?? '') === name)]);
 }
 
-/** A node: filled while it takes part, ringed while it leads. @param {{ state: string }} props */
+/** A node's status dot: filled for a follower, and ringed for the leader. @param {{ state: string }} props */
 export function Dot({ state }) {
   const shape = ['leader', 'follower'].includes(state) ? state : 'absent';
   return html`<i class="dot ${shape}" role="img" aria-label=${nodeState(state)}></i>`;
@@ -40,7 +40,7 @@ function Cities() {
   const { now } = line;
   if (!now) return html`<p class="cities"></p>`;
   const broken = isBroken(line);
-  // Of a console that has stopped nothing is known any more.
+  // The node states are unknown once the console has stopped.
   const cities = line.state === 'stopped' ? [] : byCity(now.nodes ?? []);
   const isOne = now.stamp?.one_city || cities.length === 1;
   const confirmed = isOne ? t('Confirmed in one city') : t('Confirmed in both cities');
@@ -57,7 +57,7 @@ function Cities() {
 }
 
 /**
- * Takes the other of two looks, and keeps it for the next time.
+ * Toggles a display setting between its two values, and saves the choice.
  * @param {'theme' | 'rising'} name
  * @param {[string, string]} values
  */
@@ -68,7 +68,7 @@ export function otherLook(name, [one, other]) {
   localStorage.setItem(name, value);
 }
 
-/** Theme and language. @param {{ onChoice: () => void }} props */
+/** The theme and language switches. @param {{ onChoice: () => void }} props */
 export function Choices({ onChoice }) {
   const isDark = document.documentElement.dataset.theme === 'dark';
   /** @param {() => void} choose */

@@ -1,4 +1,5 @@
-// The line to the console, and through it to the registry: what every figure rests on.
+// Polls the console's server for the state of the connection to the registry. That state decides whether the figures on
+// a page are current.
 import { useEffect, useState } from './vendor/ui.js';
 import { dateOf } from './format.js';
 import { language } from './words.js';
@@ -9,28 +10,28 @@ import { language } from './words.js';
  */
 /** @typedef {Record<string, string | number | undefined>} Asked */
 /**
- * @typedef {object} Now what the console knows of the present
+ * @typedef {object} Now the console's current status
  * @property {string} role
  * @property {string} name
- * @property {string | null} account of a firm, also when the name is a representative's
+ * @property {string | null} account the firm's account, also when the caller is its representative
  * @property {string[]} pages
  * @property {number} expires_at_ms
  * @property {boolean} is_current a quorum confirmed the ledger a moment ago
- * @property {number} changes another number after every change
+ * @property {number} changes a counter that differs after every change to the ledger
  * @property {Row | null} stamp
- * @property {Row | null} error why not even one node answers
+ * @property {Row | null} error the error if no node responds
  * @property {Row[] | null} nodes
  * @property {string | null} one_city
  */
 /**
  * @typedef {object} Line
- * @property {Now | null} now the last that was heard
- * @property {'heard' | 'asking' | 'stopped' | 'refused'} state asking: nobody has looked for a while
- * @property {number | null} currentSince since when a quorum has confirmed without a gap
+ * @property {Now | null} now the last status received
+ * @property {'heard' | 'asking' | 'stopped' | 'refused'} state `asking` means that there was no recent poll
+ * @property {number | null} currentSince the time since which a quorum has confirmed every poll
  */
 
 const EVERY_MS = 300;
-/** The console answers within 1.1 s, whatever the nodes do. */
+/** A poll that takes longer means that the console has stopped: it responds within 1.1 s even if no node does. */
 const SILENT_MS = 1_300;
 const GIVE_UP_MS = 5_000;
 /** The storage item in which early.js saves the key. */
@@ -62,8 +63,8 @@ export async function ask(view, asked, signal) {
 }
 
 /**
- * A module, however long the console is away. A browser remembers that one failed, and asks only
- * for another address again.
+ * Imports a module, retrying until the console is reachable. A browser caches a failed import, so
+ * each retry uses a different URL.
  * @param {string} path relative to this module
  * @returns {Promise<any>}
  */
@@ -90,7 +91,7 @@ let askedAt = null;
 
 async function look() {
   const time = Date.now();
-  // What was heard before a tab was hidden or a machine slept says nothing of the present.
+  // A response from before the tab was hidden or the machine slept is out of date.
   const wasAway = document.hidden || Math.abs(time - lookedAt) > SILENT_MS + EVERY_MS;
   lookedAt = time;
   if (wasAway && line.state === 'heard') tell('asking');
@@ -103,7 +104,7 @@ async function look() {
   try {
     const reply = await ask('now', {}, AbortSignal.timeout(GIVE_UP_MS));
     const now = await reply.json();
-    // An answer that was long on its way is as old; a hidden tab would keep it for any time.
+    // A slow response is already stale. So is a response to a hidden tab, which stops polling.
     const isLate = Math.abs(Date.now() - time) > SILENT_MS;
     tell(document.hidden ? 'asking' : isLate ? 'stopped' : 'heard', now);
   } catch (error) {
@@ -120,14 +121,17 @@ export function start() {
 
 export const present = () => line;
 
-/** Calls several times a second, heard or not; answers what ends that. @param {() => void} listener */
+/**
+ * Calls `listener` several times a second, even without a response. Returns a function that unsubscribes.
+ * @param {() => void} listener
+ */
 export function listen(listener) {
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
 
 /**
- * A component is drawn anew when what it takes of the line is another value.
+ * Selects a value from the connection state, and renders the component again when that value changes.
  * @template T
  * @param {(line: Line) => T} take
  */
@@ -137,8 +141,11 @@ export function useLine(take) {
   return take(line);
 }
 
-/** Whether figures cannot be relied on, and a band says so. @param {Line} of */
+/** Whether the figures may be out of date. A banner is shown in that case. @param {Line} of */
 export const isBroken = (of) => of.state !== 'asking' && of.currentSince === null;
 
-/** Today in Beijing, by the latest of three clocks: a screen's own may be wrong. @param {Line} of */
+/**
+ * Returns today's date in Beijing by the latest of three clocks, because a screen's own clock may be wrong.
+ * @param {Line} of
+ */
 export const today = ({ now }) => dateOf(Math.max(Date.now(), now?.stamp?.as_of_ms ?? 0, now?.stamp?.ledger_time_ms ?? 0));

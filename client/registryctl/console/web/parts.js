@@ -1,4 +1,4 @@
-// What pages are made of.
+// Components that the pages share.
 import { html, useState } from './vendor/ui.js';
 import { clock, dateOf, grouped, moment } from './format.js';
 import { ask, present, today, useLine } from './line.js';
@@ -8,7 +8,7 @@ import { t } from './words.js';
 /** @import { Asked, Row } from './line.js' */
 /** @import { Got } from './read.js' */
 
-/** Where in the ledger an answer holds. @param {{ stamp?: Row }} props */
+/** Shows the time and log index of a response, and whether a quorum confirmed it. @param {{ stamp?: Row }} props */
 export function Stamp({ stamp }) {
   const date = useLine(today);
   if (!stamp) return null;
@@ -19,7 +19,7 @@ export function Stamp({ stamp }) {
     : html`<span class="stamp">${t('confirmed as of {time}, entry {index}', values)}</span>`;
 }
 
-/** What failed, what to do, and the reason's code. @param {{ fault?: Row }} props */
+/** Shows an error with its remedy and reason code. @param {{ fault?: Row }} props */
 export function Fault({ fault }) {
   if (!fault) return null;
   const message = fault.message?.replace(/^[A-Z_]+( \(\w+\))?: /, '') ?? t('This could not be read.');
@@ -27,7 +27,7 @@ export function Fault({ fault }) {
 }
 
 /**
- * A part of a page that shows one answer, with what it rests on.
+ * A section of a page that shows one response, with its stamp and any error.
  * @param {{ title: string, got: Got, tools?: unknown, show: (data: Row) => unknown, name?: string }} props
  */
 export function Section({ title, got: { data, fault }, tools, show, name }) {
@@ -35,18 +35,18 @@ export function Section({ title, got: { data, fault }, tools, show, name }) {
     <div class="title"><h2>${title}</h2>${tools}<${Stamp} stamp=${data?.stamp} /></div>
     <${Fault} fault=${fault} />
     ${data ? show(data) : !fault && html`<${Empty}>${t('Reading…')}<//>`}
-    ${data?.is_cut && html`<p class="note attention">${t('These are the first {count}; there are more.', { count: grouped(data.rows.length) })}</p>`}
+    ${data?.is_cut && html`<p class="note attention">${t('Only the first {count} rows are shown.', { count: grouped(data.rows.length) })}</p>`}
   </section>`;
 }
 
-/** What a pledge is in law: it stands wherever one is shown. */
-export const PledgeNotice = () => html`<p class="note">${t('Lock and evidence of the registry; priority over other creditors is not assured.')}</p>`;
+/** The legal notice that must accompany every displayed pledge. */
+export const PledgeNotice = () => html`<p class="note">${t('This record shows only the registration of the pledge; priority over other creditors is not assured.')}</p>`;
 
 /** @param {{ children: unknown }} props */
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
 
 /**
- * A title, its figure, and perhaps a unit and a class.
+ * A title, a value, and optionally a unit and a CSS class.
  * @typedef {[string, unknown, string?, string?]} Fact
  */
 /** @param {{ facts: (Fact | false)[], large?: boolean }} props */
@@ -56,11 +56,14 @@ export function Facts({ facts, large }) {
   </dl>`;
 }
 
-/** A state is a word and a shape; what needs a person is amber. @param {{ word: string, needsPerson?: boolean }} props */
+/**
+ * Shows a state as a word and a shape. A state that needs attention is amber.
+ * @param {{ word: string, needsPerson?: boolean }} props
+ */
 export const State = ({ word, needsPerson }) =>
   html`<span class="state ${needsPerson ? 'attention' : ''}">${word}</span>`;
 
-/** The console changes nothing: it shows what to type. @param {{ line: string }} props */
+/** Shows a command to copy. The console itself is read-only. @param {{ line: string }} props */
 export function Command({ line }) {
   const [copied, setCopied] = useState('');
   const copy = () => navigator.clipboard.writeText(line).then(() => setCopied(line), () => setCopied(''));
@@ -68,11 +71,14 @@ export function Command({ line }) {
     <button onClick=${copy} aria-live="polite">${copied === line ? t('Copied') : t('Copy')}</button></p>`;
 }
 
-/** Sentences of the command line, among which commands stand. @param {{ told: string[] }} props */
+/**
+ * Shows sentences from the command line. A sentence that is a command gets a copy button.
+ * @param {{ told: string[] }} props
+ */
 export const Told = ({ told }) =>
   told.map((text) => (text.startsWith('registryctl ') ? html`<${Command} line=${text} />` : html`<p>${text}</p>`));
 
-/** Leads to an account, for who has that page. @param {number} id */
+/** Returns a link to the account, or only its number if the user cannot open other accounts. @param {number} id */
 export function accountLink(id) {
   const { now } = present();
   const mayLook = now?.pages.includes('account') && now.role !== 'firm';
@@ -80,7 +86,7 @@ export function accountLink(id) {
 }
 
 /**
- * One thing to type, and what to do with it.
+ * A form with one text field and a submit button.
  * @param {{ label: string, action: string, value?: string, hint?: string, onTyped: (text: string) => void }} props
  */
 export function Ask({ label, action, value = '', hint, onTyped }) {
@@ -95,7 +101,10 @@ export function Ask({ label, action, value = '', hint, onTyped }) {
   </form>`;
 }
 
-/** Narrows a list with every key. @param {{ label: string, onTyped: (text: string) => void }} props */
+/**
+ * A search field that filters a list on every keystroke.
+ * @param {{ label: string, onTyped: (text: string) => void }} props
+ */
 export const Filter = ({ label, onTyped }) => html`<label>${label} <input type="search" autocomplete="off"
   onInput=${(/** @type {{ currentTarget: HTMLInputElement }} */ event) => onTyped(event.currentTarget.value)} /></label>`;
 
@@ -104,12 +113,15 @@ export const Choice = ({ label, value, options, onChosen }) => html`<label>${lab
   onChange=${(/** @type {{ currentTarget: HTMLSelectElement }} */ event) => onChosen(event.currentTarget.value)}>
   ${options.map(([of, words]) => html`<option value=${of}>${words}</option>`)}</select></label>`;
 
-/** One of the latest days, or any that is typed. @param {{ date: string, days?: Row, onChosen: (date: string) => void }} props */
+/**
+ * Lets the user pick one of the latest days, or type any date.
+ * @param {{ date: string, days?: Row, onChosen: (date: string) => void }} props
+ */
 export function DayChoice({ date, days, onChosen }) {
   /** @type {string[]} */
   const latest = days?.days.map((/** @type {Row} */ of) => of.date) ?? [];
   const options = [...new Set([...latest, date])].map((of) => [of, of]);
-  // Who chooses the latest day gets the next one when it opens.
+  // Choosing the latest day clears the date, so the page moves to the next day when it opens.
   return html`<${Choice} label=${t('Date')} value=${date} options=${options} onChosen=${(/** @type {string} */ to) => onChosen(to === latest[0] ? '' : to)} />
     <${Ask} label=${t('Another day')} action=${t('Show')} hint="2021-12-16" onTyped=${onChosen} />`;
 }
@@ -120,7 +132,7 @@ export function Save({ view, list, asked, name }) {
   const save = async () => {
     const reply = await ask(view, { ...asked, csv: list }).catch(() => undefined);
     if (!reply?.headers.get('content-type')?.startsWith('text/csv')) {
-      setFault((await reply?.json())?.error.message ?? t('The console does not answer.'));
+      setFault((await reply?.json())?.error.message ?? t('The console is not responding.'));
       return;
     }
     const href = URL.createObjectURL(await reply.blob());

@@ -1,4 +1,4 @@
-// Reading a view, and reading it again when the registry has changed.
+// Hooks that read a view, and read it again when the registry changes.
 import { useEffect, useRef, useState } from './vendor/ui.js';
 import { ask, listen, present, useLine } from './line.js';
 import { t } from './words.js';
@@ -6,32 +6,36 @@ import { t } from './words.js';
 /** @import { Asked, Row } from './line.js' */
 /**
  * @typedef {object} Got
- * @property {Row} [data] with its stamp; it stays while the registry cannot be asked
- * @property {Row} [fault] of the last attempt
- * @property {number} [askedAt] when that began
+ * @property {Row} [data] the response with its stamp, retained while the registry is unavailable
+ * @property {Row} [fault] the error of the last attempt
+ * @property {number} [askedAt] the start time of the last attempt
  */
 /**
  * @typedef {object} When
- * @property {string | number} [version] what says that there is news, in place of any change
- * @property {number} [everyMs] for what changes without an event, as by time
- * @property {boolean} [isLong] one answer may cost the nodes many reads
+ * @property {string | number} [version] read again when this value changes, instead of on every ledger change
+ * @property {number} [everyMs] the refresh interval, for data that changes without an event
+ * @property {boolean} [isLong] whether one response can cost the nodes many reads
  */
 /** @typedef {(signal: AbortSignal, show: (part: Row) => void) => Promise<Row>} Reader */
 
-/** Rows of one list that a page keeps. */
+/** The maximum number of rows that a page loads for one list. */
 export const MOST_ROWS = 100_000;
-/** A read that takes longer is followed by a rest, so that long lists keep no node busy. */
+/** A slower read of a long list is followed by a pause, so that such lists do not keep a node busy. */
 const LONG_MS = 300;
 const LONGEST_REST_MS = 5_000;
 const RETRY_MS = 1_000;
 const GIVE_UP_MS = 120_000;
 const UNAVAILABLE = 4;
 
-/** What broke between page and console is told like what the registry could not answer. @param {Error} error @returns {Row} */
+/**
+ * Reports a failure between the page and the console like an unavailable registry.
+ * @param {Error} error
+ * @returns {Row}
+ */
 const unread = (error) => ({ error: { message: t('This could not be read.'), hint: '', reason: error.name, exit_code: UNAVAILABLE } });
 
 /**
- * @param {string | null} key names what is read; null reads nothing
+ * @param {string | null} key identifies the data, or null to skip the read
  * @param {Reader} read
  * @param {When} [when]
  * @returns {Got}
@@ -88,7 +92,7 @@ export function useRead(key, read, { version, everyMs = 10_000, isLong } = {}) {
 
 /**
  * @param {string} view
- * @param {Asked | null} asked null while there is nothing to ask
+ * @param {Asked | null} asked the query, or null to skip the request
  * @param {When} [when]
  */
 export function useView(view, asked, when) {
@@ -98,9 +102,9 @@ export function useView(view, asked, when) {
 }
 
 /**
- * A list, page by page, as `rows`; `is_cut` if it goes on, and the stamp of its oldest part.
+ * Reads all pages of a list into `rows`, with the stamp of the oldest page. `is_cut` means that more rows exist.
  * @param {string} view
- * @param {string} list its name in the answer
+ * @param {string} list the list's key in the response
  * @param {Asked | null} asked
  * @param {When} [when]
  */
@@ -124,7 +128,7 @@ export function useList(view, list, asked, when) {
   return useRead(asked && view + JSON.stringify(asked), read, when);
 }
 
-/** Whether a quorum confirmed an answer, and the line has had no gap since. @param {Got} got */
+/** Whether a quorum confirmed the response and the connection has not been interrupted since. @param {Got} got */
 export function useConfirmed({ data, fault, askedAt = 0 }) {
   return askedAt >= (useLine((line) => line.currentSince) ?? Infinity) && !fault && !data?.stamp.stale;
 }

@@ -1,4 +1,4 @@
-// What is looked at stands in the address, behind the #: it can be kept, and Back works.
+// Routing. The page and its selections are in the URL fragment, so bookmarks and the Back button work.
 import { useEffect, useState } from './vendor/ui.js';
 
 /** @typedef {{ page: string, chosen: Record<string, string | undefined> }} Route */

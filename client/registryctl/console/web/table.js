@@ -1,4 +1,4 @@
-// Tables. Of a long one only the rows in sight are in the page.
+// Tables. A long table renders only the rows near the visible area.
 import { html, useEffect, useRef, useState } from './vendor/ui.js';
 import { grouped, narrow } from './format.js';
 import { Empty } from './parts.js';
@@ -9,26 +9,26 @@ import { t } from './words.js';
  * @typedef {object} Column
  * @property {string} title
  * @property {(row: Row) => unknown} cell
- * @property {boolean} [isFigure] it stands by its last digit
- * @property {number} [width] in rem: a long table does not see all its cells
+ * @property {boolean} [isFigure] whether the column is right-aligned
+ * @property {number} [width] in rem, because a long table does not render all its cells
  */
 
-/** As style.css has it. */
+/** The row height, which must match style.css. */
 const ROW_REM = 2.25;
 const LONG = 16;
-/** Rows in the page: those in sight, and some above and below. They are used again while it scrolls. */
+/** The number of rendered rows: the visible ones and some above and below. Scrolling reuses their elements. */
 const DRAWN = 2 * LONG;
 const ABOVE = 6;
 
 /** @param {string} title @param {string} key @param {number} [width] @returns {Column} */
 export const figure = (title, key, width) => ({ title, cell: (row) => grouped(row[key]), isFigure: true, width });
-/** @param {string} title @param {string | Column['cell']} of a key, or how to show it @param {number} [width] @returns {Column} */
+/** @param {string} title @param {string | Column['cell']} of a key of the row, or a function that renders the cell @param {number} [width] @returns {Column} */
 export const text = (title, of, width) => ({ title, cell: typeof of === 'string' ? (row) => row[of] : of, width });
 
 /**
  * @param {{ title: string, columns: Column[], rows: Row[], empty?: string, sum?: Row,
  *   isChosen?: (row: Row) => boolean, isWhole?: boolean, filter?: string }} props
- *   `isWhole`: it never scrolls; with another `filter` it goes back to its top
+ *   With `isWhole` the table never scrolls. When `filter` changes, it scrolls back to the top.
  */
 export function Table({ title, columns, rows, empty, sum, isChosen, isWhole, filter }) {
   const [top, setTop] = useState(0);
@@ -69,7 +69,8 @@ export function Table({ title, columns, rows, empty, sum, isChosen, isWhole, fil
 }
 
 /**
- * Rows that have every word: a number as the whole of one of these values or in a list, other words as a part.
+ * Returns the rows that match every typed word in one of `keys`. A number must equal a value or an item of a
+ * list. Any other word may be part of a value.
  * @param {Row[]} rows
  * @param {string} typed
  * @param {string[]} keys
@@ -88,7 +89,7 @@ export function matching(rows, typed, keys) {
   return words.reduce(narrowed, rows);
 }
 
-/** How much of a list is shown. @param {{ shown: number, list: Row }} props */
+/** Shows how many rows of a list pass the filter. @param {{ shown: number, list: Row }} props */
 export function Count({ shown, list }) {
   const values = { shown: grouped(shown), all: grouped(list.rows.length) };
   return html`<p class="note count" role="status">${t('{shown} of {all}', values)}</p>`;

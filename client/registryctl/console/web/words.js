@@ -1,4 +1,4 @@
-// Texts are English in the code; Chinese comes from the command line's catalogue (zh/*.po).
+// Translation. Texts are English in the code, and the Chinese comes from the command line's catalogue (zh/*.po).
 import settings from './settings.js';
 
 const root = document.documentElement;
@@ -18,8 +18,8 @@ export function otherLanguage() {
 }
 
 /**
- * A sentence in the language that is read. A test finds the sentences in the sources, so they
- * stand as one literal in single quotes.
+ * Translates a sentence into the user's language. A test extracts the sentences from the sources, so
+ * each must be one literal in single quotes.
  * @param {string} text
  * @param {Record<string, string | number>} [values] for the names in braces
  */
@@ -29,33 +29,36 @@ export function t(text, values = {}) {
 }
 
 /**
- * A field's title, or an enumerated value's name.
- * @param {string} word as JSON has it
- * @param {string} [prefix] what stands before it on the wire
+ * Returns the title of a field or the name of an enum value, in the user's language.
+ * @param {string} word the key or value in JSON
+ * @param {string} [prefix] the enum's prefix in the proto
  */
 export function named(word, prefix = '') {
   return (isChinese() && settings.fields[prefix + word]) || word.toLowerCase().replaceAll('_', ' ');
 }
 
-/** @param {string | null} name as nodes are configured */
+/** @param {string | null} name the city's name in the node configuration */
 export function city(name) {
   if (name === 'shanghai') return t('Shanghai');
   if (name === 'wuhan') return t('Wuhan');
-  return name || t('unknown place');
+  return name || t('unknown site');
 }
 
 /** @param {string} code why a trade was not delivered */
 export function heldFor(code) {
-  if (code === 'GOODS_SHORT') return t('short of tonnes');
-  if (code === 'CASH_SHORT') return t('short of cash');
-  if (code === 'PLEDGED') return t('tonnes are pledged');
+  if (code === 'GOODS_SHORT') return t('insufficient allowances');
+  if (code === 'CASH_SHORT') return t('insufficient cash');
+  if (code === 'PLEDGED') return t('allowances are pledged');
   if (code === 'ACCOUNT_FROZEN') return t('account is frozen');
   return code;
 }
 
-/** Whose tonnes a surrender takes, if not the firm's own. @param {import('./line.js').Row} surrender */
+/**
+ * Describes the source of a surrender, or returns '' for the firm's own holdings.
+ * @param {import('./line.js').Row} surrender
+ */
 export function giver({ helper_account_id: account, entrusted, offset_id: offset }) {
-  if (offset) return t('registry of CCER: offset {offset}', { offset });
+  if (offset) return t('CCER registry: offset {offset}', { offset });
   if (entrusted) return t('entrusted by the province');
   return account ? t('helper: account {account}', { account }) : '';
 }
@@ -67,7 +70,7 @@ export function deadline({ deadline_date: date, deadline_passed: isPassed, short
 
 /** @param {string} state of a node, in a status or a drill */
 export function nodeState(state) {
-  if (state === 'unreachable' || state === 'down') return t('no answer');
+  if (state === 'unreachable' || state === 'down') return t('no response');
   if (state === 'superseded') return t('superseded');
   if (state === 'waiting') return t('waiting');
   return named(state);

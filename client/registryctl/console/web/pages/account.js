@@ -1,4 +1,4 @@
-// Everything about one account, and its statement.
+// The account page: an overview of one account, and its statement.
 import { html } from '../vendor/ui.js';
 import { dateOf, grouped, moment, narrow, posted } from '../format.js';
 import { Ask, Empty, Facts, PledgeNotice, Save, Section, accountLink } from '../parts.js';
@@ -11,11 +11,14 @@ import { deadline, giver, heldFor, named, t } from '../words.js';
 /** @import { Column } from '../table.js' */
 
 const USUAL_PERIOD_MS = 30 * 86_400_000;
-/** A table with more takes the whole width: its last column would be out of sight. */
+/** A table with more columns takes the full width, so that its last column stays visible. */
 const COLUMNS_IN_A_HALF = 6;
 const LONG = { everyMs: 60_000, isLong: true };
 
-/** A number needs no search, and a bank may not make one by number. @param {string} typed */
+/**
+ * Opens an account number directly, and searches for any other text. A bank may not search by number.
+ * @param {string} typed
+ */
 const find = (typed) => go('account', /^\d{1,17}$/.test(narrow(typed)) ? { account: narrow(typed) } : { find: typed });
 
 /** @param {import('../route.js').PageProps} props */
@@ -30,8 +33,8 @@ export function Page({ chosen, now }) {
     text(t('Credit code'), 'uscc', 13),
   ];
   /** @param {Row} of */
-  const list = (of) => html`<${Table} title=${t('Found')} columns=${columns} rows=${of.accounts} empty=${t('No account that you may see is called so')} />
-    ${of.next && html`<p class="note">${t('There may be more: type more of the name.')}</p>`}`;
+  const list = (of) => html`<${Table} title=${t('Found')} columns=${columns} rows=${of.accounts} empty=${t('No matching account that you are allowed to see')} />
+    ${of.next && html`<p class="note">${t('There may be more matches. Type more of the name.')}</p>`}`;
   return html`
     ${!isOwn && html`<section class="asking"><${Ask} label=${t('Name, credit code or number')} action=${t('Find')}
       value=${chosen.find ?? chosen.account} onTyped=${find} /></section>`}
@@ -41,18 +44,18 @@ export function Page({ chosen, now }) {
 }
 
 /**
- * Lists that an account has now and then, by their names in the answer.
+ * Returns the lists that are shown only when they have rows: their keys in the response, titles and columns.
  * @param {boolean} isConfirmed
  * @returns {[string, string, Column[]][]}
  */
 const occasional = (isConfirmed) => [
   ['restrictions', t('Restrictions'), [
-    text(t('Number'), 'restriction_id'), text(t('What'), (of) => named(of.scope, 'RESTRICTION_SCOPE_')), text(t('By'), (of) => (of.by_exchange ? t('the exchange') : t('the registry'))),
-    text(t('Why'), 'reason', 14), text(t('Document'), 'document', 14), text(t('Since'), (of) => moment(of.imposed_at_ms), 11),
+    text(t('Number'), 'restriction_id'), text(t('Type'), (of) => named(of.scope, 'RESTRICTION_SCOPE_')), text(t('By'), (of) => (of.by_exchange ? t('the exchange') : t('the registry'))),
+    text(t('Reason'), 'reason', 14), text(t('Document'), 'document', 14), text(t('Since'), (of) => moment(of.imposed_at_ms), 11),
   ]],
   ['held_trades', t('Held trades'), [
     text(t('Date'), 'date'), text(t('Trade'), 'trade_number'), text(t('Buyer'), 'buyer_account'), text(t('Seller'), 'seller_account'),
-    figure(t('Tonnes'), 'quantity_tco2e'), figure(t('Price'), 'price_yuan'), text(t('Why'), (of) => heldFor(of.reason)),
+    figure(t('Tonnes'), 'quantity_tco2e'), figure(t('Price'), 'price_yuan'), text(t('Reason'), (of) => heldFor(of.reason)),
   ]],
   ['pledges', t('Pledges'), [
     text(t('Pledge'), ({ pledge_id: pledge }) => html`<a href=${link('pledges', { pledge })}>${pledge}</a>`),
@@ -65,23 +68,23 @@ const occasional = (isConfirmed) => [
     figure(t('Amount, CNY'), 'frozen_yuan', 9), figure(t('Queued, t'), 'queued_tco2e'), figure(t('Queued, CNY'), 'queued_yuan', 9), text(t('Last day'), 'expires_on_date'),
   ]],
   ['obligations', t('Compliance'), [text(t('Year'), 'year'), figure(t('Owed, t'), 'obligation_tco2e'), figure(t('Shortfall, t'), 'shortfall_tco2e'), text(t('Deadline'), deadline)]],
-  ['surrenders', t('Surrenders that wait'), [
+  ['surrenders', t('Pending surrenders'), [
     text(t('Number'), 'surrender_id'), text(t('State'), (of) => named(of.state, 'SURRENDER_STATE_')), text(t('Account'), 'account_id'), text(t('Year'), 'year'),
-    text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Given by'), giver, 12),
+    text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Source'), giver, 12),
   ]],
   ['repos', t('Repos'), [text(t('Number'), 'repo_id'), text(t('State'), (of) => named(of.state, 'REPO_STATE_')), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
-  ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Asked for'), (of) => moment(of.requested_at_ms), 11)]],
+  ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Requested'), (of) => moment(of.requested_at_ms), 11)]],
   ['claims', t('Owed to the risk reserve'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'claim_yuan', 9)]],
-  ['tonnes_owed', t('Tonnes owed to the risk reserve'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'owed_tco2e')]],
+  ['tonnes_owed', t('Allowances owed to the risk reserve'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'owed_tco2e')]],
   ['locked_proceeds', t('Proceeds locked for the risk reserve'), [
     text(t('Instrument'), 'instrument'), text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Last day'), 'repay_by_date'),
   ]],
   ['pending_recalls', t('Pending recalls'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
-  ['objections', t('Objections'), [text(t('Date'), 'date'), text(t('Why'), 'text', 30)]],
+  ['objections', t('Objections'), [text(t('Date'), 'date'), text(t('Reason'), 'text', 30)]],
   ['proposals', t('Approvals'), [text(t('Number'), 'proposal_id'), text(t('Proposed by'), 'maker', 11), text(t('Expires'), (of) => moment(of.expires_at_ms), 11)]],
 ];
 
-/** Limits and closure, of an account that has them. @param {{ of: Row }} props */
+/** Shows the account's daily limits and closure, if it has any. @param {{ of: Row }} props */
 function Standing({ of }) {
   if (!of.daily_yuan && !of.closed_at_ms) return null;
   /** @param {string} used */
@@ -116,22 +119,25 @@ function Overview({ account }) {
     ]} />
     <${Standing} of=${of} />
     ${of.holdings
-      ? part(t('Holdings, t'), holdings, of.holdings, t('No tonnes yet. They come by the province\'s allocation or by a purchase on the exchange.'))
-      : html`<${Empty}>${t('A bank sees the money that lies with it and what is pledged to it, nothing else.')}<//>`}
+      ? part(t('Holdings, t'), holdings, of.holdings, t('No holdings yet. Allowances are allocated by the province or bought on the exchange.'))
+      : html`<${Empty}>${t('A bank sees only the cash that it holds and the allowances pledged to it.')}<//>`}
     <div class="columns">
-      ${part(t('Money'), cash, of.cash)}
+      ${part(t('Cash'), cash, of.cash)}
       ${occasional(isConfirmed).map(([name, title, columns]) => of[name]?.length > 0 && part(title, columns, of[name]))}
     </div>
     ${of.pledges.length > 0 && html`<${PledgeNotice} />`}
-    ${(of.pledges_cut || of.proposals_cut || of.held_trade_count > of.held_trades?.length) && html`<p class="note">${t('Of long lists only the beginning is shown here.')}</p>`}`;
+    ${(of.pledges_cut || of.proposals_cut || of.held_trade_count > of.held_trades?.length) && html`<p class="note">${t('Long lists are truncated here.')}</p>`}`;
   return html`<${Section} name="overview" title=${got.data?.name ?? t('Account')} got=${got} show=${show} />`;
 }
 
-/** Locks and applications to carry over, the newest first, of an account that has some. @param {{ account: string }} props */
+/**
+ * Shows the account's locks and carry-over applications, newest first, if it has any.
+ * @param {{ account: string }} props
+ */
 function SetAside({ account }) {
   /** @param {string} name @param {string} title @param {import('../read.js').Got} got @param {Column[]} columns */
   const part = (name, title, got, columns) => {
-    // A node of an earlier release has none, and refuses the call; of a wrong account the overview tells.
+    // An older node does not have these lists and denies the call. The overview reports an unknown account.
     const isTold = got.fault && !['NOT_AUTHORISED', 'UNKNOWN_ACCOUNT'].includes(got.fault.reason);
     return (got.data?.rows.length > 0 || isTold) && html`<${Section} name=${name} title=${title} got=${got}
       show=${(/** @type {Row} */ list) => html`<${Table} title=${title} columns=${columns} rows=${[...list.rows].reverse()} />`} />`;
@@ -142,10 +148,10 @@ function SetAside({ account }) {
       text(t('Clearing house'), (of) => accountLink(of.house_account_id)), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
       figure(t('Taken, t'), 'taken_tco2e'), text(t('Document'), 'reference', 14),
     ]),
-    part('carry-overs', t('Applications to carry over'), useList('carry-overs', 'applications', { account }, LONG), [
+    part('carry-overs', t('Carry-over applications'), useList('carry-overs', 'applications', { account }, LONG), [
       text(t('Number'), 'application_id', 5), text(t('State'), (of) => named(of.state, 'CARRY_OVER_STATE_')),
       text(t('Instrument'), (of) => `${of.from_instrument} → ${of.to_instrument}`, 13), figure(t('Tonnes'), 'quantity_tco2e'),
-      text(t('Asked for'), (of) => moment(of.applied_at_ms), 11), text(t('Why'), 'reason', 14),
+      text(t('Requested'), (of) => moment(of.applied_at_ms), 11), text(t('Reason'), 'reason', 14),
     ]),
   ];
 }
@@ -155,7 +161,7 @@ function Statement({ account, chosen }) {
   const from = chosen.from ?? dateOf(Date.now() - USUAL_PERIOD_MS);
   const period = { account, 'from-date': from, 'to-date': chosen.to };
   const within = useView('statement', period, LONG);
-  // A period that begins before the registry did begins with the registry.
+  // If the period starts before the registry's first record, show it from that record.
   const isEarly = within.fault?.reason === 'POSITION_BEFORE_RECORDS';
   const asked = isEarly ? { ...period, 'from-date': '' } : period;
   const whole = useView('statement', isEarly ? asked : null, LONG);
@@ -168,11 +174,11 @@ function Statement({ account, chosen }) {
     <${Save} view="statement" list="entries" asked=${asked} name=${`statement-${account}`} />`;
   const columns = [
     text(t('Time'), (of) => moment(of.ledger_time_ms), 10),
-    text(t('What'), (of) => named(of.kind), 10),
+    text(t('Type'), (of) => named(of.kind), 10),
     text(t('Trade'), (of) => (of.trade_number ? `${of.settlement_day} ${of.trade_number}` : ''), 9),
-    text(t('Moved'), (of) => of.postings.map(posted).join('; '), 44),
+    text(t('Movements'), (of) => of.postings.map(posted).join('; '), 44),
   ];
   /** @param {Row} of */
-  const show = (of) => html`<${Table} title=${t('Statement')} columns=${columns} rows=${[...of.entries].reverse()} empty=${t('Nothing moved in this period')} />`;
+  const show = (of) => html`<${Table} title=${t('Statement')} columns=${columns} rows=${[...of.entries].reverse()} empty=${t('No movements in this period')} />`;
   return html`<${Section} name="statement" title=${t('Statement')} got=${got} tools=${tools} show=${show} />`;
 }

@@ -1,4 +1,4 @@
-// What waits for a checker, in plain words.
+// The approvals page: proposals that await a checker, each described in one sentence.
 import { html } from '../vendor/ui.js';
 import { moment } from '../format.js';
 import { Command, Empty, Facts, PledgeNotice, Section, State } from '../parts.js';
@@ -7,17 +7,17 @@ import { t } from '../words.js';
 
 /** @import { Row } from '../line.js' */
 
-/** The oldest are decided first; others come into sight then. */
+/** The number of proposals shown, oldest first. Later ones appear as these are decided. */
 const SHOWN = 100;
 
 /** @param {{ of: Row }} props */
 const Proposal = ({ of }) => html`<li>
-  <h3>${of.does ?? t('Something that this version does not know: upgrade before you approve it.')}</h3>
+  <h3>${of.does ?? t('This version cannot read the proposal. Upgrade before you approve it.')}</h3>
   <div class="words"><${Facts} facts=${[
     [t('Number'), of.proposal_id],
     [t('Proposed by'), of.maker],
     [t('Expires'), html`${moment(of.expires_at_ms)} ${of.expired && html`<${State} word=${t('expired')} needsPerson />`}`],
-    [t('Hash of the content'), html`<code>${of.content_sha256}</code>`],
+    [t('Content hash'), html`<code>${of.content_sha256}</code>`],
   ]} /></div>
   ${of.about_pledge && html`<${PledgeNotice} />`}
   <${Command} line=${`registryctl control show --proposal ${of.proposal_id}`} />
@@ -27,8 +27,8 @@ const Proposal = ({ of }) => html`<li>
 export function Page() {
   /** @param {Row} list */
   const show = ({ rows }) => (rows.length === 0
-    ? html`<${Empty}>${t('Nothing waits')}<//>`
+    ? html`<${Empty}>${t('Nothing is pending')}<//>`
     : html`<ul class="proposals">${rows.slice(0, SHOWN).map((/** @type {Row} */ of) => html`<${Proposal} key=${of.proposal_id} of=${of} />`)}</ul>
       ${rows.length > SHOWN && html`<p class="note">${t('and {count} more', { count: rows.length - SHOWN })}</p>`}`);
-  return html`<${Section} title=${t('What waits for a second person')} got=${useList('proposals', 'proposals', {})} show=${show} />`;
+  return html`<${Section} title=${t('Proposals awaiting approval')} got=${useList('proposals', 'proposals', {})} show=${show} />`;
 }

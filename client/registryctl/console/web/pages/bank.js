@@ -1,4 +1,4 @@
-// A settlement bank's own money: its balance, a day's payments, withdrawals that wait.
+// The page of a settlement bank: its balance, a day's payments and pending withdrawals.
 import { html } from '../vendor/ui.js';
 import { fen, grouped, moment } from '../format.js';
 import { DayChoice, Empty, Facts, Save, Section, accountLink } from '../parts.js';
@@ -15,9 +15,9 @@ export const Page = ({ chosen }) => html`<${Balance} /><${Payments} chosen=${cho
 function Balance() {
   /** @param {Row} of */
   const show = ({ banks: [bank] }) => html`<${Facts} large facts=${[
-    [t('By the ledger, CNY'), grouped(bank.expected_yuan)],
+    [t('Ledger balance, CNY'), grouped(bank.expected_yuan)],
     [t('Reported, CNY'), grouped(bank.reported_yuan), bank.reported_as_of_date],
-    [t('Last report less the ledger now, CNY'), grouped(bank.difference_yuan), '', fen(bank.difference_yuan) ? 'attention' : ''],
+    [t('Last report minus current ledger balance, CNY'), grouped(bank.difference_yuan), '', fen(bank.difference_yuan) ? 'attention' : ''],
   ]} />`;
   const got = useView('reconciliation', {});
   return html`<${Section} name="balance" title=${got.data?.banks[0].name ?? t('Bank')} got=${got} show=${show} />`;
@@ -29,14 +29,14 @@ function Payments({ chosen }) {
   /** @type {Row[]} */
   const all = days.data?.days ?? [];
   const asked = chosen ?? all[0]?.date;
-  // Of a day that is not among the latest the registry says itself what it is.
+  // If the day is not among the latest days, request it anyway: the registry reports its state.
   const isDelivered = !!asked && all.every((of) => of.date !== asked || ['DELIVERED', 'FINAL'].includes(of.state));
   const payments = useView('payments', isDelivered ? { date: asked } : null, { isLong: true });
   const date = payments.data?.date ?? asked;
   const tools = date && html`<${DayChoice} date=${date} days=${days.data} onChosen=${(/** @type {string} */ to) => go('bank', { date: to })} />
     ${payments.data && html`<${Save} view="payments" list="payments" asked=${{ date }} name=${`payments-${date}`} />`}`;
   if (!isDelivered) {
-    const told = date ? t('Known after delivery') : t('No day is opened yet; the registry opens it.');
+    const told = date ? t('Available after delivery') : t('The registry has not opened a settlement day yet.');
     return html`<${Section} name="payments" title=${t('Payments')} got=${days} tools=${tools} show=${() => html`<${Empty}>${told}<//>`} />`;
   }
   /** @param {Row} line @param {boolean} pays */
@@ -64,7 +64,7 @@ function Withdrawals() {
     text(t('Number'), 'withdrawal_id'),
     text(t('Account'), (of) => accountLink(of.account_id)),
     figure(t('Amount, CNY'), 'amount_yuan', 10),
-    text(t('Asked for'), (of) => moment(of.requested_at_ms), 11),
+    text(t('Requested'), (of) => moment(of.requested_at_ms), 11),
   ];
   /** @param {Row} of */
   const show = (of) => {
@@ -73,7 +73,7 @@ function Withdrawals() {
     const numbers = rows.filter((row) => row.account_frozen).map((row) => row.withdrawal_id).join(', ');
     return html`
       ${numbers && html`<p class="attention">${t('Do not pay these withdrawals, because a court has frozen the account:')} ${numbers}</p>`}
-      <${Table} title=${t('Withdrawals')} columns=${columns} rows=${rows} empty=${t('Nothing waits')} />`;
+      <${Table} title=${t('Withdrawals')} columns=${columns} rows=${rows} empty=${t('Nothing is pending')} />`;
   };
   return html`<${Section} name="withdrawals" title=${t('Withdrawals')} got=${useList('withdrawals', 'withdrawals', {})}
     show=${show} />`;

@@ -1,4 +1,4 @@
-// The two cities for whoever is woken at night. It needs no quorum: every node is asked itself.
+// The cluster page, for the operator on call. It works without a quorum, because each node is queried directly.
 import { html } from '../vendor/ui.js';
 import { grouped, moment } from '../format.js';
 import { Dot, byCity } from '../header.js';
@@ -17,15 +17,18 @@ export function Page({ chosen }) {
   const isGone = useLine(({ state }) => state === 'stopped' || state === 'refused');
   const status = got.data;
   return html`
-    ${isGone && html`<section><div class="verdict" data-answer="unknown"><h2>${t('How the nodes do is not known')}</h2></div></section>`}
+    ${isGone && html`<section><div class="verdict" data-answer="unknown"><h2>${t('The status of the nodes is unknown')}</h2></div></section>`}
     ${!isGone && status?.nodes && html`<${Cities} status=${status} /><${Alarms} status=${status} />`}
     ${chosen.runbook && html`<${Runbook} name=${chosen.runbook} />`}`;
 }
 
-/** A cluster serves also while its nodes hold different states, which matters more. @param {Row} status */
+/**
+ * Returns the headline. Differing state digests take precedence, because such a cluster still serves.
+ * @param {Row} status
+ */
 function headline({ verdict, alarms, digests_agree: agree }) {
   if (agree === false) return alarms.at(-1);
-  return verdict === 'serving' ? t('Serving') : verdict ?? t('No node gives an answer.');
+  return verdict === 'serving' ? t('Serving') : verdict ?? t('No node is responding.');
 }
 
 /** @param {{ status: Row }} props */
@@ -35,11 +38,11 @@ function Cities({ status }) {
   const newest = Math.max(0, ...status.nodes.map((/** @type {Row} */ node) => node.last_log_index ?? 0));
   const seenAt = Math.max(0, ...status.nodes.map((/** @type {Row} */ node) => node.last_seen_ms ?? 0));
   const cities = byCity(status.nodes);
-  const agreement = { true: t('the same'), false: t('DIFFERENT'), null: t('not compared') }[String(status.digests_agree)];
+  const agreement = { true: t('identical'), false: t('DIFFERENT'), null: t('not compared') }[String(status.digests_agree)];
   return html`<section>
     <div class="verdict" data-answer=${serves ? 'yes' : 'unknown'}>
       <h2>${headline(status)}</h2>
-      ${seenAt > 0 && html`<p class="stamp">${t('as the nodes said at {time}', { time: moment(seenAt) })}</p>`}
+      ${seenAt > 0 && html`<p class="stamp">${t('as reported by the nodes at {time}', { time: moment(seenAt) })}</p>`}
     </div>
     <div class="map ${isApart ? 'apart' : ''}">${cities.map(([name, nodes], place) => html`
       ${place > 0 && html`<b></b>`}
@@ -48,9 +51,9 @@ function Cities({ status }) {
     </div>
     ${status.verdict && html`<div class="words"><${Facts} facts=${[
       [t('Leader'), status.leader_name, status.leader_city && city(status.leader_city)],
-      [t('Nodes that answer'), `${status.answering_nodes} / ${status.nodes.length}`],
-      [t('Entry of the log'), grouped(newest)],
-      [t('States of the nodes'), agreement, '', status.digests_agree === false ? 'attention' : ''],
+      [t('Responding nodes'), `${status.answering_nodes} / ${status.nodes.length}`],
+      [t('Log index'), grouped(newest)],
+      [t('State digests'), agreement, '', status.digests_agree === false ? 'attention' : ''],
       [t('Cluster'), status.cluster_id, status.layout],
     ]} /></div>`}
     ${!serves && html`<${WhatToDo} cities=${cities} />`}
@@ -72,12 +75,15 @@ function Node({ node, newest }) {
 /** @param {string} name @param {string} [words] */
 const runbook = (name, words = name) => html`<a href=${link('cluster', { runbook: name })}>${words}</a>`;
 
-/** Whether a city is lost or cut off, nobody can tell from here. @param {{ cities: [string, Row[]][] }} props */
+/**
+ * Links to the runbooks. The console cannot tell a lost city from a partitioned one, so it offers both.
+ * @param {{ cities: [string, Row[]][] }} props
+ */
 function WhatToDo({ cities }) {
   const isSilent = cities.some(([, nodes]) => nodes.filter((node) => typeof node.term === 'number').length * 2 <= nodes.length);
   const pages = isSilent
     ? [runbook('city-cut-off', t('If the city is only cut off')), runbook('city-lost', t('If the city is lost'))]
-    : [runbook('commits-stall', t('If nothing is committed'))];
+    : [runbook('commits-stall', t('If commits have stalled'))];
   return html`<div class="told"><h3>${t('What to do')}</h3><p class="links">${pages}</p><${Command} line="registryctl cluster status" /></div>`;
 }
 
@@ -85,13 +91,13 @@ function WhatToDo({ cities }) {
 function Alarms({ status }) {
   const columns = [
     text(t('Alarm'), (of) => html`<span class="attention">${of.code}</span> ${of.alarm}`),
-    text(t('Said by'), 'nodes'),
+    text(t('Reported by'), 'nodes'),
     text(t('Runbook'), (of) => of.runbook && runbook(of.runbook.replace(/^.*\/|\.md$/g, ''))),
   ];
   return html`<section class="alarms"><div class="title"><h2>${t('Alarms')}</h2></div>
     ${status.node_alarms
       ? html`<${Table} title=${t('Alarms')} columns=${columns} rows=${status.node_alarms} isWhole />`
-      : html`<${Empty}>${t('None from the nodes that answer')}<//>`}</section>`;
+      : html`<${Empty}>${t('No alarms on the responding nodes')}<//>`}</section>`;
 }
 
 /** @param {{ name: string }} props */

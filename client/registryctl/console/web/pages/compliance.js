@@ -1,4 +1,4 @@
-// A year's obligations: who is short, which surrenders wait, and by which parameters.
+// The compliance page: a year's obligations and shortfalls, pending surrenders, and the parameters in force.
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { dateOf, grouped, moment, narrow, tonnesHeadline } from '../format.js';
 import { Ask, Command, Facts, Filter, Section, State, accountLink } from '../parts.js';
@@ -10,13 +10,13 @@ import { deadline, giver, named, t } from '../words.js';
 /** @import { Now, Row } from '../line.js' */
 /** @typedef {Map<string, bigint>} Confirming tonnes of offsets, by firm and year */
 
-/** Applications that stand with their commands at one time. */
+/** The maximum number of applications that are shown with their approve and decline commands. */
 const DECIDED_AT_ONCE = 10;
 
 /** @param {import('../route.js').PageProps} props */
 export function Page({ chosen, now }) {
   const surrenders = useList('surrenders', 'surrenders', {}, { everyMs: 60_000 });
-  // The year that firms surrender for at present; before the first does, the year before this.
+  // Default to the year of the latest surrender, or to last year if there is none.
   const usual = surrenders.data?.rows.at(-1)?.year ?? Number(dateOf(Date.now()).slice(0, 4)) - 1;
   const year = chosen.year ?? ((surrenders.fault || surrenders.data) && String(usual));
   const confirming = useMemo(() => tonnesConfirming(surrenders.data?.rows ?? []), [surrenders.data?.rows]);
@@ -39,10 +39,15 @@ function tonnesConfirming(surrenders) {
   return tonnes;
 }
 
-/** The ledger counts as pending also what the province has approved and the registry of CCER has yet to cancel. @param {Row} of @param {Confirming} confirming */
+/**
+ * Shows the quantity that awaits the province's approval. The ledger's pending quantity also includes approved offsets
+ * that the CCER registry has yet to cancel, so those are shown separately.
+ * @param {Row} of
+ * @param {Confirming} confirming
+ */
 function waitsForProvince(of, confirming) {
   const [reductions, listed] = [BigInt(of.pending_reductions_tco2e), confirming.get(firmAndYear(of)) ?? 0n];
-  // The two lists are not read at one moment.
+  // The two lists are read at different moments, so they can disagree.
   const approved = listed < reductions ? listed : reductions;
   const waits = grouped(BigInt(of.pending_allowances_tco2e) + reductions - approved);
   return approved > 0n ? html`<small>(${named('CONFIRMING', 'SURRENDER_STATE_')} ${grouped(approved)})</small> ${waits}` : waits;
@@ -54,7 +59,7 @@ const obligationColumns = (confirming) => [
   figure(t('Allowances surrendered'), 'surrendered_allowances_tco2e', 11),
   figure(t('CCER surrendered'), 'surrendered_reductions_tco2e', 9),
   {
-    title: t('Waits for the province'),
+    title: t('Awaiting approval'),
     cell: (/** @type {Row} */ of) => waitsForProvince(of, confirming),
     isFigure: true,
     width: 13,
@@ -94,7 +99,7 @@ function Obligations({ year, confirming }) {
   const show = (list) => html`
     ${all.length > 0 && !list.is_cut && html`<${Facts} large facts=${[
       [t('Firms'), grouped(all.length)],
-      [t('Firms that are short'), grouped(short), '', short > 0 ? 'attention' : ''],
+      [t('Firms with a shortfall'), grouped(short), '', short > 0 ? 'attention' : ''],
       [t('Owed'), ...sum('obligation_tco2e')],
       [t('Shortfall'), ...sum('shortfall_tco2e'), short > 0 ? 'attention' : ''],
     ]} />`}
@@ -121,9 +126,9 @@ function Surrenders({ got, now }) {
     text(t('Year'), 'year', 4),
     text(t('Instrument'), 'instrument'),
     figure(t('Tonnes'), 'quantity_tco2e'),
-    text(t('Given by'), giver, 15),
-    text(t('Asked for'), (of) => moment(of.applied_at_ms), 11),
-    text(t('Why'), 'reason', 14),
+    text(t('Source'), giver, 15),
+    text(t('Requested'), (of) => moment(of.applied_at_ms), 11),
+    text(t('Reason'), 'reason', 14),
   ];
   /** @param {Row} of */
   const values = (of) => ({ account: of.account_id, helper: of.helper_account_id, tonnes: grouped(of.quantity_tco2e), instrument: of.instrument, year: of.year });
@@ -131,7 +136,7 @@ function Surrenders({ got, now }) {
   const decision = (of) => {
     const which = `--province ${now.name} --surrender ${of.surrender_id}`;
     const told = of.helper_account_id
-      ? t('Account {helper} would give {tonnes} t of {instrument} for what account {account} owes for {year}.', values(of))
+      ? t('Account {helper} would provide {tonnes} t of {instrument} towards the {year} obligation of account {account}.', values(of))
       : t('Account {account} would surrender {tonnes} t of {instrument} for {year}.', values(of));
     return html`<div class="told"><p>${told}</p>
       <${Command} line=${`registryctl compliance approve ${which}`} />
@@ -140,12 +145,12 @@ function Surrenders({ got, now }) {
   /** @param {Row} of */
   const help = (of) => {
     const which = `--account ${now.account} --surrender ${of.surrender_id}`;
-    return html`<div class="told"><p>${t('Account {account} asks you for {tonnes} t of {instrument}, to meet what it owes for {year}.', values(of))}</p>
+    return html`<div class="told"><p>${t('Account {account} asks you for {tonnes} t of {instrument} towards its {year} obligation.', values(of))}</p>
       <${Command} line=${`registryctl compliance give-help ${which}`} />
       <${Command} line=${`registryctl compliance decline-help ${which} --reason REASON`} /></div>`;
   };
-  const show = () => html`<${Table} title=${t('Surrenders')} columns=${columns} rows=${rows} empty=${t('Nothing waits')} />
-    ${confirming.length > 0 && html`<p class="note">${t('Confirming: the province has approved. The obligation falls once the registry of CCER has cancelled the tonnes.')}</p>`}
+  const show = () => html`<${Table} title=${t('Surrenders')} columns=${columns} rows=${rows} empty=${t('Nothing is pending')} />
+    ${confirming.length > 0 && html`<p class="note">${t('Confirming: the province has approved. The obligation is reduced once the CCER registry has cancelled the offsets.')}</p>`}
     ${now.role === 'province' && waiting.slice(0, DECIDED_AT_ONCE).map(decision)}
     ${now.role === 'firm' && asked.filter((of) => String(of.helper_account_id) === now.account).slice(0, DECIDED_AT_ONCE).map(help)}`;
   return html`<${Section} name="surrenders" title=${t('Surrenders')} got=${got} show=${show} />`;
@@ -166,11 +171,11 @@ function withUnit({ value, unit }) {
 /** @param {{ year: string }} props */
 function Parameters({ year }) {
   const got = useView('parameters', { year }, { everyMs: 60_000 });
-  // Earlier rules have none; any other fault the sections above tell.
+  // Older rules versions have no parameters. The sections above report any other error.
   if (got.fault && !got.data) return null;
   const title = t('Parameters in force for {year}', { year });
   const columns = [
-    text(t('What'), 'meaning'),
+    text(t('Type'), 'meaning'),
     text(t('Value'), withUnit),
     text(t('Since'), (of) => (of.default ? t('default') : of.valid_from_date)),
     text(t('Document'), 'document'),

@@ -1,4 +1,4 @@
-// Drills: the one under way, how to start one, and the reports that the chain vouches for.
+// The drills page: the running drill, how to start one, and the reports that the hash chain verifies.
 import { html, useState } from '../vendor/ui.js';
 import { grouped, moment } from '../format.js';
 import { Choice, Command, Facts, Section, State } from '../parts.js';
@@ -17,14 +17,14 @@ export function Page({ chosen }) {
   const session = running?.session;
   const sha256 = chosen.report ?? kept.data?.reports.at(-1)?.sha256;
   return html`
-    ${session && html`<section class="running"><div class="title"><h2>${t('Under way: {name}', { name: session.name })}</h2></div>
+    ${session && html`<section class="running"><div class="title"><h2>${t('Running: {name}', { name: session.name })}</h2></div>
       <${Timeline} session=${session} /></section>`}
     ${sha256 && (chosen.report || !session) && html`<${Report} sha256=${sha256} />`}
     <${Section} name="reports" title=${t('Reports')} got=${kept} show=${(/** @type {Row} */ of) => html`<${Reports} kept=${of} chosen=${sha256} />`} />
     ${kept.data && html`<${Start} kept=${kept.data} />`}`;
 }
 
-/** The interruption that the drill is named for. @param {Row} report @returns {Row} */
+/** Returns the measurement of the fault that the drill is named after. @param {Row} report @returns {Row} */
 const measure = ({ measures, name }) => measures.find((/** @type {Row} */ of) => of.event === name) ?? measures[0] ?? {};
 
 /** @param {Row} report */
@@ -45,8 +45,8 @@ function Report({ sha256 }) {
       ]} /></div>
       <${Facts} facts=${[
         [t('Writes acknowledged'), grouped(of.acknowledged)],
-        harm(t('Requests that failed'), of.failed_requests),
-        harm(t('Granted on both sides'), of.split_brain_writes),
+        harm(t('Failed requests'), of.failed_requests),
+        harm(t('Split-brain writes'), of.split_brain_writes),
         [t('Runs'), of.runs],
       ]} />
       ${of.failures.map((/** @type {string} */ why) => html`<p class="fault"><strong>${why}</strong></p>`)}
@@ -69,8 +69,8 @@ function Reports({ kept: { reports, broken }, chosen }) {
     text(t('Signed by a node'), (of) => (of.is_signed ? t('yes') : t('no')), 9),
   ];
   const chain = broken
-    ? html`<p class="fault"><strong>${t('The chain is broken; no report from there on is shown.')}</strong> ${broken}</p>`
-    : reports.length > 0 && html`<p class="note chain">${t('The chain holds: every report is as it was written. Compare the newest hash with the one that you noted:')}
+    ? html`<p class="fault"><strong>${t('The hash chain is broken. Reports from that point on are not shown.')}</strong> ${broken}</p>`
+    : reports.length > 0 && html`<p class="note chain">${t('The hash chain is intact: no report was changed. Compare the newest hash with your own record:')}
         ${' '}<code>${reports.at(-1).sha256}</code></p>`;
   return html`<${Table} title=${t('Reports')} columns=${columns} rows=${[...reports].reverse()} empty=${t('No report yet')}
     isChosen=${(/** @type {Row} */ of) => of.sha256 === chosen} />${chain}`;
@@ -82,7 +82,7 @@ function Start({ kept: { drills, folder } }) {
   const options = drills.map((/** @type {Row} */ of) => [of.name, `${of.name}: ${of.purpose}`]);
   return html`<section class="start">
     <div class="title"><h2>${t('Start a drill')}</h2><${Choice} label=${t('Drill')} value=${name} options=${options} onChosen=${setName} /></div>
-    <p>${t('It runs on a cluster of its own on this machine, and this page follows it.')}</p>
+    <p>${t('The drill runs on a separate cluster on this machine. This page shows its progress.')}</p>
     <${Command} line=${`registryctl drill ${name} --runs 1 --reports ${folder}`} />
   </section>`;
 }

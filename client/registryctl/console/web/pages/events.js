@@ -1,4 +1,4 @@
-// Events as they commit, the newest first.
+// The events page: a live list of committed events, newest first.
 import { html, useMemo, useRef, useState } from '../vendor/ui.js';
 import { grouped, moment, posted } from '../format.js';
 import { ask, present } from '../line.js';
@@ -11,7 +11,7 @@ import { named, t } from '../words.js';
 
 const KEPT = 5_000;
 const POSTINGS_SHOWN = 8;
-/** Of all events so many are looked at: a party's own are few among them. */
+/** The number of recent events to scan. It is larger for a firm or a bank, because few events concern it. */
 const LOOKED_AT = { all: 1_000, own: 100_000 };
 
 /** @param {string} key @param {unknown} value */
@@ -23,7 +23,10 @@ function shown(key, value) {
   return typeof value === 'object' ? JSON.stringify(value) : String(value);
 }
 
-/** What an event says; a party that is not the caller's to know has the number 0. @param {Row} content */
+/**
+ * Returns an event's fields for display. A party that the caller may not see has the number 0 and is omitted.
+ * @param {Row} content
+ */
 const said = (content) => Object.entries(content)
   .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year|^province)$/.test(key)))
   .map(([key, value]) => /** @type {[string, string]} */ ([named(key), shown(key, value)]));
@@ -35,7 +38,7 @@ function earlierTotals({ listed, block, auction, ...others }) {
   return { ...others, ...Object.fromEntries(volumes) };
 }
 
-/** With words for what the wire enumerates or leaves out. @param {string} kind @param {Row} content */
+/** Replaces enum values and absent fields with readable words. @param {string} kind @param {Row} content */
 function worded(kind, content) {
   if (kind === 'parameter_set') return { ...content, name: named(content.name, 'PARAMETER_NAME_') };
   if (kind === 'account_restricted') return { ...content, scope: named(content.scope, 'RESTRICTION_SCOPE_') };
@@ -53,12 +56,15 @@ function worded(kind, content) {
   return kind === 'limits_set' && content.daily_yuan === null ? { ...content, limits: t('None') } : content;
 }
 
-/** Only what is shown is kept: an event may be large. @param {Row} event */
+/**
+ * Converts an event to a table row. Only the displayed fields are retained, because an event can be large.
+ * @param {Row} event
+ */
 function line({ event, log_index: entry, ledger_time_ms: time, actor, kind, content, postings }) {
   /** @type {Row[]} */
   const moved = postings.filter((/** @type {Row} */ of) => of.account_id);
   const facts = [...moved.slice(0, POSTINGS_SHOWN).map((of) => [`${t('Account')} ${of.account_id}:`, posted(of)]), ...said(worded(kind, content))];
-  if (moved.length > POSTINGS_SHOWN) facts.push([t('Moved'), t('and {count} more', { count: grouped(moved.length - POSTINGS_SHOWN) })]);
+  if (moved.length > POSTINGS_SHOWN) facts.push([t('Movements'), t('and {count} more', { count: grouped(moved.length - POSTINGS_SHOWN) })]);
   const brief = facts.filter(([, value]) => value.length !== 64).map((fact) => fact.join(' ')).join(' · ');
   const numbers = [content, ...moved].flatMap(Object.values).map((value) => String(value).replace(/^-/, '')).filter((value) => /^[\d.]{1,20}$/.test(value));
   return { event, entry, time, actor, kind: named(kind), facts, brief, numbers };
@@ -71,7 +77,7 @@ function useEvents(lookedAt) {
     const { current } = feed;
     for (;;) {
       const { changes: known = 0, is_current: isCurrent } = present().now ?? {};
-      // After a long absence it goes on with the newest. A journal that has become shorter is another's.
+      // After a long pause, skip to the newest events. A journal that has become shorter belongs to another registry.
       const earliest = Math.max(0, known - lookedAt);
       if (current.after < earliest || (isCurrent && known < current.confirmed)) Object.assign(current, { after: earliest, rows: [] });
       if (isCurrent) current.confirmed = known;
@@ -98,19 +104,19 @@ export function Page({ now }) {
     text(t('Event'), (of) => html`<button class="quiet link" onClick=${() => setOpened(of)}>${of.event}</button>`, 5.5),
     text(t('Time'), (of) => moment(of.time), 10),
     text(t('By'), 'actor', 9.5),
-    text(t('What'), 'kind', 10),
+    text(t('Type'), 'kind', 10),
     text(t('Content'), 'brief', 36),
   ];
   const tools = html`<${Filter} label=${t('Filter')} onTyped=${setTyped} />
     <button aria-pressed=${!!paused} onClick=${() => setPaused(paused ? null : live)}>${t('Pause')}</button>`;
   const [newest, oldest] = [all[0], all.at(-1)];
   const show = () => html`
-    <${Table} filter=${typed} title=${t('Events')} columns=${columns} rows=${rows} empty=${typed ? t('None') : t('Nothing has happened lately')}
+    <${Table} filter=${typed} title=${t('Events')} columns=${columns} rows=${rows} empty=${typed ? t('None') : t('No recent events')}
       isChosen=${(/** @type {Row} */ of) => of.event === opened?.event} />
-    ${newest && html`<p class="note">${t('The last event is number {event}, of {time}. For those before number {first}: registryctl events list', {
+    ${newest && html`<p class="note">${t('The latest event is number {event}, at {time}. For events before number {first}, run registryctl events list', {
       event: grouped(newest.event), time: moment(newest.time), first: grouped(oldest.event),
     })}</p>`}
     <div aria-live="polite">${opened && html`<h3>${opened.event} ${opened.kind}</h3>
-      <div class="words"><${Facts} facts=${[[t('Entry of the log'), grouped(opened.entry)], ...opened.facts]} /></div>`}</div>`;
+      <div class="words"><${Facts} facts=${[[t('Log index'), grouped(opened.entry)], ...opened.facts]} /></div>`}</div>`;
   return html`<${Section} title=${t('Events')} got=${got} tools=${tools} show=${show} />`;
 }

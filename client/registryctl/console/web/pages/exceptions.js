@@ -1,4 +1,4 @@
-// The daily exceptions report: what a controller must review.
+// The daily exceptions report, which a controller must review.
 import { html, useState } from '../vendor/ui.js';
 import { clock, dateOf, grouped, moment } from '../format.js';
 import { today, useLine } from '../line.js';
@@ -10,9 +10,9 @@ import { named, t } from '../words.js';
 
 /** @import { Row } from '../line.js' */
 
-/** Each reading costs all events of the day, so the page does not read again on every change. */
+/** Each refresh reads all events of the day, so the page does not read again on every change. */
 const REFRESH_INTERVAL_MS = 60_000;
-/** Lines that are drawn. The filter and the CSV file cover all lines. */
+/** The maximum number of lines shown. The filter and the CSV file cover all lines. */
 const SHOWN_LIMIT = 200;
 const SEARCHED_KEYS = ['event', 'kind', 'kind_title', 'maker', 'checker', 'account_id', 'bank_id', 'description', 'document'];
 

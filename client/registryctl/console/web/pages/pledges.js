@@ -1,4 +1,4 @@
-// Is this pledge recognised? And all that hold tonnes, the nearest to its warning line first.
+// The pledges page: verifies one pledge, and lists the open pledges, starting with the nearest to its warning line.
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { fen, narrow, perCent, signed } from '../format.js';
 import { isBroken, useLine } from '../line.js';
@@ -19,7 +19,7 @@ export function Page({ chosen: { pledge }, now }) {
   const broken = useLine(isBroken);
   return html`
     <section class="asking">
-      <${Ask} label=${t('Number of the pledge')} action=${t('Verify')} value=${pledge}
+      <${Ask} label=${t('Pledge number')} action=${t('Verify')} value=${pledge}
         onTyped=${(/** @type {string} */ typed) => go('pledges', { pledge: narrow(typed) })} />
       <div aria-live="polite">${pledge ? html`<${Verdict} pledge=${pledge} now=${now} />` : broken && html`<${Unverifiable} />`}</div>
       <${PledgeNotice} />
@@ -27,7 +27,7 @@ export function Page({ chosen: { pledge }, now }) {
     <${Pledges} chosen=${pledge} />`;
 }
 
-/** With how far each close stands above its warning line, the nearest first. @param {Row[]} pledges */
+/** Sorts pledges by the ratio of the closing price to the warning line, lowest first. @param {Row[]} pledges */
 function byMargin(pledges) {
   const rows = pledges.map((pledge) => {
     const line = Number(pledge.warning_price_yuan);
@@ -43,7 +43,10 @@ function margin({ price_yuan: price, warning_price_yuan: line }) {
   return html`<span class=${above < 0n ? 'attention' : undefined}>${signed(perCent(above, fen(line)))}%</span>`;
 }
 
-/** A list that says `active` would be taken for a yes: it is shown only while it is confirmed. @param {{ chosen?: string }} props */
+/**
+ * Shows the list only while a quorum confirms it, because a reader would take `active` for a verification.
+ * @param {{ chosen?: string }} props
+ */
 function Pledges({ chosen }) {
   const got = useList('pledges', 'pledges', {}, { everyMs: 60_000 });
   const isConfirmed = useConfirmed(got);
@@ -63,8 +66,8 @@ function Pledges({ chosen }) {
     { title: t('Above the line'), cell: margin, isFigure: true, width: 7.5 },
   ];
   /** @param {Row} list */
-  const show = (list) => html`${!isConfirmed && html`<${Empty}>${t('Shown when a majority in both cities confirms it')}<//>`}
-    <div class=${isConfirmed ? undefined : 'withheld'}><${Table} filter=${typed} title=${t('Open pledges')} columns=${columns} rows=${rows} empty=${typed ? t('None') : t('No tonnes are pledged')}
+  const show = (list) => html`${!isConfirmed && html`<${Empty}>${t('Shown once a quorum confirms the list')}<//>`}
+    <div class=${isConfirmed ? undefined : 'withheld'}><${Table} filter=${typed} title=${t('Open pledges')} columns=${columns} rows=${rows} empty=${typed ? t('None') : t('No allowances are pledged')}
       isChosen=${(/** @type {Row} */ of) => String(of.pledge_id) === chosen} />
     <${Count} shown=${rows.length} list=${list} /></div>`;
   return html`<${Section} name="list" title=${t('Open pledges')} got=${got} show=${show}

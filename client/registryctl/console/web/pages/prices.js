@@ -14,7 +14,7 @@ import { auctioned, change, mostTraded, trend, turnover, volume, withOrigin } fr
 
 /** @import { Row } from '../line.js' */
 
-/** Days beside the chart of a wall, which nobody scrolls. */
+/** The number of days listed next to the chart on a wall display, which cannot be scrolled. */
 const DAYS_OF_A_WALL = 7;
 
 /** @param {import('../route.js').PageProps} props */
@@ -29,12 +29,12 @@ export function Page({ chosen }) {
   // The latest days come last.
   const rows = prices.data?.is_cut ? undefined : prices.data?.rows;
   const origins = published.data?.days;
-  // The chart is drawn anew only for other figures.
+  // Redraw the chart only when the figures change.
   const figures = useMemo(() => JSON.stringify([rows, origins]), [rows, origins]);
   const days = useMemo(() => withOrigin(rows ?? [], origins), [figures]);
   const fault = instruments.fault ?? prices.fault ?? published.fault;
   const others = all.length > 1 && html`<${Instruments} all=${all} shown=${instrument} />`;
-  // A generated day must never stand there without its mark.
+  // Wait for the list of published days, so that a generated day is never shown without its label.
   if (days.length === 0 || !published.data) {
     const isRead = instruments.data && (all.length === 0 || (rows && published.data));
     return html`${others}<section><${Fault} fault=${fault} />
@@ -114,7 +114,7 @@ function Candles({ days, day, stamp, onPick }) {
       <span>${t('The close is the average of the day\'s listed trades.')}${' '}
         ${day.origin
           ? html`<span class="attention">${t('Sample: days with a dot are the exchange\'s published figures, all others are generated.')}</span>`
-          : t('Source: the exchange\'s trades, as the registry took them.')}</span>
+          : t('Source: the exchange\'s trades, as received by the registry.')}</span>
       <span>${t('Chart:')} <a href="https://www.tradingview.com/" rel="noreferrer">TradingView Lightweight Charts™</a></span>
     </p>
   </section>`;
@@ -130,12 +130,12 @@ function Methods({ day }) {
     { ...line(html`<i class="key listed"></i>${t('Listed')}`, BigInt(day.listed_tco2e), fen(day.listed_yuan)), limits: limits('listed') },
     { ...line(html`<i class="key"></i>${t('Block')}`, BigInt(day.block_tco2e), fen(day.block_yuan)), limits: limits('block') },
   ];
-  // Its limits are those of its notice.
+  // An auction has no daily price limits: its notice sets them.
   if (auctioned(day) > 0n) rows.push({ ...line(html`<i class="key auction"></i>${t('Auction')}`, BigInt(day.auction_tco2e), auctioned(day)), limits: '' });
   /** @param {Row} row */
   const part = (row) => ({ width: `${Number(perCent(row.tonnes, volume(day))) / 100}%` });
   const columns = [text(t('Method'), 'name'), figure(t('Volume, t'), 'tonnes'), figure(t('Average'), 'price')];
-  // A node of an earlier release does not say them.
+  // An older node does not send the price limits.
   if (rows.some((of) => of.limits)) columns.push({ title: t('Price limits'), cell: (of) => of.limits, isFigure: true });
   return html`<section class="methods">
     <div class="title"><h2>${t('By method')}</h2></div>
@@ -144,7 +144,7 @@ function Methods({ day }) {
   </section>`;
 }
 
-/** Says the same as the chart. @param {{ days: Row[], day: Row, to: (date: string) => string }} props */
+/** Shows the chart's data as a table. @param {{ days: Row[], day: Row, to: (date: string) => string }} props */
 function History({ days, day, to }) {
   const rows = useMemo(() => [...days].reverse().slice(0, settings.isWall ? DAYS_OF_A_WALL : undefined), [days]);
   /** @param {Row} of */

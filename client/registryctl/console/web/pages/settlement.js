@@ -1,4 +1,4 @@
-// A settlement day: how far it is, what is held, and whether the banks add up.
+// The settlement page: a day's progress, its held trades, and the reconciliation of the banks.
 import { html } from '../vendor/ui.js';
 import settings from '../settings.js';
 import { fen, grouped, moment, tonnesHeadline, yuanHeadline } from '../format.js';
@@ -13,7 +13,7 @@ import { Story, Trades, heldColumns } from './settlement/trades.js';
 /** @import { Row } from '../line.js' */
 
 const STEPS = ['OPEN', 'CLOSED', 'CLEARED', 'CONFIRMED', 'DELIVERED', 'FINAL'];
-/** As many as one `day retry-held` takes. */
+/** The maximum number of trades that one `day retry-held` accepts. */
 const MOST_RETRIED = 1_000;
 const HELD_ON_A_WALL = 8;
 const SHORTAGES_SHOWN = 20;
@@ -27,11 +27,11 @@ export function Page({ chosen, now }) {
   const found = day.data;
   const date = found?.date ?? asked;
   const isLatest = useConfirmed(days) && date === latest;
-  // The trades of a day change only with its figures, or by an amendment.
+  // A day's trades change only when its totals change, or through an amendment.
   const amended = useLine((line) => found?.state === 'DISPUTED' && line.now?.changes);
   const version = found && JSON.stringify({ ...found, stamp: found.stamp.stale, amended });
   if (!date) {
-    const none = () => html`<${Empty}>${t('No day is opened yet; the registry opens it.')}<//>`;
+    const none = () => html`<${Empty}>${t('The registry has not opened a settlement day yet.')}<//>`;
     return html`<${Section} title=${t('Settlement')} got=${days} show=${none} />`;
   }
   const tools = !settings.isWall && html`<${DayChoice} date=${date} days=${days.data} onChosen=${(/** @type {string} */ to) => go('settlement', { date: to })} />`;
@@ -49,7 +49,7 @@ export function Page({ chosen, now }) {
     </div>`}`;
 }
 
-/** Where a day stands among its steps, also while it is disputed or suspended. @param {Row} day */
+/** Returns the index of the step that a day has reached, even if it is disputed or suspended. @param {Row} day */
 function reached(day) {
   const state = day.suspended_from ?? day.state;
   return STEPS.indexOf(state === 'DISPUTED' ? 'CLEARED' : state);
@@ -66,11 +66,11 @@ function Day({ day, isLatest }) {
   /** @param {string} title @param {number} count @returns {import('../parts.js').Fact} */
   const trouble = (title, count) => [title, grouped(count), '', count > 0 ? 'attention' : ''];
   return html`
-    ${isLatest && day.date < date && html`<p class="when">${t('This is the latest day. Today, {date}, is not opened; the registry opens it.', { date })}</p>`}
+    ${isLatest && day.date < date && html`<p class="when">${t('This is the latest settlement day. The registry has not opened today, {date}.', { date })}</p>`}
     <ol class="steps">${STEPS.map(step)}</ol>
-    ${day.state === 'DISPUTED' && html`<p class="fault"><strong>${t('The exchange\'s hash of the clearing differs from the registry\'s.')}</strong>
+    ${day.state === 'DISPUTED' && html`<p class="fault"><strong>${t('The exchange\'s clearing hash differs from the registry\'s.')}</strong>
       ${' '}${day.dispute_reason}</p>`}
-    ${day.state === 'SUSPENDED' && html`<p class="fault"><strong>${t('Two officers have suspended this day: nothing of it is settled meanwhile.')}</strong></p>`}
+    ${day.state === 'SUSPENDED' && html`<p class="fault"><strong>${t('Two officers have suspended this day. Nothing is settled until it is resumed.')}</strong></p>`}
     <${Facts} large facts=${[
       [t('Trades'), grouped(day.trade_count)],
       [t('Delivered'), grouped(day.delivered_count)],
@@ -87,19 +87,19 @@ function Held({ day, role }) {
   const { date, held_count: count, topup_deadline_ms: deadline } = day;
   const held = useList('held', 'trades', count > 0 ? { date } : null);
   const lacks = useView('shortages', count > 0 && !settings.isWall ? { date } : null, { isLong: true });
-  // They have no stamp of their own.
+  // The shortages carry no freshness stamp, so hide them while the connection is interrupted.
   const shortages = useLine(isBroken) || lacks.fault ? [] : lacks.data?.shortages ?? [];
   /** @param {Row} list */
   const show = ({ rows }) => {
     const shown = settings.isWall ? rows.slice(0, HELD_ON_A_WALL) : rows;
     const numbers = rows.slice(0, MOST_RETRIED).map((/** @type {Row} */ of) => of.trade_number);
-    const empty = reached(day) < STEPS.indexOf('DELIVERED') ? t('Known after delivery') : t('No trade is held');
+    const empty = reached(day) < STEPS.indexOf('DELIVERED') ? t('Available after delivery') : t('No trade is held');
     return html`
-      ${count > 0 && deadline > 0 && html`<p class="attention">${t('Top-ups are taken until {time}.', { time: moment(deadline) })}</p>`}
+      ${count > 0 && deadline > 0 && html`<p class="attention">${t('Top-ups are accepted until {time}.', { time: moment(deadline) })}</p>`}
       <${Table} title=${t('Held trades')} columns=${heldColumns(date)} rows=${shown} empty=${empty} />
       ${shown.length < rows.length && html`<p class="note">${t('and {count} more', { count: grouped(rows.length - shown.length) })}</p>`}
       ${shortages.slice(0, SHORTAGES_SHOWN).map((/** @type {Row} */ of) => html`<div class="told"><${Told} told=${of.told} /></div>`)}
-      ${shortages.length > SHORTAGES_SHOWN && html`<div class="told"><p>${t('More accounts are short; this lists them:')}</p>
+      ${shortages.length > SHORTAGES_SHOWN && html`<div class="told"><p>${t('More accounts have a shortage. To list them, run:')}</p>
         <${Command} line=${`registryctl day held --date ${date}`} /></div>`}
       ${role === 'registry' && numbers.length > 0 && html`<div class="told"><p>${t('After a top-up:')}</p>
         <${Command} line=${`registryctl day retry-held --date ${date} --trades ${numbers.join(',')}`} /></div>`}`;
@@ -115,7 +115,7 @@ function Clearing({ day, version }) {
   const columns = [text(t('Bank'), 'bank_id'), figure(t('Receives, CNY'), 'receives_yuan'), figure(t('Pays, CNY'), 'pays_yuan'), figure(t('Net, CNY'), 'net_yuan')];
   /** @param {Row} of */
   const show = (of) => html`<${Table} title=${t('Clearing')} columns=${columns} rows=${of.banks} isWhole
-    sum=${{ bank_id: t('Total'), net_yuan: of.reconciliation_yuan }} empty=${isCleared ? t('None') : t('Known after the clearing')} />`;
+    sum=${{ bank_id: t('Total'), net_yuan: of.reconciliation_yuan }} empty=${isCleared ? t('None') : t('Available after clearing')} />`;
   return html`<${Section} name="clearing" title=${t('Clearing')} got=${isCleared ? clearing : { data: { banks: [] } }} show=${show} />`;
 }
 
@@ -125,8 +125,8 @@ function Balances() {
     html`<small>${date || t('not reported')}</small> <span class=${fen(yuan) ? 'attention' : undefined}>${grouped(yuan)}</span>`;
   const columns = [
     text(t('Bank'), (bank) => `${bank.bank_id} ${bank.name}`),
-    figure(t('By the ledger, CNY'), 'expected_yuan'),
-    { title: t('Report less ledger'), cell: difference, isFigure: true },
+    figure(t('Ledger balance, CNY'), 'expected_yuan'),
+    { title: t('Report minus ledger'), cell: difference, isFigure: true },
   ];
   return html`<${Section} name="balances" title=${t('Bank balances')} got=${useView('reconciliation', {})}
     show=${(/** @type {Row} */ of) => html`<${Table} title=${t('Bank balances')} columns=${columns} rows=${of.banks} isWhole />`} />`;

@@ -1,4 +1,4 @@
-// The frame of the public pages. Unlike the console's it asks once, and watches nothing.
+// The frame of the public pages. Unlike the console, they read their data once and do not poll.
 import { html, render, useState } from '../vendor/ui.js';
 import { Choices } from '../header.js';
 import { link, useRoute } from '../route.js';

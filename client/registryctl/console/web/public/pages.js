@@ -1,4 +1,4 @@
-// What the registry publishes.
+// The pages with the registry's public information.
 import { html } from '../vendor/ui.js';
 import { dateOf, grouped, moment } from '../format.js';
 import { Facts, State } from '../parts.js';
@@ -12,7 +12,7 @@ import { Choose, Published, usePublic } from './parts.js';
 const thisYear = () => Number(dateOf(Date.now()).slice(0, 4));
 
 const Difference = () => html`<p class="note difference">
-  ${t('The average price is all yuan by all tonnes of the day, of every method. The composite index weighs the closing prices of the instruments, which come from listed trades alone. They are two figures, and may lie far apart.')}</p>`;
+  ${t('The average price is the day\'s total turnover divided by its total volume, across all trading methods. The composite index is a weighted average of the instruments\' closing prices, which come from listed trades only. The two figures can differ widely.')}</p>`;
 
 /** @param {Props} props */
 export function Report({ chosen }) {
@@ -42,13 +42,16 @@ export function Report({ chosen }) {
       <${Difference} />
       <${Table} isWhole title=${t('Daily report')} columns=${columns} rows=${of.lines.slice(0, -1)} sum=${{ ...total, method: 'ALL' }}
         isChosen=${(/** @type {Row} */ line) => line.method === 'ALL'} />
-      ${of.counted_from_date && html`<p class="note attention">${t('What was traded before {since} is not in these sums.', { since })}</p>`}`;
+      ${of.counted_from_date && html`<p class="note attention">${t('These totals exclude trades before {since}.', { since })}</p>`}`;
   };
   const tools = html`<${Choose} page="report" name="date" label=${t('Another day')} hint="2026-10-14" chosen=${{ date: chosen.date }} />`;
   return html`<${Published} title=${`${t('Daily report')} ${date ?? ''}`} read=${read} tools=${tools} show=${show} />`;
 }
 
-/** A year at a time, which one answer holds; at first that of the last report. @param {Props} props */
+/**
+ * Shows the index for one year, which fits in one response. The default is the year of the latest report.
+ * @param {Props} props
+ */
 export function Index({ chosen }) {
   const last = usePublic('report', chosen.year ? null : {});
   const year = chosen.year ?? last.data?.date.slice(0, 4) ?? (last.status && String(thisYear()));
@@ -64,14 +67,14 @@ export function Index({ chosen }) {
 /** @param {Props} props */
 export function Status({ chosen: { year = String(thisYear() - 1), province, after } }) {
   const groups = [
-    text(t('Province'), (of) => of.province || t('The others together')),
+    text(t('Province'), (of) => of.province || t('Other provinces combined')),
     figure(t('Firms'), 'firm_count'),
     figure(t('Verified emissions, t'), 'verified_tco2e'),
     { title: t('Shortfall, t'), cell: (/** @type {Row} */ of) => (of.shortfall_withheld ? t('withheld') : grouped(of.shortfall_tco2e)), isFigure: true },
   ];
   /** @param {Row} of */
   const summary = (of) => html`<${Table} isWhole title=${t('By province')} columns=${groups} rows=${of.groups} />
-    <p class="note">${t('Tonnes are shown only of groups of at least {least} firms. Firms in no group: {count}.', { least: of.minimum_group, count: grouped(of.left_out_firm_count) })}</p>`;
+    <p class="note">${t('Quantities are published only for groups of at least {least} firms. Firms in no group: {count}.', { least: of.minimum_group, count: grouped(of.left_out_firm_count) })}</p>`;
   const firms = [
     text(t('Name'), 'holder'),
     text(t('Province'), 'province'),
@@ -94,11 +97,11 @@ const Register = ({ view, title, columns, after }) => html`<${Published} title=$
 /** @param {Props} props */
 export const Cancellations = ({ chosen }) => html`<${Register} view="cancellations" title=${t('Cancellations')} after=${chosen.after} columns=${[
   text(t('Number'), 'cancellation_id'), text(t('Time'), (of) => moment(of.cancelled_at_ms)), text(t('Name'), 'holder'), text(t('Instrument'), 'instrument'),
-  figure(t('Tonnes'), 'quantity_tco2e'), text(t('On behalf of'), 'beneficiary'), text(t('Why'), 'reason'),
+  figure(t('Tonnes'), 'quantity_tco2e'), text(t('On behalf of'), 'beneficiary'), text(t('Reason'), 'reason'),
 ]} />`;
 
 /** @param {Props} props */
 export const Reorganisations = ({ chosen }) => html`<${Register} view="reorganisations" title=${t('Mergers and divisions')} after=${chosen.after} columns=${[
-  text(t('Number'), 'reorganisation_id'), text(t('Time'), (of) => moment(of.registered_at_ms)), text(t('What'), (of) => named(of.cause, 'TRANSFER_CAUSE_')),
-  text(t('Giver'), 'from_name'), text(t('Receiver'), 'to_name'), text(t('Province'), (of) => of.province || ''), text(t('Document'), 'document'),
+  text(t('Number'), 'reorganisation_id'), text(t('Time'), (of) => moment(of.registered_at_ms)), text(t('Type'), (of) => named(of.cause, 'TRANSFER_CAUSE_')),
+  text(t('Transferor'), 'from_name'), text(t('Transferee'), 'to_name'), text(t('Province'), (of) => of.province || ''), text(t('Document'), 'document'),
 ]} />`;

@@ -1,4 +1,4 @@
-// Reading the public addresses, and showing an answer with the way to its files.
+// Reads the public URLs, and shows a response with links to its CSV and JSON files.
 import { html, useEffect, useState } from '../vendor/ui.js';
 import { narrow } from '../format.js';
 import { Ask, Section } from '../parts.js';
@@ -11,7 +11,7 @@ import { t } from '../words.js';
 /** @param {string} view @param {string} form @param {Asked} asked */
 const address = (view, form, asked) => `v1/${link(`${view}.${form}`, asked).slice(2)}`;
 
-/** @param {string} view @param {Asked | null} asked null while there is nothing to ask @returns {Read} */
+/** @param {string} view @param {Asked | null} asked the query, or null to skip the request @returns {Read} */
 export function usePublic(view, asked) {
   const from = asked && address(view, 'json', asked);
   const [got, setGot] = useState(/** @type {Row} */ ({}));
@@ -32,13 +32,13 @@ export function usePublic(view, asked) {
 /** @param {number} status */
 function why(status) {
   if (status === 404) return t('Nothing is published for this day.');
-  if (status === 400) return t('Write a day as 2026-10-14, a year as 2024, a province as 42.');
-  return t('This cannot be read just now. Load the page again in a moment.');
+  if (status === 400) return t('Enter a date like 2026-10-14, a year like 2024, and a province code like 42.');
+  return t('The data is temporarily unavailable. Reload the page in a moment.');
 }
 
 /** @param {{ title: string, read: Read, tools?: unknown, show: (data: Row) => unknown }} props */
 export function Published({ title, read: { view, asked, data, status, reason }, tools, show }) {
-  // A file is of the day that is shown, also when a later one has closed since.
+  // The download links name the day that is shown, even if a later day has closed since.
   const shown = view === 'report' ? { date: data?.date } : asked;
   const [flag, from] = data?.next?.split(' ') ?? [];
   /** @param {Row} of */
@@ -50,7 +50,7 @@ export function Published({ title, read: { view, asked, data, status, reason }, 
 }
 
 /**
- * Goes to the first page of what is typed.
+ * A form that sets one parameter and opens the first page of the results.
  * @param {{ page: string, name: string, label: string, hint?: string, chosen: Asked }} props
  */
 export const Choose = ({ page, name, label, hint, chosen }) => html`<${Ask} label=${label} action=${t('Show')} hint=${hint}

@@ -1,4 +1,4 @@
-// A drill over time: in each city what every node was, and what its probe was answered.
+// The timeline of a drill: for each city, the state of each node and the probe writes that were acknowledged.
 import { html } from '../../vendor/ui.js';
 import { grouped } from '../../format.js';
 import { byCity } from '../../header.js';
@@ -6,17 +6,21 @@ import { city, nodeState, t } from '../../words.js';
 
 /** @import { Row } from '../../line.js' */
 
-/** Probes are counted by so much time. */
+/** The interval over which probe writes are counted. */
 const BUCKET_MS = 100;
-/** A longer time without an answered write is an outage. */
+/** A longer time without an acknowledged write counts as an outage. */
 const GAP_MS = 250;
-/** A drill that has just begun does not fill the whole width. */
+/** The minimum span of the time axis, so that a drill that has just begun does not fill the width. */
 const LEAST_MS = 3_000;
 
 /** @param {number} ms */
 const seconds = (ms) => t('{count} s', { count: (ms / 1_000).toFixed(1) });
 
-/** A report has them exactly; while a drill runs they follow from what was counted. @param {Row} probe @param {number} lasted */
+/**
+ * Returns the outages. A report lists them exactly. For a running drill they are derived from the counts.
+ * @param {Row} probe
+ * @param {number} lasted
+ */
 function gaps(probe, lasted) {
   if (probe.gaps_ms) return /** @type {number[][]} */ (probe.gaps_ms);
   /** @type {number[]} */
@@ -36,7 +40,7 @@ export function Timeline({ session }) {
     const answered = probe.answered.filter((/** @type {number[]} */ [, writes]) => writes > 0);
     const most = answered.reduce((so, [, writes]) => Math.max(so, writes), 1);
     const bars = answered.map(([at, writes]) => `M${at} 1h${BUCKET_MS * 0.7}v${-(0.25 + (0.75 * writes) / most).toFixed(2)}H${at}z`);
-    return html`<div class="lane probe"><span>${t('Writes answered')}</span><div>
+    return html`<div class="lane probe"><span>${t('Acknowledged writes')}</span><div>
       <svg viewBox="0 0 ${width} 1" preserveAspectRatio="none" aria-hidden="true"><path d=${bars.join('')} /></svg>
       ${gaps(probe, lasted).map(([from, until]) => {
         const told = t('{count} ms', { count: grouped(until - from) });
@@ -51,14 +55,14 @@ export function Timeline({ session }) {
       return html`<i class=${['leader', 'follower', 'down'].includes(state) ? state : 'other'} role="img" aria-label=${told} title=${told}
         style=${span(from, changes[place + 1]?.at_ms ?? lasted)}></i>`;
     })}</div></div>`;
-  // A spare that was never needed says nothing.
+  // Hide spare nodes that were never used.
   const nodes = session.nodes.filter((/** @type {Row} */ node) => node.changes.some((/** @type {Row} */ of) => !['waiting', 'learner', 'down'].includes(of.state)));
   return html`<div class="timeline">
     ${byCity(nodes).map(([name, here]) => html`<h3>${city(name)}</h3>
       ${session.probes.filter((/** @type {Row} */ probe) => probe.city === name).map(ofProbe)}${here.map(ofNode)}`)}
     <div class="lane axis"><span></span><div>${[0, 1, 2, 3, 4].map((part) => html`<small>${seconds((width * part) / 4)}</small>`)}</div></div>
     <p class="keys note">${['leader', 'follower', 'down'].map((state) => html`<span><i class=${state}></i>${nodeState(state)}</span>`)}
-      <span><i class="gap"></i>${t('no write answered')}</span></p>
+      <span><i class="gap"></i>${t('no write acknowledged')}</span></p>
     <ol class="story">${session.steps.map((/** @type {Row} */ step) => html`<li><p><time>${seconds(step.at_ms)}</time> ${step.what}</p></li>`)}</ol>
   </div>`;
 }

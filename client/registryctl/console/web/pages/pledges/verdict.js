@@ -1,5 +1,5 @@
-// The answer that a bank lends on. It is shown only while it is the present's: read by a quorum
-// within the last seconds, with no gap in the line since.
+// The verification result that a bank relies on before lending. It is shown only while it is current: a quorum
+// confirmed it within the last seconds, and the connection has not been interrupted since.
 import { html } from '../../vendor/ui.js';
 import { grouped, hundredths, moment } from '../../format.js';
 import { isBroken, useLine } from '../../line.js';
@@ -18,7 +18,7 @@ const Answer = ({ answer, says, children }) =>
 
 /** @param {{ fault?: Row }} props */
 export const Unverifiable = ({ fault }) => html`<${Answer} answer="unknown" says=${t('Cannot be verified now')}>
-  ${fault ? html`<${Fault} fault=${fault} />` : html`<p>${t('This is neither a yes nor a no. The page goes on asking.')}</p>`}
+  ${fault ? html`<${Fault} fault=${fault} />` : html`<p>${t('This does not mean that the pledge is valid or invalid. The page keeps trying.')}</p>`}
 <//>`;
 
 /** @param {{ pledge: string, now: Now }} props */
@@ -35,12 +35,12 @@ export function Verdict({ pledge, now }) {
     return html`<${Answer} answer="no" says=${t('There is no pledge {pledge}', { pledge })} />`;
   }
   if (fault || !data || data.stamp.stale) return html`<${Unverifiable} fault=${fault} />`;
-  const yes = data.stamp.one_city ? t('Recognised; one city is out') : t('Recognised in both cities');
+  const yes = data.stamp.one_city ? t('In force; one city is out of the quorum') : t('In force in both cities');
   return html`
-    <${Answer} answer=${data.recognised ? 'yes' : 'no'} says=${data.recognised ? yes : t('Not recognised')}>
+    <${Answer} answer=${data.recognised ? 'yes' : 'no'} says=${data.recognised ? yes : t('Not in force')}>
       <p>${t('Pledge {pledge}: {state}', { pledge, state: named(data.status, 'PLEDGE_STATUS_') })}
         ${data.court_stays > 0 && html` <span class="attention">${t('A court has frozen it.')}</span>`}
-        ${data.cure_deadline_ms > 0 && html` <span class="attention">${t('Tonnes are to be added by {time}.', { time: moment(data.cure_deadline_ms) })}</span>`}
+        ${data.cure_deadline_ms > 0 && html` <span class="attention">${t('More collateral is due by {time}.', { time: moment(data.cure_deadline_ms) })}</span>`}
         ${' '}<span aria-live="off"><${Stamp} stamp=${data.stamp} /></span></p>
     <//>
     <div aria-live="off">
@@ -50,7 +50,7 @@ export function Verdict({ pledge, now }) {
     </div>`;
 }
 
-/** The loan is shown to its parties alone. @param {{ of: Row }} props */
+/** Shows the terms of a pledge. Only its parties receive the terms of the loan. @param {{ of: Row }} props */
 function Terms({ of }) {
   const isShown = of.principal_yuan !== '';
   return html`
@@ -65,13 +65,17 @@ function Terms({ of }) {
     <div class="words"><${Facts} facts=${[
       [t('Pledgor'), of.pledgor_name, of.pledgor_uscc],
       [t('Pledgee'), of.pledgee_name, String(of.pledgee_bank)],
-      [t('Filed as'), of.filing_reference],
+      [t('Filing reference'), of.filing_reference],
       isShown && [t('Contract'), of.contract],
       isShown && [t('Principal, CNY'), grouped(of.principal_yuan), t('due {date}', { date: of.maturity_date })],
     ]} /></div>`;
 }
 
-/** What the pledgee may do next, to the version that is shown. @param {Row} pledge @param {Now} now */
+/**
+ * Returns the commands that the pledgee can run next, for the displayed version of the pledge.
+ * @param {Row} pledge
+ * @param {Now} now
+ */
 function commands(pledge, { role, name }) {
   if (role !== 'bank' || name !== String(pledge.pledgee_bank)) return [];
   const steps = pledge.status === 'PROPOSED' ? ['accept', 'decline'] : ['ACTIVE', 'MARGIN_CALL'].includes(pledge.status) ? ['release'] : [];

@@ -1,4 +1,4 @@
-// Candles over volumes. Floats only place things on the canvas; figures are shown as they came.
+// The candlestick and volume chart. Floats are used only for positions on the canvas. Figures are shown as received.
 import { html, useEffect, useRef, useState } from '../../vendor/ui.js';
 import settings from '../../settings.js';
 import { grouped } from '../../format.js';
@@ -16,7 +16,7 @@ const FEWEST_IN_SIGHT = 40;
 
 /** @param {string} name */
 const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
-/** In the chart's own pixels, which are larger on a wall. @param {HTMLElement} place */
+/** Returns 1 rem in the chart's own pixels, which are larger on a wall display. @param {HTMLElement} place */
 const rem = (place) => parseFloat(getComputedStyle(document.documentElement).fontSize) / Number(getComputedStyle(place).getPropertyValue('--zoom') || 1);
 
 /** @param {number} tonnes */
@@ -32,7 +32,8 @@ function draw(library, place) {
   const chart = library.createChart(place, {
     autoSize: true,
     layout: {
-      // Its logo needs a style of its own, which the page's policy forbids; a link stands below.
+      // The library's logo needs an inline style, which the content security policy forbids. A link below the chart
+      // gives the attribution.
       attributionLogo: false,
       background: { color: paper },
       textColor: colour('quiet'),
@@ -54,7 +55,12 @@ function draw(library, place) {
   return { chart, candles, volumes, dots: library.createSeriesMarkers(candles) };
 }
 
-/** Up is hollow and down filled, for who sees no colours. @param {Drawn} drawn @param {Row[]} days @param {HTMLElement} place */
+/**
+ * Sets the chart's data. Rising candles are hollow and falling ones filled, for colour-blind readers.
+ * @param {Drawn} drawn
+ * @param {Row[]} days
+ * @param {HTMLElement} place
+ */
 function fill({ chart, candles, volumes, dots }, days, place) {
   const colours = { up: colour('up'), down: colour('down'), flat: colour('quiet') };
   const [paper, bar, river] = ['paper', 'bar', 'river'].map(colour);
@@ -72,12 +78,12 @@ function fill({ chart, candles, volumes, dots }, days, place) {
   const widthRem = (place.clientWidth || innerWidth) / rem(place);
   const fitting = Math.min(MOST_IN_SIGHT, widthRem * 4.5);
   const inSight = Math.max(FEWEST_IN_SIGHT, Math.min(fitting, days.length + 1));
-  // Room for the last date's label.
+  // Leave space for the label of the last date.
   const to = days.length + (inSight * 2.2) / widthRem;
   chart.timeScale().setVisibleLogicalRange({ from: days.length - inSight, to });
 }
 
-/** Keeps a day in sight, and points at it. @param {Drawn} drawn @param {Row[]} days @param {Row} day */
+/** Scrolls a day into view and puts the crosshair on it. @param {Drawn} drawn @param {Row[]} days @param {Row} day */
 function point({ chart, candles }, days, day) {
   const place = days.indexOf(day);
   const range = chart.timeScale().getVisibleLogicalRange();
@@ -114,7 +120,7 @@ export function Chart({ days, day, onPick }) {
   }, []);
   useEffect(() => void (drawn && place.current && fill(drawn, days, place.current)), [drawn, days]);
   useEffect(() => {
-    // The chart knows what is in sight only after its next frame.
+    // The chart knows its visible range only after its next frame.
     const frame = requestAnimationFrame(() => drawn && point(drawn, days, day));
     return () => cancelAnimationFrame(frame);
   }, [drawn, day.date]);

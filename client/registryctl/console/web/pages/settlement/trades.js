@@ -1,4 +1,4 @@
-// The trades of a day, and what became of one.
+// The trades of a settlement day, and the history of one trade.
 import { html, useEffect, useMemo, useRef, useState } from '../../vendor/ui.js';
 import settings from '../../settings.js';
 import { clock, narrow } from '../../format.js';
@@ -30,7 +30,7 @@ function tradeColumns(date) {
 /** @param {string} date */
 export const heldColumns = (date) => [
   ...tradeColumns(date),
-  text(t('Why'), (trade) => html`<${State} word=${heldFor(trade.reason)} needsPerson />`, 10),
+  text(t('Reason'), (trade) => html`<${State} word=${heldFor(trade.reason)} needsPerson />`, 10),
 ];
 
 /** @param {{ date: string, version: string }} props */
