@@ -1,4 +1,4 @@
-//! An account as people name it: by its number, or by its holder's credit code or name.
+//! Parses an account argument: an account number, or the holder's credit code or name.
 
 use std::error::Error;
 use std::fmt;
@@ -14,21 +14,21 @@ use crate::date::narrow;
 use crate::exit::{Malformed, Usage};
 use crate::later;
 
-/// Characters of a credit code; no account's number has so many.
+/// The length of a credit code. No account number is this long.
 const CODE_LENGTH: usize = 18;
 
-/// One account.
+/// An account, as given on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum AccountArg {
     Number(u64),
-    /// A whole credit code, as licences have it.
+    /// A complete unified social credit code, in upper case.
     Code(String),
-    /// A whole name, which only one holder may have.
+    /// The holder's exact name. It must match only one account.
     Name(String),
 }
 
 impl Default for AccountArg {
-    /// No account: where one may be left out.
+    /// Returns account 0, which means "no account" for an optional argument.
     fn default() -> Self {
         Self::Number(0)
     }
@@ -48,8 +48,8 @@ impl FromStr for AccountArg {
             let number = typed.parse().map(Self::Number);
             return number.map_err(|_| {
                 let refused = format!(
-                    "{text} is neither an account's number nor a credit code of 18 characters; \
-                     `account find` looks for a name"
+                    "{text} is neither an account number nor an 18-character credit code; use \
+                     `account find` to search by name"
                 );
                 refused.into()
             });
@@ -67,7 +67,8 @@ impl FromStr for AccountArg {
     }
 }
 
-/// Chinese, or several words: nothing that a mistyped number or code looks like.
+/// Returns whether the text is Chinese or has several words, so that it cannot be a mistyped number
+/// or credit code.
 fn is_name(text: &str) -> bool {
     let is_foreign = |letter: char| letter.is_alphabetic() && !narrow(letter).is_ascii();
     let first_word = text.trim().split_once(char::is_whitespace).map(|(word, _)| word);
@@ -85,7 +86,7 @@ impl fmt::Display for AccountArg {
 }
 
 impl AccountArg {
-    /// Its number; the registry is asked whose a credit code or a name is.
+    /// Returns the account number. A credit code or a name is looked up in the registry.
     pub(crate) async fn number(&self, global: &Global) -> Result<u64> {
         match self {
             Self::Number(number) => Ok(*number),
@@ -95,8 +96,8 @@ impl AccountArg {
     }
 }
 
-/// The account of a firm's certificate: 17 of `firm/17`, and of its representative `firm/17-a`.
-/// A clearing house is named by its account too.
+/// Returns the account in a firm's or clearing house's certificate, for example 17 for `firm/17`
+/// and for its representative `firm/17-a`.
 pub(crate) fn own_account(holder: &Holder) -> Option<u64> {
     let has_one = matches!(holder.role.as_str(), "firm" | "clearing");
     let number = holder.name.split('-').next().filter(|_| has_one)?;
@@ -104,14 +105,15 @@ pub(crate) fn own_account(holder: &Holder) -> Option<u64> {
 }
 
 async fn of_code(global: &Global, code: &str) -> Result<Account> {
-    // Whoever writes must not do it to the account that had the code before.
+    // Always a linearizable read: a write must not go to the account that had this code before.
     let request = FindAccountsRequest { text: code.to_owned(), ..Default::default() };
     let reply = find(&global.reads()?, global, request).await?;
     let found = reply.accounts.into_iter().find(|account| account.uscc == code);
     Ok(found.ok_or_else(|| unknown(code))?)
 }
 
-/// All accounts are looked through: the first of two that are called so may be the wrong one.
+/// Returns the only account with this name. Searches all accounts, because two holders can have the
+/// same name.
 async fn of_name(global: &Global, name: &str) -> Result<u64> {
     let (reads, mut numbers, mut after_account_id) = (global.reads()?, Vec::new(), 0);
     loop {
@@ -125,12 +127,12 @@ async fn of_name(global: &Global, name: &str) -> Result<u64> {
             [] | [_] if after_account_id != 0 => {}
             [only] => return Ok(only),
             [] => bail!(Usage(format!(
-                "no account that you may see has exactly the name {name}: `account find` looks for \
-                 a part of it"
+                "no account that you may see has the exact name {name}: use `account find` to \
+                 search for part of it"
             ))),
             [one, other, ..] => bail!(Usage(format!(
-                "accounts {one} and {other} both have the name {name}: give the number of the one \
-                 that you mean"
+                "accounts {one} and {other} both have the name {name}: give the account number \
+                 instead"
             ))),
         }
     }
@@ -142,14 +144,13 @@ async fn find(
     request: FindAccountsRequest,
 ) -> Result<FindAccountsReply> {
     reads.find_accounts(request).await.map_err(|error| {
-        let advice = "the node that answered is of an earlier release and does not know accounts by \
-                      their credit codes: give the account's number, or ask an upgraded node \
-                      (--endpoints)";
+        let advice = "the node runs an older release and cannot look up accounts by credit code: give \
+             the account number, or use an upgraded node (--endpoints)";
         later::explained(error, global, later::ACCOUNTS, advice)
     })
 }
 
-/// As a node would refuse it.
+/// Builds the rejection that a node returns for an unknown account.
 fn unknown(code: &str) -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_ACCOUNT".to_owned(),
@@ -174,7 +175,7 @@ mod tests {
         }
         assert_eq!(read("17"), AccountArg::Number(17));
         assert_eq!(read("１７"), AccountArg::Number(17));
-        // A code of digits alone is no number.
+        // A credit code that has only digits is not an account number.
         let digits = "914403001922038216";
         assert_eq!(read(digits), AccountArg::Code(digits.to_owned()));
     }

@@ -1,4 +1,4 @@
-//! What a person can do about an error.
+//! Advice that tells the user how to respond to an error.
 
 use registry_client::{CERTIFICATE_ENDED, ClientError};
 
@@ -6,27 +6,29 @@ use crate::pages;
 use crate::reasons;
 use crate::task::Task;
 
-/// Who asked for what.
+/// The kind of command and the caller's role, which together select the advice.
 #[derive(Clone, Debug)]
 pub(crate) struct Asked {
     pub(crate) task: Task,
-    /// Empty when the identity's name does not tell it.
+    /// The caller's role, or empty if it is unknown.
     pub(crate) role: String,
 }
 
-/// Where a request was refused. It decides what a corrected one is to be sent under: an id
-/// that was refused by the log was never carried out and never will be, while one that
-/// did not get there may belong to an earlier attempt that was.
+/// Where a request was rejected, which decides the request id for a corrected request.
+///
+/// A request id that was rejected through the log was never applied and never will be. A request id
+/// that did not reach the log may belong to an earlier attempt that was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Refused {
     BeforeTheLog,
     ByTheLog,
 }
 
-/// How nodes refuse a call. They put it together of two texts; the catalogue knows it from here.
+/// The text with which nodes deny a call. Nodes compose it from two pieces, so the catalogue gets
+/// the complete sentence from here.
 const DENIED: &str = "{role} may not call {rpc}";
 
-/// One sentence for a failed call.
+/// Returns one sentence of advice for a failed call.
 pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
     match error {
         ClientError::Rejected(rejected)
@@ -38,7 +40,8 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
                 .to_owned()
         }
         ClientError::Rejected(rejected) => {
-            // Only what the log decided has its place there: the request id keeps that answer.
+            // Only a rejection that went through the log has a log index. It is stored under the
+            // request id.
             let refused = match rejected.metadata.contains_key("log_index") {
                 true => Refused::ByTheLog,
                 false => Refused::BeforeTheLog,
@@ -50,10 +53,10 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
             let rpc = message.split_once(between).map(|(_, rpc)| rpc);
             if let Some(roles) = rpc.and_then(pages::roles_of) {
                 let roles = roles.join(", ");
-                return format!("these roles may do it: {roles}; call as one of them with --as");
+                return format!("only these roles may do this: {roles}; use --as to call with one of them");
             }
-            "use an identity whose role may do this; `registryctl runbook access` names it per \
-             call"
+            "use an identity whose role may do this; `registryctl runbook access` lists the \
+             roles for each call"
                 .to_owned()
         }
         error if error.is_not_known_here() => {
@@ -74,23 +77,23 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
             "have a new certificate issued for the same role and name, then retry".to_owned()
         }
         ClientError::Setup(_) => {
-            "correct the endpoint, or give authority, certificate and key that \
-                                  the nodes were set up with: --identity, or --ca, --cert and --key"
+            "correct the endpoint, or give a CA, certificate and key that the nodes accept: \
+             --identity, or --ca, --cert and --key"
                 .to_owned()
         }
     }
 }
 
-/// How to resolve the outcome of the write with this request id.
+/// Returns advice on how to resolve the unknown outcome of the write with this request id.
 pub(crate) fn unknown(request_id: &str, asked: &Asked) -> String {
     match asked.task {
         Task::Submit => match request_id.split_once(":chunk:") {
             Some((run, _)) => format!(
-                "repeat the command with --run {run}, the same file and --chunk-trades; no chunk \
-                 is taken twice"
+                "repeat the command with --run {run}, the same file and --chunk-trades; no \
+                 chunk is accepted twice"
             ),
-            None => "see `day show` for the last chunk taken, then go on behind it with \
-                     --first-chunk"
+            None => "see `day show` for the last accepted chunk, then continue after it with \
+                 --first-chunk"
                 .to_owned(),
         },
         Task::Load | Task::SettleDay => {
@@ -100,17 +103,17 @@ pub(crate) fn unknown(request_id: &str, asked: &Asked) -> String {
         Task::Deliver => "repeat the command; nothing is delivered twice".to_owned(),
         Task::Import => crate::commands::bank_import::RESUME_ADVICE.to_owned(),
         _ if request_id.is_empty() || asked.task.is_read() => {
-            "look first whether it was done: `cluster status`".to_owned()
+            "first check whether it took effect: `cluster status`".to_owned()
         }
         _ => format!(
-            "repeat the command with --request-id {request_id}; it tells the outcome and never \
-             applies twice"
+            "repeat the command with --request-id {request_id}; it reports the outcome and \
+             never applies twice"
         ),
     }
 }
 
 impl Asked {
-    /// Whether the role may be among these; it may when it is not known.
+    /// Returns whether the caller has one of these roles, or an unknown role.
     fn may(&self, roles: &[&str]) -> bool {
         self.role.is_empty() || roles.contains(&self.role.as_str())
     }
@@ -119,7 +122,8 @@ impl Asked {
         self.may(&["registry", "exchange", "operator", "auditor"])
     }
 
-    /// What helps those roles, and what helps everyone else.
+    /// Returns `advice` for a caller that may have one of these roles, and `other` for any other
+    /// caller.
     fn either(&self, roles: &[&str], advice: &'static str, other: &'static str) -> &'static str {
         if self.may(roles) { advice } else { other }
     }
@@ -138,9 +142,9 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
         | "MALFORMED" => malformed(asked.task, refused),
         "REQUEST_ID_REUSED" => reused(asked),
         "NOT_BOOTSTRAPPED" if asked.may(&["operator"]) => {
-            "form the cluster first: `cluster bootstrap`"
+            "bootstrap the cluster first: `cluster bootstrap`"
         }
-        "NOT_BOOTSTRAPPED" => "an operator must form the cluster first",
+        "NOT_BOOTSTRAPPED" => "an operator must bootstrap the cluster first",
         "ALREADY_BOOTSTRAPPED" => "nothing to do: the cluster exists",
         "UNKNOWN_ACCOUNT" | "ACCOUNT_EXISTS" => {
             asked.either(ACCOUNTS, "look it up: `account find`, `account list`", ASK_REGISTRY)
@@ -151,76 +155,78 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
         }
         "INSUFFICIENT_HOLDING" => asked.either(
             &["registry", "auditor", "firm"],
-            "see what is free: `account get`",
+            "check the available holding: `account get`",
             ASK_REGISTRY,
         ),
         "GOODS_SHORT" | "CASH_SHORT" => short(reason, asked),
         "NOT_TRADING_DAY" => "choose a trading day; `day holidays` sets the calendar",
         "PREVIOUS_DAY_UNRESOLVED" => {
-            "finish the previous day: `day show`, `day finalize`; a carry-over names no later one"
+            "finish the previous day: `day show`, `day finalize`; a carry-over cannot name a \
+             later day"
         }
-        "FUTURE_DAY" | "DAY_ORDER" => "days are opened in order and not before they begin",
+        "FUTURE_DAY" | "DAY_ORDER" => "settlement days must be opened in order, and not before their date",
         "UNKNOWN_DAY" if asked.task == Task::Prices => {
             "no settlement day; `price list` shows the days that have a price"
         }
-        "UNKNOWN_DAY" if asked.task.is_read() => "see which days there are: `day list`",
+        "UNKNOWN_DAY" if asked.task.is_read() => "list the settlement days: `day list`",
         "UNKNOWN_DAY" => asked.either(REGISTRY, "open it first: `day open`", ASK_REGISTRY_TO_DO_IT),
         "DAY_STATE" | "DAY_CLOSED" => {
-            asked.either(DAYS, "see where the day stands: `day show`", ASK_REGISTRY)
+            asked.either(DAYS, "check the state of the day: `day show`", ASK_REGISTRY)
         }
-        "CHUNK_GAP" => "`day show` tells the last chunk; go on with the next: --first-chunk",
+        "CHUNK_GAP" => "`day show` shows the last chunk; continue with the next one: --first-chunk",
         "CHUNK_CONFLICT" => {
-            "another chunk of this number was taken: go on with the same file and --chunk-trades, \
-             or behind the last chunk that `day show` tells"
+            "a different chunk with this number was already accepted: continue with the same \
+             file and --chunk-trades, or after the last chunk that `day show` shows"
         }
         "TRADE_CONFLICT" | "TRADE_DUPLICATE" => "trade numbers are unique per day; check the file",
         "TICK" | "PRICE_LIMIT" | "TRADE_SIZE" | "SELF_TRADE" | "TRADE_TIME" => {
             "the trade breaks a market rule; the exchange must correct it"
         }
         "MANIFEST_MISMATCH" => {
-            "compare the file with what was taken: `day trades`; trades settled at once are no \
-             part of the manifest"
+            "compare the file with the accepted trades: `day trades`; trades that were settled \
+             immediately are not part of the manifest"
         }
-        "UNKNOWN_TRADE" => "see which trades the day has: `day trades`",
+        "UNKNOWN_TRADE" => "list the day's trades: `day trades`",
         "TRADE_NOT_HELD" => "see which trades are held: `day held`",
-        "TOPUP_OPEN" => "wait for the top-up deadline that `day show` tells",
-        "TOPUP_DEADLINE" => "the time for top-ups is over: `day fail-held`",
+        "TOPUP_OPEN" => "wait for the top-up deadline that `day show` shows",
+        "TOPUP_DEADLINE" => "the top-up deadline has passed: `day fail-held`",
         "TRADES_HELD" => "`day held`, then `day retry-held` or `day fail-held`",
         "STATEMENTS_MISSING" => "issue them: `day statements`",
-        "OBJECTION_OPEN" => "answer it: `day objection resolve`",
+        "OBJECTION_OPEN" => "resolve the objection: `day objection resolve`",
         "SELF_APPROVAL" => "the second officer must be another person",
         "INSUFFICIENT_CASH" => asked.either(
             &["registry", "auditor", "firm"],
-            "see what is available: `account get`",
+            "check the available cash: `account get`",
             ASK_REGISTRY,
         ),
         "UNKNOWN_WITHDRAWAL" | "WITHDRAWAL_CLOSED" | "WITHDRAWALS_OPEN" => {
-            "see what is open: `cash withdrawals`"
+            "list the open withdrawals: `cash withdrawals`"
         }
         "PAYMENT_BOOKED" => {
-            "nothing to do if it is the same payment: the message says as what it was booked"
+            "nothing to do if it is the same payment: the message says how it was booked"
         }
-        "UNKNOWN_PAYMENT" => "see what came in: `events list --bank`",
+        "UNKNOWN_PAYMENT" => "list the payments received: `events list --bank`",
         "CLAIM_EXCEEDED" if asked.role == "firm" => {
-            "see what is still claimed: `pledge verify`, or of the reserve `query overview`"
+            "check the outstanding claim: `pledge verify`, or `query overview` for a debt to \
+             the reserve"
         }
         "SUSPENSE_SHORT" | "UNKNOWN_CLAIM" | "CLAIM_EXCEEDED" | "REPORT_OLDER" => asked.either(
             &["registry", "auditor", "bank"],
-            "see what stands: `cash reconciliation`",
+            "check the current balances: `cash reconciliation`",
             ASK_REGISTRY,
         ),
         "NOT_KNOWN_HERE" => {
-            "this is no \"no\": retry without --stale-ok, with the nodes of both cities among \
-             --endpoints, and rely on nothing until one answers"
+            "the record may still exist: retry without --stale-ok, with the nodes of both \
+             cities in --endpoints, and do not rely on this result"
         }
-        "UNKNOWN_PLEDGE" => "see which there are: `pledge list`",
+        "UNKNOWN_PLEDGE" => "list the pledges: `pledge list`",
         "STALE_VERSION"
         | "PLEDGE_NOT_ACTIVE"
         | "COVER_BELOW_CONTRACT"
         | "RELEASE_EXCEEDS_PLEDGED"
         | "SUBSTITUTION_OPEN"
         | "NO_SUBSTITUTION"
-        | "OVER_DISPOSAL" => "see where it stands, with its version: `pledge verify`",
+        | "OVER_DISPOSAL" => "check the pledge's status and version: `pledge verify`",
         "PRICE_STALE" => asked.either(
             DAYS,
             "see the last settled close: `instrument list`",
@@ -228,104 +234,107 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
         ),
         "COURT_STAY" | "ACCOUNT_FROZEN" | "UNKNOWN_FREEZE" => asked.either(
             &["registry", "auditor", "firm"],
-            "see what a court froze: `freeze list`",
+            "list the court freezes: `freeze list`",
             ASK_REGISTRY,
         ),
-        "RESERVE_EXHAUSTED" => "fill the reserve up: `cash reserve fund`",
-        "RESERVE_NOT_NEEDED" => "the money is there: `day retry-held`",
+        "RESERVE_EXHAUSTED" => "add funds to the reserve: `cash reserve fund`",
+        "RESERVE_NOT_NEEDED" => "the cash is sufficient: `day retry-held`",
         "UNKNOWN_PROVINCE" | "OTHER_PROVINCE" | "PROVINCE_TAKEN" | "PROVINCE_MISSING" => asked
             .either(
                 &["registry", "auditor", "province"],
-                "see who belongs to it: `compliance province`",
+                "check the province's accounts: `compliance province`",
                 ASK_REGISTRY,
             ),
         "EMISSIONS_RECORDED" | "UNKNOWN_EMISSIONS" | "EMISSIONS_SUPERSEDED" => {
-            "see what is recorded: `compliance emissions`"
+            "list the recorded emissions: `compliance emissions`"
         }
         "NO_OBLIGATION" => "the emissions must be verified first: `compliance record-emissions`",
-        "OVER_SURRENDER" | "CCER_SHARE" => "see what is still owed: `compliance obligation`",
-        "UNKNOWN_SURRENDER" | "SURRENDER_CLOSED" => "see what waits: `compliance surrenders`",
+        "OVER_SURRENDER" | "CCER_SHARE" => "check the remaining obligation: `compliance obligation`",
+        "UNKNOWN_SURRENDER" | "SURRENDER_CLOSED" => "list the pending surrenders: `compliance surrenders`",
         "VINTAGE_NOT_ALLOWED" => {
-            "see which vintages a year takes: `compliance obligation`; a carry-over goes into a \
-             later one"
+            "check which vintages the year accepts: `compliance obligation`; a carry-over must \
+             go into a later vintage"
         }
-        "HELP_NOT_GIVEN" => "wait until the helper has given the tonnes: `compliance surrenders`",
+        "HELP_NOT_GIVEN" => "wait until the helper has provided the allowances: `compliance surrenders`",
         "TOO_MANY_REQUESTS" => {
-            "see what waits with `compliance surrenders`, and take some back: `compliance \
-             decline-help`"
+            "list the pending requests with `compliance surrenders`, and withdraw some: \
+             `compliance decline-help`"
         }
         "OBLIGATION_OPEN" => {
-            "see what is still owed: `compliance obligation`; until then there is `compliance \
-             notice`"
+            "check the remaining obligation: `compliance obligation`; until it is fulfilled, \
+             use `compliance notice`"
         }
         "PRE_ALLOCATION_LIMIT" => {
-            "see what was given with `compliance allocations`, and give the rest as a true-up"
+            "check the allocations with `compliance allocations`, and allocate the rest as a \
+             true-up"
         }
         "PARAMETER_IN_USE" => {
-            "propose it anew, with the day that the message names as --from, or without --from"
+            "propose it again, with the date in the message as --from, or without --from"
         }
-        "SWITCHED_OFF" => "see since when and by which notice: `parameter list`",
+        "SWITCHED_OFF" => "check when and by which notice it was switched off: `parameter list`",
         "CARRY_OVER_LIMIT" => {
-"see what is left and what was carried over: `carry-over limit`, `compliance \
-             carry-overs`"
+"check the remaining limit and earlier carry-overs: `carry-over limit`, `compliance carry-overs`"
 }
-        "UNKNOWN_OFFSET" | "OFFSET_NOT_ELIGIBLE" => "see which offsets there are: `offset list`",
-        "UNKNOWN_APPLICATION" | "APPLICATION_CLOSED" => "see what waits: `carry-over applications`",
-        "FIGURES_DIFFER" => "compare them with `carry-over limit`, and propose anew",
-        "UNKNOWN_LOCK" | "LOCK_STATE" => "see how the locks stand: `lock list`",
+        "UNKNOWN_OFFSET" | "OFFSET_NOT_ELIGIBLE" => "list the offsets: `offset list`",
+        "UNKNOWN_APPLICATION" | "APPLICATION_CLOSED" => "list the pending applications: `carry-over applications`",
+        "FIGURES_DIFFER" => "compare the figures with `carry-over limit`, and propose again",
+        "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
         "RESERVE_OWED" => "repay it first: `cash reserve repay`, `cash return-tonnes`",
-        "PERIOD_REVERSED" => "exchange the two ends of the period",
+        "PERIOD_REVERSED" => "swap the start and the end of the period",
         "POSITION_AHEAD" | "POSITION_BEFORE_RECORDS" => {
             "choose a position between the registry's first event and now"
         }
         "MESSAGE_TOO_LARGE" => match asked.task {
             Task::Submit | Task::SettleDay => "send smaller chunks: --chunk-trades",
-            _ => "send less at once",
+            _ => "send less data in each request",
         },
         "UNKNOWN_PLATFORM" | "QUOTA_EXCEEDED" | "BATCH_OUT_OF_ORDER" => asked.either(
             &["registry", "auditor", "platform"],
-            "see what stands: `inclusive platforms`; the registry grants more with `inclusive quota`",
+            "check the quota and the last batch: `inclusive platforms`; the registry grants \
+             more quota with `inclusive quota`",
             ASK_REGISTRY,
         ),
         "UNKNOWN_REPO" | "NOT_REPO_PARTY" | "REPO_STATE" | "REPO_EXPIRED" | "RETURN_NOT_DUE"
-        | "TOO_MANY_REPOS" => "see where it stands: `repo list`",
-        "RETURN_DATE_PASSED" => "propose one with a later return date: `repo propose`",
-        // A load with grams would credit them, and the file that was refused once more.
+        | "TOO_MANY_REPOS" => "check the repo's state: `repo list`",
+        "RETURN_DATE_PASSED" => "propose a repo with a later return date: `repo propose`",
+        // Loading the person with grams would credit them, and repeating the rejected file would
+        // credit them a second time.
         "UNKNOWN_INCLUSIVE_ACCOUNT" => {
-            "open the account without grams: `inclusive load` with a file that has the person with \
-             0 grams"
+            "open the account without grams: run `inclusive load` with a file that lists the \
+             person with 0 grams"
         }
-        "INSUFFICIENT_GRAMS" => "see what is there: `inclusive get`",
+        "INSUFFICIENT_GRAMS" => "check the balance: `inclusive get`",
         "UNKNOWN_VOUCHER" | "VOUCHER_REDEEMED" | "VOUCHER_EXPIRED" => {
-            "see where it stands: `inclusive vouchers`"
+            "check the voucher's status: `inclusive vouchers`"
         }
         _ => about_accounts(reason, asked)
             .or_else(|| reasons::remedy(reason))
-            .unwrap_or("`registryctl explain` has the reason codes"),
+            .unwrap_or("`registryctl explain` describes the reason codes"),
     }
 }
 
-/// Of an account's limits, restrictions and end.
+/// Returns advice for rejections about an account's limits, restrictions and closure.
 fn about_accounts(reason: &str, asked: &Asked) -> Option<&'static str> {
     let of_account = |advice| asked.either(&["registry", "auditor", "firm"], advice, ASK_REGISTRY);
     Some(match reason {
-        // An earlier attempt may be the very thing that has used the limit up.
+        // An earlier attempt at this same operation may have used up the limit.
         "SECOND_PERSON_NEEDED" => {
-            "see first that it is neither done nor proposed already (`events list`, `control \
-             list`); then add --propose, under a new request id, for a second person to approve"
+            "first see whether it was already applied or proposed (`events list`, `control \
+             list`); if not, add --propose and use a new request id, so that a second person \
+             can approve it"
         }
         "WRONG_DECIDERS" => {
-            "let those decide whom the message names; before it is proposed anew, its maker takes \
-             this proposal back: `control withdraw`"
+            "the people that the message names must decide; before proposing again, the maker \
+             must withdraw this proposal: `control withdraw`"
         }
         "ACCOUNT_RESTRICTED" => {
-            of_account("see who restricted the account, and why: `account get`")
+            of_account("check who restricted the account, and why: `account get`")
         }
         "UNKNOWN_RESTRICTION" => of_account(
-            "see which restrictions stand: `account get`; one of the exchange is lifted with \
-             --by-exchange",
+            "list the restrictions in force: `account get`; use --by-exchange to lift a \
+             restriction by the exchange",
         ),
-        "ACCOUNT_IN_USE" => of_account("see what the account still has and owes: `query overview`"),
+        "ACCOUNT_IN_USE" => of_account("check the account's remaining assets and obligations: `query overview`"),
         "ACCOUNT_CLOSED" => of_account("see whether the account has a successor: `account get`"),
         _ => return None,
     })
@@ -338,20 +347,21 @@ fn malformed(task: Task, refused: Refused) -> &'static str {
             "correct the file and repeat the command with the same --run"
         }
         (Task::Submit | Task::Load | Task::SettleDay, Refused::ByTheLog) => {
-            "correct the file and choose another --run: this one keeps its refusal"
+            "correct the file and choose another --run: this run will always return the same \
+             rejection"
         }
         (Task::Write | Task::SettleTrade, Refused::BeforeTheLog) => {
             "correct the named field and repeat the command, with the same --request-id if it had \
              one"
         }
         (Task::Write | Task::SettleTrade, Refused::ByTheLog) => {
-            "correct the named field and send again under a new request id: this one keeps its \
-             refusal"
+            "correct the named field and send again under a new request id: this id will always \
+             return the same rejection"
         }
     }
 }
 
-/// What to do about a request id that belongs to another request.
+/// Builds the advice for a request id that another request has already used.
 macro_rules! look_first {
     ($commands:literal) => {
         concat!(
@@ -363,18 +373,19 @@ macro_rules! look_first {
     };
 }
 
-/// Whoever meets this may have asked before: nothing here may lead to asking again before
-/// it is known whether that was done.
+/// Returns advice for `REQUEST_ID_REUSED`. The caller may have sent the request before, so the
+/// advice must not suggest sending it again before checking whether it was applied.
 fn reused(asked: &Asked) -> &'static str {
     match asked.task {
         Task::Load => {
-            "this --run belongs to another file or other flags: go on with those; for another file \
-             see first what is there (`account list`, `inclusive platforms`), then choose a --run \
-             of its own"
+            "this --run was used with another file or other flags: continue with those; for a \
+             different file, first see the existing data (`account list`, `inclusive \
+             platforms`), then choose a --run of its own"
         }
         Task::Submit | Task::SettleDay => {
-            "this --run belongs to other content: go on with the same file and --chunk-trades, or \
-             see what was taken (`day show`) and go on behind it with --first-chunk"
+            "this --run was used with other content: continue with the same file and \
+             --chunk-trades, or see the last accepted chunk (`day show`) and continue after it \
+             with --first-chunk"
         }
         _ if asked.may(&["registry", "auditor", "bank", "firm"]) => look_first!("`events list`"),
         _ if asked.may(&["exchange"]) => look_first!("`day show`, `day trades`"),
@@ -386,7 +397,8 @@ fn reused(asked: &Asked) -> &'static str {
     }
 }
 
-/// A trade settled at once is never held: there is nothing to retry.
+/// Returns advice for a shortage of allowances or cash. A trade that is settled immediately is
+/// never held, so it must be sent again instead of retried.
 fn short(reason: &str, asked: &Asked) -> &'static str {
     let goods = reason == "GOODS_SHORT";
     match (asked.task == Task::SettleTrade, goods, asked.may(REGISTRY)) {
@@ -454,7 +466,7 @@ mod tests {
         }
     }
 
-    /// Where a hint speaks of asking under another name than before.
+    /// Returns the offset at which a hint suggests a different request id or run.
     fn asks_anew(hint: &str) -> Option<usize> {
         let anew = [
             "new request id",
@@ -468,8 +480,8 @@ mod tests {
         anew.iter().filter_map(|words| hint.find(words)).min()
     }
 
-    /// An earlier attempt may have been carried out. Only a refusal by the log rules that
-    /// out; otherwise a person must look first, and be told where.
+    /// An earlier attempt may have been applied, and only a rejection through the log rules that
+    /// out. In all other cases the hint must first name a command with which to check.
     #[test]
     fn no_hint_leads_to_booking_twice() {
         let is_safe = |hint: &str, reason: &str, refused: Refused| {
@@ -488,7 +500,7 @@ mod tests {
                     assert!(is_safe(hint, reason, refused), "{told}");
                 }
             }
-            // The page does not know where a request was refused.
+            // The reference page cannot know where a request was rejected.
             let remedy = reasons::remedy(reason).unwrap_or_default();
             assert!(
                 is_safe(remedy, reason, Refused::BeforeTheLog),
@@ -497,7 +509,7 @@ mod tests {
         }
     }
 
-    /// Reasons that no node gives before the log has decided.
+    /// Returns whether nodes give this reason only after the request has gone through the log.
     fn is_decided_by_the_log_only(reason: &str) -> bool {
         matches!(reason, "GOODS_SHORT" | "CASH_SHORT" | "CHUNK_GAP" | "QUOTA_EXCEEDED")
     }

@@ -47,7 +47,7 @@ use crate::context::Connection;
 use crate::language::Language;
 use crate::output::{Colour, Format};
 
-/// Command line of the two-city carbon registry.
+/// Command-line client for the two-city carbon registry.
 #[derive(Debug, Parser)]
 #[command(name = "registryctl", version, propagate_version = true)]
 pub(crate) struct Cli {
@@ -57,13 +57,13 @@ pub(crate) struct Cli {
     pub(crate) command: Command,
 }
 
-/// Where the cluster is, who calls, and how to answer.
+/// The global flags: the cluster to connect to, the caller's identity and the output format.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Connection")]
 pub(crate) struct Global {
     #[command(flatten)]
     pub(crate) connection: Connection,
-    /// Seconds for one call with all its retries, 1 to 3600.
+    /// Timeout for one call including its retries, in seconds, 1 to 3600.
     #[arg(
         long,
         global = true,
@@ -72,37 +72,37 @@ pub(crate) struct Global {
         value_parser = clap::value_parser!(u64).range(1..=3600)
     )]
     pub(crate) timeout: u64,
-    /// Id of a write, 1 to 64 letters, digits and . _ : - characters: under one id nothing is done
-    /// twice.
+    /// Request id of a write: 1 to 64 letters, digits and . _ : - characters. A write is never
+    /// applied twice under the same id.
     ///
-    /// After an unknown outcome give the id that the error named. You may also choose it
-    /// beforehand, such as the number of the paper that the command is about.
+    /// After an unknown outcome, give the id from the error message. You can also choose the id in
+    /// advance, for example the number of the document behind the command.
     #[arg(long, global = true, value_parser = request_id)]
     pub(crate) request_id: Option<String>,
-    /// Let a node answer from what it knows itself, even if it is cut off from the others.
+    /// Allow a node to respond from its local state, even if it cannot reach a quorum.
     ///
-    /// The answer says how old it may be.
+    /// The response says how stale it may be.
     #[arg(long, global = true)]
     pub(crate) stale_ok: bool,
-    /// All columns of lists, and every text in one line, however wide the terminal is.
+    /// Show all columns and do not wrap text, regardless of the terminal's width.
     #[arg(long, global = true)]
     pub(crate) wide: bool,
-    /// Do what cannot be taken back without asking. Only people at a terminal are asked.
+    /// Skip the confirmation of irreversible operations. It is only requested at a terminal.
     #[arg(long, global = true)]
     pub(crate) yes: bool,
-    /// How to print the answer.
+    /// Output format.
     #[arg(long, global = true, value_enum, default_value_t = Format::Table)]
     pub(crate) output: Format,
-    /// With --output csv: which list of the answer, where it has several.
+    /// With --output csv: the list to print, if the result has several.
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) list: Option<String>,
-    /// When to colour.
+    /// When to use colour.
     #[arg(long, global = true, value_enum, value_name = "WHEN", default_value_t = Colour::Auto)]
     pub(crate) color: Colour,
-    /// Language of what people read; otherwise the system's. Programs always get English.
+    /// Language of messages and tables. Default: the system's language. JSON is always English.
     #[arg(long, global = true, value_enum, value_name = "LANGUAGE")]
     pub(crate) lang: Option<Language>,
-    /// The caller's connections, where several commands share them.
+    /// An open connector that several commands share, as in the console.
     #[arg(skip)]
     pub(crate) held: Option<Connector>,
 }
@@ -115,231 +115,240 @@ fn request_id(text: &str) -> Result<String, String> {
     }
 }
 
-/// What to do.
+/// The commands and command groups.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Make and renew certificates for trials; asks no node.
+    /// Create and renew TLS certificates for trials, without contacting a node.
     ///
     /// Never use them in production.
     #[command(subcommand)]
     Pki(PkiCommand),
-    /// Keep clusters and identities under names of your own, for --context.
+    /// Save clusters and identities under names, for use with --context.
     ///
-    /// They are kept in the file `$REGISTRYCTL_CONFIG`, else
+    /// Contexts are stored in the file `$REGISTRYCTL_CONFIG`, else
     /// `$XDG_CONFIG_HOME/registryctl/contexts.toml`, else `~/.config/registryctl/contexts.toml`.
-    /// You may edit it; what this program does not know in it stays. For scripts, `/dev/null` is a
-    /// file without contexts.
+    /// You can edit the file: comments and unknown keys are preserved. Scripts can use `/dev/null`
+    /// as a file without contexts.
     #[command(subcommand)]
     Context(ContextCommand),
-    /// Show who you are for the registry, and until when your certificate is good.
+    /// Show your role and name, and when your certificate expires.
     ///
-    /// It also says where each setting of the connection comes from. No node is asked.
+    /// It also shows the source of each connection setting. No node is contacted.
     Whoami,
-    /// See the registry in a browser, or on the screens of a hall.
+    /// View the registry in a browser, or on wall displays.
     ///
-    /// Pages are served to this machine alone, and read with your own certificate. They change
-    /// nothing: where something can be done, they show the command for it.
+    /// By default the pages are served only to this machine. They read with your own certificate
+    /// and change nothing: where an action is possible, they show the command for it.
     Console(Console),
-    /// See whether the registry serves and who leads; manage its nodes (operator).
+    /// Show the cluster's status and leader, and manage its nodes (operator).
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Move the leader, take a city out, go on after the loss of one (operator).
+    /// Move the leader, take a city out, or fail over after losing one (operator).
     #[command(subcommand)]
     Failover(FailoverCommand),
-    /// Copy the whole registry, archive its log, check and restore both (operator).
+    /// Back up the registry, archive its log, verify and restore both (operator).
     #[command(subcommand)]
     Backup(BackupCommand),
-    /// Carry messages between this registry and that of CCER (bridge).
+    /// Relay messages between this registry and the CCER registry (bridge).
     #[command(subcommand)]
     Bridge(BridgeCommand),
     /// Rehearse the loss of nodes and cities, and keep signed reports (operator).
     ///
-    /// Without --target a cluster is started on this machine for it, and ended afterwards.
+    /// Without --target, a temporary cluster is started on this machine and stopped afterwards.
     Drill(DrillCommand),
-    /// Open accounts, see what they hold, move tonnes (registry, auditor, firm).
+    /// Open accounts, show holdings, move allowances (registry, auditor, firm).
     #[command(subcommand)]
     Account(AccountCommand),
-    /// Settlement banks: list them with their codes, admit new ones.
+    /// List settlement banks with their codes, and admit new ones.
     #[command(subcommand)]
     Bank(BankCommand),
-    /// Money of accounts: deposits, withdrawals, payments (registry, bank, firm).
+    /// Manage cash: deposits, withdrawals and payments (registry, bank, firm).
     #[command(subcommand)]
     Cash(CashCommand),
-    /// See what waits for a second person; approve it or not (registry, operator).
+    /// Review, approve or decline proposals (registry, operator).
     ///
-    /// Commands that say "propose", and those given --propose, only make a proposal; --request-id
-    /// is then the proposal's. Another person reads it with `control show`, which computes the hash
-    /// from the content that arrived, and has it carried out with `control approve`.
+    /// Commands that say "propose", and commands run with --propose, only create a proposal.
+    /// --request-id then identifies the proposal's request. A second person reviews it with
+    /// `control show`, which computes the hash from the content received, and executes it with
+    /// `control approve`.
     ///
-    /// A proposal that the rules refuse stays open. Commands with --checker-identity act for both
-    /// officers, and withdraw what the rules refuse.
+    /// If the rules reject a proposal at approval, it stays open. Commands with --checker-identity
+    /// act for both officers, and withdraw a proposal that the rules reject.
     #[command(subcommand)]
     Control(ControlCommand),
-    /// Pledge tonnes to a bank, check a pledge, release it (firm, bank, registry).
+    /// Pledge allowances to a bank, verify and release pledges (firm, bank, registry).
     #[command(subcommand)]
     Pledge(PledgeCommand),
-    /// Freeze accounts, tonnes and pledges as courts order (registry).
+    /// Freeze accounts, allowances and pledges on a court's order (registry).
     #[command(subcommand)]
     Freeze(FreezeCommand),
-    /// Instruments such as CEA-2020: register, issue, last close (registry).
+    /// Register, issue and list instruments such as CEA-2020 (registry).
     #[command(subcommand)]
     Instrument(InstrumentCommand),
     /// Settle the trades of a day, step by step (registry, exchange).
     ///
-    /// The steps in their order: open, submit, manifest, clear, confirm, deliver, statements,
-    /// finalize. Without a command it is `day show`.
+    /// The steps are, in order: open, submit, manifest, clear, confirm, deliver, statements,
+    /// finalize. Without a subcommand, it runs `day show`.
     #[command(subcommand)]
     Day(DayCommand),
-    /// A year's allocations, emissions and surrenders (registry, province, firm).
+    /// Manage allocations, emissions and surrenders (registry, province, firm).
     #[command(subcommand)]
     Compliance(ComplianceCommand),
-    /// Price bands, trading hours, deadlines and shares: see them, set them.
+    /// Show and set price bands, trading hours, deadlines and other parameters.
     #[command(subcommand)]
     Parameter(ParameterCommand),
-    /// Prices and volumes, day by day.
+    /// Show daily prices and volumes.
     ///
-    /// Without a command it is `price show`.
+    /// Without a subcommand, it runs `price show`.
     #[command(subcommand)]
     Price(PriceCommand),
-    /// What is public: the daily report, the composite index, who has surrendered.
+    /// Show public data: the daily report, composite index and surrender status.
     #[command(subcommand)]
     Publish(PublishCommand),
-    /// Answers: what an account has and had, who holds what, what became of a trade.
+    /// Query an account's balances and history, holders, and the history of a trade.
     #[command(subcommand)]
     Query(QueryCommand),
-    /// The record of every change: its hash, a file with it, and the public log.
+    /// Show the journal's hash, export the journal, and publish the public log.
     #[command(subcommand)]
     Journal(JournalCommand),
-    /// Certificates that anybody can verify: compliance, tonnes given up, a period.
+    /// Issue proof certificates: compliance, cancellation, surrender, statement.
     ///
-    /// That of a pledge is `pledge certificate`.
+    /// Anyone can verify them. For a pledge, use `pledge certificate`.
     #[command(subcommand)]
     Certificate(CertificateCommand),
     Verify(Verify),
-    /// Keys with which participants sign what binds them, and who must.
+    /// Manage participants' signing keys, and which roles must sign their requests.
     #[command(subcommand)]
     Signing(SigningCommand),
-    /// Read every change, as a list or as it happens (registry, auditor, firm, bank).
+    /// List events, or follow them live (registry, auditor, firm, bank).
     #[command(subcommand)]
     Events(EventsCommand),
-    /// Add up all changes and compare them with the books (registry, auditor).
+    /// Replay the journal and compare it with the books (registry, auditor).
     ///
-    /// Exit code 7 means that the books are broken; the message says what to do.
+    /// Exit code 7 means that the books are inconsistent. The message says what to do.
     ///
-    /// It takes every event in order, computes all books from the events and the trades that they
-    /// name, and stops at the first that cannot be. It checks:
+    /// The audit reads every event in order, and recomputes all books from the events and the
+    /// trades that they name. It stops at the first impossible event. It checks the following.
     ///
-    /// Events: numbered without gaps; log index and ledger time never go back; known kinds, in
-    /// their only encoding. Their tree has the size and root that the node answers.
+    /// Events: the numbers have no gaps. The log index and ledger time never decrease. Every kind
+    /// is known and canonically encoded. The Merkle tree has the size and root that the node
+    /// reports.
     ///
-    /// Postings: of the kind that the event makes; zero in sum per instrument and per bank,
-    /// interbank over all banks.
+    /// Postings: they match the kind of event. They sum to zero per instrument and per bank, and
+    /// interbank postings sum to zero over all banks.
     ///
-    /// Books: no position, money or control account on the wrong side of zero after any event or
-    /// trade; what is held of an instrument is what was issued; all money at a bank equals its
-    /// control accounts.
+    /// Books: no position, cash balance or control account has the wrong sign after any event or
+    /// trade. The holdings of an instrument add up to the quantity issued. All cash at a bank
+    /// equals its control accounts.
     ///
-    /// Trades: as the hashes of chunks, manifests, single trades and the clearing say; numbers
-    /// unique in their day; amended and voided only while disputed. The close is the average of the
-    /// day's listed trades, or without one the close before.
+    /// Trades: they match the hashes of chunks, manifests, single trades and the clearing. Trade
+    /// numbers are unique within a day. Trades are amended or voided only while the day is
+    /// disputed. The close is the average of the day's listed trades, or the previous close if
+    /// there are none.
     ///
-    /// Delivery: both legs or none, each trade once, in the order of acceptance; held only while a
-    /// leg falls short; failed only after the top-up deadline, and then not delivered.
+    /// Delivery: each trade delivers both legs or neither, once, in the order of acceptance. A
+    /// trade is held only while a leg is short. It fails only after the top-up deadline, and is
+    /// then never delivered.
     ///
-    /// Days: states in their legal order, one day at a time; nothing about a final day.
+    /// Days: the states follow the permitted order, one day at a time. No event concerns a final
+    /// day.
     ///
-    /// Maker-checker: what needs a checker is followed, in its log entry, by one officer's approval
-    /// of what another proposed in time. A province may have proposed what its own account gives.
-    /// An approval changes nothing only where operators decide of the cluster what stands already.
+    /// Maker-checker: an operation that needs a checker is followed, in the same log entry, by one
+    /// officer's timely approval of another officer's proposal. A province may be the maker for
+    /// allowances from its own account. An approval may have no effect only when operators decide
+    /// on a cluster setting that is already in force.
     ///
-    /// Pledges and freezes: steps in their legal order by the right party; lines, cover and margin
-    /// calls as the contract and the settled close say; what is pledged and frozen is what they
-    /// hold.
+    /// Pledges and freezes: the right party takes each step, in the permitted order. Warning and
+    /// disposal lines, cover and margin calls follow from the contract and the settled close. The
+    /// pledged and frozen positions equal the quantities in the pledges and freezes.
     ///
-    /// Compliance: what is owed, asked, helped, entrusted and surrendered; vintages, reductions,
-    /// pre-allocation and carry-over as the parameters say.
+    /// Compliance: obligations, applications, help, and entrusted and completed surrenders add up.
+    /// Vintages, offsets, pre-allocation and carry-over follow the parameters.
     ///
-    /// Parameters: none begins on a day that is decided; since version 7 of the rules every trade
-    /// keeps to its day's limits, threshold and hours.
+    /// Parameters: no value starts on a day that is already decided. From version 7 of the rules,
+    /// every trade respects its day's price limits, size threshold and trading hours.
     ///
-    /// Persons' grams: batches numbered and within the quota; burned at most what was credited;
-    /// vouchers of whole fen, taken once, by their bank and in time; each step by the platform or
-    /// the bank itself.
+    /// Personal credits: batches are numbered in order and stay within the quota. No more is burned
+    /// than was credited. Vouchers are in whole fen, and are redeemed once, in time, by their bank.
+    /// The platform or the bank takes each step itself.
     ///
-    /// Repos: offered, accepted and declined by their parties; both legs as the contract says, the
-    /// return not before it is due; missed or failed only while short; nothing of a frozen account.
+    /// Repos: only their parties offer, accept and decline them. Both legs follow the contract, and
+    /// the return leg does not settle before it is due. A return is missed or fails only during a
+    /// shortage. No frozen account is involved.
     ///
-    /// Proofs: certificates say what the events before them add up to; signatures fit the key, the
-    /// request and what was done, and none that is demanded is missing.
+    /// Proofs: proof certificates agree with the events before them. Signatures match the key, the
+    /// request and the operation, and no required signature is missing.
     ///
-    /// Then it compares the result with all that the registry holds, which may be at work
-    /// meanwhile. Only the sum of a platform's persons is left out if the platform credits or burns
-    /// all the while (`persons_summed`). A finding of this comparison names the last event audited.
+    /// The audit then compares its result with the registry's complete state. The registry can keep
+    /// working meanwhile. Only the sum over a platform's persons is skipped if the platform credits
+    /// or burns throughout (`persons_summed`). A finding from this comparison names the last event
+    /// audited.
     ///
-    /// Not checked are the limits of trades under earlier rules, and the reasons of rejections. The
-    /// journal has the hash of what was proposed, not the content: it shows what was carried out
-    /// with an approval, not that the officers saw these words. A kind of event that this program
-    /// does not know ends the audit: use the `registryctl` of the registry's version.
+    /// The audit does not check trade limits under older rules, or the reasons for rejections. The
+    /// journal contains a proposal's hash but not its content. It therefore shows the operation
+    /// that an approval executed, but not that the officers saw that text. An unknown kind of event
+    /// ends the audit: use the `registryctl` of the registry's release.
     Audit(Audit),
     Exceptions(Exceptions),
-    /// Persons' savings in grams and their vouchers (platform, bank, registry).
+    /// Manage personal carbon credits and vouchers (platform, bank, registry).
     #[command(subcommand)]
     Inclusive(InclusiveCommand),
-    /// Sell tonnes and buy them back on an agreed day (firm, exchange, registry).
+    /// Sell allowances and buy them back on an agreed day (firm, exchange, registry).
     #[command(subcommand)]
     Repo(RepoCommand),
-    /// Notices of one-way auctions (exchange, province, registry).
+    /// Announce and list one-way auctions (exchange, province, registry).
     #[command(subcommand)]
     Auction(AuctionCommand),
-    /// CCER that their own registry has frozen for a surrender (firm, registry).
+    /// Manage offsets that the CCER registry has frozen for surrender (firm, registry).
     #[command(subcommand)]
     Offset(OffsetCommand),
-    /// Turn old vintages into a later one, within a limit (firm, registry).
+    /// Carry old vintages over into a later one, within a limit (firm, registry).
     #[command(subcommand)]
     CarryOver(CarryOverCommand),
-    /// Lock tonnes for a clearing house, release or take them (firm, clearing house).
+    /// Lock allowances for a clearing house, release or take them (firm, house).
     #[command(subcommand)]
     Lock(LockCommand),
     /// Let a bank see a firm's emissions and shortfall (firm, bank).
     #[command(subcommand)]
     Consent(ConsentCommand),
-    /// Make a file of sample firms for trials; asks no node.
+    /// Generate a file of sample firms for trials, without contacting a node.
     ///
-    /// Their names are invented, and their credit codes are valid.
+    /// The names are invented, and the credit codes are valid.
     ///
-    /// One group has 100 of 3,768 firms; `generate-day` makes it a quarter of all buyers and
-    /// sellers.
+    /// Of every 3,768 firms, 100 belong to one corporate group. `generate-day` gives that group a
+    /// quarter of all buyers and sellers.
     GeneratePopulation(GeneratePopulation),
-    /// Make a file of sample trades for trials; asks no node.
+    /// Generate a file of sample trades for trials, without contacting a node.
     ///
-    /// They add up to the published figures of the day exactly.
+    /// The trades add up exactly to the day's published figures.
     ///
-    /// Trades are numbered from 1 in the order of time, within 9:30-11:30 and 13:00-15:00 in
-    /// Beijing. A listed trade is under 100,000 t and priced within low and high; a block trade has
-    /// 100,000 t or more, within 30 % of the previous close. In an auction one firm sells, in up to
-    /// four trades at the two prices next to its average.
+    /// They are numbered from 1 in time order, within 9:30-11:30 and 13:00-15:00 Beijing time. A
+    /// listed trade is under 100,000 t and priced between the low and the high. A block trade is
+    /// 100,000 t or more and priced within 30 % of the previous close. In an auction, one firm
+    /// sells in up to four trades, at the two prices nearest to the auction's average.
     ///
-    /// Figures that contradict each other or a rule are refused by name. A day with CEA-2020 alone
-    /// can be made into any instrument.
+    /// Figures that contradict each other or a rule are rejected, and the error names them. A day
+    /// that has only CEA-2020 can be generated for any instrument.
     GenerateDay(GenerateDay),
-    /// Fill an empty registry with the firms of a file (two registry officers).
+    /// Load the firms in a file into an empty registry (two registry officers).
     ///
-    /// It makes banks, an instrument, accounts, tonnes and money.
+    /// It creates banks, an instrument, accounts, allowances and cash.
     ///
-    /// The registry numbers the accounts anew, unless --keep-numbers keeps the file's numbers or
-    /// else opens no account. A firm that has an account stops the load.
+    /// The registry assigns new account numbers. With --keep-numbers it uses the file's numbers, or
+    /// opens no account if it cannot. The load stops at a firm that already has an account.
     LoadPopulation(LoadPopulation),
     /// Settle a whole day from a file of its trades (registry and exchange).
     ///
-    /// It does all steps of `day` in their order. Run again, it goes on where the day stands.
+    /// It runs all steps of `day` in order. If you run it again, it continues from the day's
+    /// current state.
     ///
-    /// It never confirms a clearing that differs from the file's. Without --cover-shortfall held
-    /// trades stay held, and the day stays DELIVERED.
+    /// It never confirms a clearing that differs from the file's. Without --cover-shortfall, held
+    /// trades stay held and the day stays DELIVERED.
     ///
-    /// For trades of auctions it enters notices under the reference `from-trades:` and the
-    /// instrument: the side with fewer accounts has applied, for the whole day and just these
-    /// tonnes and prices. Such a notice checks nothing. Enter the published one first with
-    /// `auction announce`, and none is made for its instrument.
+    /// For auction trades, it creates a notice whose reference is `from-trades:` plus the
+    /// instrument. The side with fewer accounts is the applicant, and the notice covers the whole
+    /// day and exactly the traded quantities and prices. Such a notice validates nothing. To
+    /// prevent this for an instrument, first enter its published notice with `auction announce`.
     SettleDay(SettleDay),
     Explain(Explain),
     Runbook(Runbook),

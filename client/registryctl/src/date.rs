@@ -1,5 +1,4 @@
-//! Days as people write them: one type for every date flag. Only what can be one day alone is
-//! taken.
+//! Parses the date flags. Several common formats are accepted, but never an ambiguous one.
 
 use std::fmt;
 use std::ops::Deref;
@@ -15,18 +14,18 @@ use crate::args::Global;
 use crate::exit::{Malformed, Usage};
 use crate::later;
 
-/// A day, as nodes read it: `YYYY-MM-DD`.
+/// A date in the format that nodes read: `YYYY-MM-DD`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Day(String);
 
-/// The day that is read: the latest one unless another is named.
+/// The settlement day for a query: the latest day or a given date.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum AskedDay {
     Latest,
     Named(Day),
 }
 
-/// What people write between year, month and day.
+/// The accepted separators between year, month and day.
 const SEPARATORS: [char; 5] = ['-', '/', '.', '年', '月'];
 
 impl FromStr for Day {
@@ -48,11 +47,12 @@ impl FromStr for AskedDay {
     }
 }
 
-/// A day by what was typed on a day.
+/// Parses a date, resolving "today" and "yesterday" against `today`.
 fn read(text: &str, today: Date) -> Result<Day, Malformed> {
     let text: String = text.trim().chars().map(narrow).collect();
     let named = match text.to_ascii_lowercase().as_str() {
-        // A script's empty variable is the node's to refuse, unless it may be left open.
+        // Pass an empty value on, as from a script's unset variable. The node rejects it unless the
+        // date is optional.
         "" => return Ok(Day::default()),
         "today" | "今天" => Some(today),
         "yesterday" | "昨天" => today.previous_day(),
@@ -64,7 +64,7 @@ fn read(text: &str, today: Date) -> Result<Day, Malformed> {
     Ok(Day(format!("{year:04}-{month:02}-{day:02}")))
 }
 
-/// A written date. A year of four digits in front leaves no doubt about the rest.
+/// Parses a numeric date. It must start with a four-digit year, which makes the order unambiguous.
 fn date(text: &str) -> Result<Date, String> {
     let is_packed = text.len() == 8 && text.bytes().all(|byte| byte.is_ascii_digit());
     let parts = if is_packed { packed(text) } else { parts(text) };
@@ -74,16 +74,16 @@ fn date(text: &str) -> Result<Date, String> {
     });
     match (found, parts) {
         (Some(date), _) => Ok(date),
-        (None, Some(_)) if !is_packed => Err(format!("the calendar has no day {text}")),
+        (None, Some(_)) if !is_packed => Err(format!("the date {text} does not exist")),
         _ if text.chars().any(|letter| letter.is_ascii_digit()) => Err(format!(
-            "{text} may be more than one day, or none; write the year first, with four digits: \
+            "{text} is ambiguous or not a date; write the year first, with four digits: \
              2021-07-21, 2021/7/21, 20210721 or 2021年7月21日"
         )),
-        _ => Err(format!("{text} is no day; write one as 2021-07-21, or today, or yesterday")),
+        _ => Err(format!("{text} is not a date; write 2021-07-21, today or yesterday")),
     }
 }
 
-/// Eight digits. In another order of day, month and year the month would be 19 or 20.
+/// Parses `YYYYMMDD`. This is unambiguous: if the year came last, the month would be 19 or 20.
 fn packed(text: &str) -> Option<(i32, u8, u8)> {
     let is_year = text.starts_with("19") || text.starts_with("20");
     let parts = (text.get(..4)?, text.get(4..6)?, text.get(6..)?);
@@ -106,7 +106,7 @@ fn parts(text: &str) -> Option<(i32, u8, u8)> {
     Some((year.parse().ok()?, month.parse().ok()?, day.parse().ok()?))
 }
 
-/// The ASCII form of a letter that has a wide one, as Chinese keyboards write it.
+/// Converts a full-width character, as typed on a Chinese keyboard, to ASCII.
 pub(crate) fn narrow(letter: char) -> char {
     match letter {
         '\u{ff01}'..='\u{ff5e}' => char::from_u32(u32::from(letter) - 0xfee0).unwrap_or(letter),
@@ -148,18 +148,18 @@ impl From<&Day> for String {
 }
 
 impl AskedDay {
-    /// The day's date; the registry is asked for the latest one.
+    /// Returns the date, querying the registry for the latest day if none was given.
     pub(crate) async fn date(&self, global: &Global) -> Result<String> {
         self.latest_that(global, |_| true).await
     }
 
-    /// The same; the latest one is the last that has a clearing.
+    /// Returns the date. The default is the latest day that has a clearing.
     pub(crate) async fn cleared(&self, global: &Global) -> Result<String> {
         let has_none = [DayState::Open, DayState::Closed, DayState::Disputed];
         self.latest_that(global, |state| !has_none.contains(&state)).await
     }
 
-    /// The same; the latest one is the last that was delivered.
+    /// Returns the date. The default is the latest day that was delivered.
     pub(crate) async fn delivered(&self, global: &Global) -> Result<String> {
         let is_delivered = |state| matches!(state, DayState::Delivered | DayState::Final);
         self.latest_that(global, is_delivered).await
@@ -171,7 +171,7 @@ impl AskedDay {
         suits: impl Fn(DayState) -> bool,
     ) -> Result<String> {
         let Self::Named(day) = self else {
-            // Only the last day is not final.
+            // Two days are enough, because every day before the last is final.
             let days = last_two(global).await?;
             let suiting = days.iter().find(|day| suits(day.state())).or(days.first());
             return Ok(suiting.map(|day| day.date.clone()).ok_or_else(no_day)?);
@@ -180,7 +180,7 @@ impl AskedDay {
     }
 }
 
-/// Refuses a period that ends before it begins; an end that is left out is open.
+/// Rejects a period that ends before it begins. An empty date leaves that end open.
 pub(crate) fn check_range(from: &Day, to: &Day) -> Result<(), Usage> {
     match !from.is_empty() && !to.is_empty() && from > to {
         true => Err(Usage(format!("--from {from} is later than --to {to}"))),
@@ -193,14 +193,14 @@ async fn last_two(global: &Global) -> Result<Vec<proto::Day>> {
     let request = ListDaysRequest { page_size: 2, consistency, ..Default::default() };
     let reply = global.reads()?.list_days(request).await;
     let reply = reply.map_err(|error| {
-        let advice = "the node that answered is of an earlier release and cannot tell which day is the \
-                      latest: name it with --date, or ask an upgraded node (--endpoints)";
+        let advice = "the node runs an older release and cannot report the latest day: give --date, or \
+             use an upgraded node (--endpoints)";
         later::explained(error, global, later::DAYS, advice)
     })?;
     Ok(reply.days)
 }
 
-/// As a node would refuse it.
+/// Builds the rejection that a node returns for an unknown day.
 fn no_day() -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_DAY".to_owned(),
@@ -239,7 +239,7 @@ mod tests {
             ("today", "2024-03-01"),
             ("Yesterday", "2024-02-29"),
             ("今天", "2024-03-01"),
-            // A script's empty variable, which the node refuses.
+            // A script's empty variable, which the node rejects.
             ("", ""),
         ];
         for (text, expected) in rows {
@@ -272,11 +272,11 @@ mod tests {
         }
         for text in ["2021-02-30", "2021-13-01", "2023年2月29日"] {
             let refused = day(text).expect_err(text);
-            assert!(refused.contains("the calendar has no day"), "{text}: {refused}");
+            assert!(refused.contains("does not exist"), "{text}: {refused}");
         }
         for text in ["soon", "latest", "tomorrow"] {
             let refused = day(text).expect_err(text);
-            assert!(refused.contains("is no day"), "{text}: {refused}");
+            assert!(refused.contains("is not a date"), "{text}: {refused}");
         }
     }
 

@@ -1,5 +1,5 @@
-//! The pages' files, as they are committed: nothing is built for them, so every way to install
-//! the program has them.
+//! The console's static files, embedded exactly as committed. They need no build step, so every way
+//! of installing the program includes them.
 
 use axum::body::Bytes;
 use serde_json::json;
@@ -57,7 +57,7 @@ const FILES: &[(&str, &[u8])] = files! {
     "vendor/ui.js"
 };
 
-/// Route, type and content of what this console serves without its key.
+/// Returns the route, content type and content of each file that is served without the access key.
 pub(super) fn of(site: &Site) -> impl Iterator<Item = (String, &'static str, Bytes)> {
     let files = FILES.iter().filter(|(path, _)| site.menu.has_file(path)).map(|(path, bytes)| {
         let route = if path.ends_with("index.html") { "/".to_owned() } else { format!("/{path}") };
@@ -76,7 +76,7 @@ fn kind(path: &str) -> &'static str {
     }
 }
 
-/// The one module that is made here: the command line's Chinese, and how the console was started.
+/// Generates `settings.js`, which holds the Chinese catalogue and the console's start options.
 fn settings(site: &Site) -> String {
     let [sentences, fields] = language::for_pages();
     let settings = json!({

@@ -1,24 +1,25 @@
-//! What every request passes: other sites and other users of the machine get nothing, and no
-//! page can run or load what the console did not bring.
+//! Security checks for every request. Other sites and other users of the machine get no data, and a
+//! page can run or load only the console's own files.
 //!
-//! The console's rules of security, and what each is against:
+//! Each rule, and the threat that it addresses:
 //!
-//! - It listens on 127.0.0.1, and `Host` must be `127.0.0.1:PORT` or `localhost:PORT` as a whole,
-//!   else 421: other machines, and sites that make their name point here.
-//! - Data needs a random key of this start, else 401. It comes in the link's fragment, stays in
-//!   `localStorage` and travels as `Authorization`: other users of the machine, and other ports,
-//!   which would share a cookie.
-//! - The browser is opened through a file that only its user can read: others reading command
-//!   lines.
-//! - GET and HEAD only, no CORS headers, fixed routes with fixed parameters: writes, other sites
-//!   reading, flags such as `--out`.
-//! - A content security policy with trusted types, `no-store`, `nosniff`, `no-referrer`, COOP and
-//!   CORP: markup in names, anything loaded from elsewhere, framing.
-//! - Characters that hide or turn text are shown by their codes: a name that passes for another.
-//! - A wall has only its page's routes, gives no files, and of an error only reason and remedy: a
-//!   screen that is taken over.
-//! - The public wall has only `/v1/` and its pages. Its files are what is public, and of an error
-//!   it gives only the reason: anybody.
+//! - The console listens on 127.0.0.1, and `Host` must be exactly `127.0.0.1:PORT` or
+//!   `localhost:PORT` (otherwise 421). This stops other machines and DNS rebinding.
+//! - Data needs a random key that is generated at each start (otherwise 401). The key arrives in
+//!   the link's fragment, is stored in `localStorage` and is sent as `Authorization`. This stops
+//!   other users of the machine, and servers on other ports, which would receive a cookie.
+//! - The browser is opened through a file that only its user can read, because other users can read
+//!   command lines.
+//! - Only GET and HEAD are served, without CORS headers, on fixed routes with fixed parameters.
+//!   This stops writes, cross-site reads, and flags such as `--out`.
+//! - Responses carry a content security policy with trusted types, `no-store`, `nosniff`,
+//!   `no-referrer`, COOP and CORP. This stops markup in names, external resources and framing.
+//! - Invisible and bidirectional characters are shown as escape codes, so that one name cannot pass
+//!   for another.
+//! - A wall display has only the routes of its page, offers no downloads, and shows only the reason
+//!   and remedy of an error. This limits the damage from a compromised screen.
+//! - The public wall is open to anyone. It has only `/v1/` and its pages, offers only public data
+//!   for download, and shows only the reason of an error.
 
 use std::sync::Arc;
 
@@ -35,7 +36,7 @@ const POLICY: &str = concat!(
     "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 );
 
-/// On every answer, refusals too.
+/// The headers of every response, including error responses.
 const HEADERS: [(&str, &str); 6] = [
     ("content-security-policy", POLICY),
     ("cache-control", "no-store"),
@@ -45,18 +46,19 @@ const HEADERS: [(&str, &str); 6] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
-/// What a browser must show for data. Never a cookie: all ports of a host share those.
+/// The access key that a browser must send to get data. It is never a cookie, because all ports of
+/// a host share cookies.
 pub(super) struct Key(String);
 
 impl Key {
-    /// 256 bits.
+    /// Generates a key of 256 random bits.
     pub(super) fn random() -> Option<Self> {
         let mut bytes = [0; 32];
         let filled = rustls::crypto::ring::default_provider().secure_random.fill(&mut bytes);
         filled.ok().map(|()| Self(hex(&bytes)))
     }
 
-    /// None if it is short, or would not go through a link as it is.
+    /// Accepts a key of 32 to 128 ASCII letters and digits, which need no escaping in a link.
     pub(super) fn chosen(text: &str) -> Option<Self> {
         let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric());
         (is_plain && (32..=128).contains(&text.len())).then(|| Self(text.to_owned()))
@@ -74,8 +76,8 @@ impl Key {
 }
 
 pub(super) struct Guard {
-    /// A site whose name was made to point here asks under its own name. Behind TLS there are
-    /// none: no browser takes the certificate for that site's.
+    /// The accepted `Host` headers, against DNS rebinding. `None` with TLS, because a browser
+    /// rejects the certificate for any other site's name.
     hosts: Option<[String; 2]>,
     key: Option<Key>,
 }

@@ -1,12 +1,12 @@
-//! Answers that are kept for a moment, and a limit on new ones: however many ask, the nodes
-//! are asked only so often.
+//! A short-lived response cache with a size limit. It bounds the rate of reads at the nodes,
+//! regardless of the number of clients.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 pub(super) const KEPT_FOR: Duration = Duration::from_secs(5);
-/// Answers that are kept at once, and so the reads within `KEPT_FOR`.
+/// The maximum number of cached responses, and therefore of reads within `KEPT_FOR`.
 const MOST: usize = 100;
 
 pub(super) struct Kept<T> {
@@ -18,9 +18,11 @@ impl<T: Clone> Kept<T> {
         Self { answers: Mutex::default() }
     }
 
-    /// The answer that is kept for an address, or a new one; none while there is no room.
-    /// Addresses without parameters are few and always have room, so that whoever asks for
-    /// many others cannot keep the latest report from anybody.
+    /// Returns the cached response for a URL, or calls `read`. Returns `None` while the cache is
+    /// full.
+    ///
+    /// The few URLs without parameters are exempt from the limit, so that a client that requests
+    /// many other URLs cannot block the latest report.
     pub(super) fn answer(
         &self,
         address: &str,

@@ -1,4 +1,4 @@
-//! Connections of browsers, each with limits: a wall stands in a network of other people.
+//! Accepts browser connections, with limits, because a wall display runs on an untrusted network.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -14,11 +14,11 @@ use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
-/// A browser takes six.
+/// The maximum number of open connections. One browser opens six.
 const CONNECTIONS: usize = 512;
-/// For a handshake, and for the head of each request.
+/// The timeout for a TLS handshake, and for the headers of each request.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Until a process that has no descriptor left tries again.
+/// The delay after a failed `accept`, for example when the process has no file descriptor left.
 const PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) async fn serve(
@@ -49,7 +49,7 @@ pub(super) async fn serve(
     }
 }
 
-/// A connection that breaks is its browser's affair.
+/// Serves one connection. Errors are ignored, because they affect only that browser.
 async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin + 'static, router: Router) {
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(PATIENCE);

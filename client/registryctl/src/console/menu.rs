@@ -1,5 +1,5 @@
-//! Which pages a role has, and what each reads. It spares people refusals: what a role may
-//! see, the nodes decide.
+//! The pages of each role, and the views that each page reads. This only spares users from denied
+//! calls: the nodes enforce access.
 
 use anyhow::{Result, bail};
 
@@ -8,13 +8,13 @@ use crate::exit::Usage;
 
 /// A page of the console.
 pub(super) struct Entry {
-    /// Its code is `pages/<name>.js`, and the folder `pages/<name>`.
+    /// The page's name. Its code is in `pages/<name>.js` and the folder `pages/<name>`.
     pub(super) name: &'static str,
     roles: &'static [&'static str],
     pub(super) views: &'static [&'static str],
 }
 
-/// Who may ask the nodes how they do.
+/// The roles that may query the status of the nodes.
 pub(super) const STAFF: &[&str] = &["registry", "exchange", "auditor", "operator"];
 const HOLDERS: &[&str] = &["registry", "auditor", "bank", "firm"];
 
@@ -24,7 +24,7 @@ const PRICES: Entry = Entry {
     views: &["instruments", "board", "prices", "published"],
 };
 
-/// In the order of the menu.
+/// All pages, in menu order.
 pub(super) const PAGES: &[Entry] = &[
     PRICES,
     Entry {
@@ -68,11 +68,11 @@ pub(super) const PAGES: &[Entry] = &[
     Entry { name: "drills", roles: STAFF, views: &["drills", "drill", "drill-running"] },
 ];
 
-/// Without delivered trades, what accounts hold and what banks have.
+/// The settlement page for a wall display. It omits delivered trades, holdings and bank balances.
 const SETTLEMENT_WALL: Entry =
     Entry { name: "settlement", roles: &[], views: &["days", "day", "held", "clearing"] };
 
-/// Its code is the folder `public`, which no other console has.
+/// The public wall's page. Its code is in the folder `public`, which no other console serves.
 pub(super) const PUBLIC_WALL: Entry = Entry {
     name: "public",
     roles: &[],
@@ -94,7 +94,8 @@ impl Menu {
         Ok(Self { pages, is_wall: false })
     }
 
-    /// A machine in a hall gets the certificate that can do least.
+    /// Returns the menu of a wall display. It requires the least privileged role that can read the
+    /// page, because the machine is in a public place.
     pub(super) fn of_wall(wall: Shown, role: &str) -> Result<Self> {
         let (page, needed) = match wall {
             Shown::Prices => (&PRICES, "display"),
@@ -103,7 +104,7 @@ impl Menu {
         };
         if role != needed {
             bail!(Usage(format!(
-                "this wall reads with a certificate of the role {needed}, not {role}: give one \
+                "this wall needs a certificate with the role {needed}, not {role}: give one \
                  with --identity"
             )));
         }
@@ -122,7 +123,7 @@ impl Menu {
         self.pages.iter().any(|page| page.views.contains(&name))
     }
 
-    /// Whether a file is one of these pages', or of all.
+    /// Returns whether a file belongs to one of this menu's pages or is shared by all pages.
     pub(super) fn has_file(&self, path: &str) -> bool {
         if path == "index.html" || path.starts_with("public/") {
             return self.is_public() == path.starts_with("public/");

@@ -1,21 +1,21 @@
-//! `console`: the registry as pages in a browser, asked with the user's own certificate. It
-//! only reads. See `docs/guides/console.md`, and decision 14 for why it is made so.
+//! `console`: serves read-only pages that query the registry with the user's own certificate. See
+//! `docs/guides/console.md`, and decision 14 for the design.
 //!
-//! Where things are, beside this module's own files (paths below `client/registryctl`):
+//! Related files, with paths relative to `client/registryctl`:
 //!
-//! - `console/web`: the pages, plain modules with types in JSDoc, served as they are; `assets.rs`
-//!   lists them. `views.rs` has a row for each route, `menu.rs` which page reads it and who has
-//!   that page.
-//!   All addresses in the pages are relative, because a proxy may serve a wall under a path.
-//! - `console/web/public`: the public wall's pages; `public.rs` has its addresses, `kept.rs` its
-//!   limits.
-//! - `zh/console.po`: the pages' Chinese. `WRITE_TEXTS=1 cargo test -p registryctl` notes new
-//!   texts.
-//! - `console/web/vendor`: Preact, htm, Lightweight Charts and the figures' font with their
-//!   licences. `make console-vendor` makes it of the lock file.
-//! - `console/tests`: `make test-console`, with `ARGS=--test-name-pattern=WORD` for some. It
-//!   leaves pictures of every page in `target/console/pictures`. Times are only told, unless
-//!   `BUDGETS=1` holds them against their limits.
+//! - `console/web`: the pages, which are plain modules with JSDoc types, served unchanged.
+//!   `assets.rs` lists them. `views.rs` has a row for each route, and `menu.rs` maps routes to
+//!   pages and pages to roles. All URLs in the pages are relative, because a proxy may serve a wall
+//!   display under a path.
+//! - `console/web/public`: the public wall's pages. `public.rs` has its routes, and `kept.rs` its
+//!   cache.
+//! - `zh/console.po`: the pages' Chinese. `WRITE_TEXTS=1 cargo test -p registryctl` adds entries
+//!   for new texts.
+//! - `console/web/vendor`: Preact, htm, Lightweight Charts and the font for figures, with their
+//!   licences. `make console-vendor` builds it from the lock file.
+//! - `console/tests`: run with `make test-console`, and select tests with
+//!   `ARGS=--test-name-pattern=WORD`. Screenshots of every page go to `target/console/pictures`.
+//!   Timings are only printed, unless `BUDGETS=1` enforces their limits.
 
 mod assets;
 mod guard;
@@ -55,46 +55,46 @@ use crate::exit::Usage;
 use crate::language::{self, Language};
 use crate::output::{self, Page};
 
-/// A browser keeps language and theme by port, so it is the same from day to day.
+/// The default port. It is fixed because a browser stores the language and theme per port.
 const USUAL_PORT: u16 = 7180;
-/// A page would rather say that it has no answer than wait longer for one.
+/// The time after which a page shows an error instead of waiting for a view.
 const VIEW_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 pub(crate) struct Console {
-    /// Port on this machine; left out, 7180, or a free one if that is taken.
+    /// Port on this machine. Default: 7180, or a free port if 7180 is in use.
     ///
-    /// Through SSH it must be the same at both ends.
+    /// With an SSH tunnel, use the same port at both ends.
     #[arg(long, conflicts_with = "wall")]
     port: Option<u16>,
-    /// Only print the link; no browser is opened.
+    /// Print the link without opening a browser.
     #[arg(long)]
     no_browser: bool,
-    /// Folder in which `drill` keeps its reports.
+    /// Folder in which `drill` stores its reports.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
-    /// For a registry of sample days: file of those that were published; the board marks all
-    /// others as generated.
+    /// For a registry with sample data: file that lists the days with published figures. The price
+    /// board labels all other days as generated.
     #[arg(long, value_name = "FILE")]
     published_days: Option<PathBuf>,
     #[command(flatten)]
     wall: Wall,
 }
 
-/// What every request may look at.
+/// The state that all requests share.
 struct Site {
-    /// With the one connector that all views share.
+    /// The global flags, with the connector that all views share.
     global: Global,
     holder: Holder,
     menu: Menu,
     pulse: Pulse,
     reports: PathBuf,
     published_days: Option<PathBuf>,
-    /// What a browser reads until its user chooses; none leaves it to the browser.
+    /// The language until the user chooses one. `None` means the browser's language.
     language: Option<Language>,
 }
 
-/// Where the pages are served, and to whom.
+/// The listening socket, its access rules and its link.
 struct Door {
     listener: TcpListener,
     /// A wall has a TLS certificate. The console on the loopback interface has none.
@@ -114,9 +114,9 @@ impl Console {
         let tls = door.certificate.clone().map(ServerCertificate::acceptor).transpose()?;
         output::answer(Page::default().verbatim("link", format!("{}\n", door.link)), cli)?;
         let Holder { role, name, .. } = &site.holder;
-        output::note(&format!("the console reads as {role}/{name} until Ctrl-C ends it"));
+        output::note(&format!("the console reads as {role}/{name}; press Ctrl-C to stop it"));
         let is_opened = tls.is_none() && !self.no_browser;
-        // It is removed when the console ends.
+        // The redirect file is deleted when the console stops.
         let _redirect = is_opened.then(|| open_browser(&door.link)).transpose()?;
         let router = routes::router(Arc::clone(&site), door.guard);
         tokio::select! {
@@ -134,7 +134,7 @@ impl Console {
             None => Menu::of_role(&holder.role)?,
         };
         let published_days = self.published_days.clone().or(global.connection.published_days()?);
-        // What is wrong with it is told at the terminal, and not only on a page.
+        // Read the file now, so that an error appears in the terminal and not only on a page.
         published_days.as_deref().map(views::published_days).transpose()?;
         let is_chinese = language::chosen() == Language::Zh;
         Ok(Site {
@@ -158,16 +158,16 @@ impl Console {
             ))),
         };
         let port = listener.local_addr()?.port();
-        let key = Key::random().context("this machine gives no random numbers")?;
+        let key = Key::random().context("cannot get random numbers from the operating system")?;
         let link = format!("http://127.0.0.1:{port}/#key={}", key.text());
         Ok(Door { listener, certificate: None, guard: Guard::on_loopback(port, key), link })
     }
 }
 
-/// Opens a file that leads to the link: every user of the machine can read command lines, and
-/// only its owner a temporary file.
+/// Opens the browser on a temporary file that redirects to the link. The link contains the key, and
+/// every user of the machine can read command lines.
 fn open_browser(link: &str) -> Result<NamedTempFile> {
-    let failed = "cannot write a file for the browser; --no-browser does without";
+    let failed = "cannot write the file that opens the browser; use --no-browser";
     let mut file = tempfile::Builder::new();
     let mut file = file.prefix("console-").suffix(".html").tempfile().context(failed)?;
     write!(file, r#"<!doctype html><meta http-equiv="refresh" content="0;url={link}">"#)
@@ -178,7 +178,7 @@ fn open_browser(link: &str) -> Result<NamedTempFile> {
     browser.arg(file.path()).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     tokio::spawn(async move {
         if !browser.status().await.is_ok_and(|ended| ended.success()) {
-            output::note("no browser could be opened: copy the link into one");
+            output::note("cannot open a browser: copy the link into one");
         }
     });
     Ok(file)

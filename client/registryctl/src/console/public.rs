@@ -1,5 +1,5 @@
-//! The addresses of the public wall. Unlike those below `/api/` they are a promise: programs of
-//! strangers read them, so each is what its command prints, in English, with a status of HTTP.
+//! The routes of the public wall. Unlike `/api/`, they are a stable interface for third parties.
+//! Each returns its command's output in English, with a matching HTTP status.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -25,10 +25,10 @@ use super::{Site, assets, told};
 use crate::exit::{Usage, client_error};
 use crate::language::{self, Language};
 
-/// No day, year or number is longer.
+/// The maximum length of a parameter. No date, year or number is longer.
 const LONGEST_VALUE: usize = 20;
 
-/// Who comes while it is read waits for the same read.
+/// A read in progress. Identical requests that arrive meanwhile share it.
 type Reading = Shared<BoxFuture<'static, Answer>>;
 
 #[derive(Clone, Copy)]
@@ -79,7 +79,7 @@ impl Question {
         }
     }
 
-    /// The same for the same question, in whatever order it was asked.
+    /// Returns the canonical URL of the request, with its parameters sorted.
     fn address(&self) -> String {
         let pairs = self.asked.iter().map(|(name, value)| format!("{name}={value}"));
         let query = pairs.collect::<Vec<String>>().join("&");
@@ -94,7 +94,8 @@ impl Question {
         }
     }
 
-    /// Nothing queues: reads would pile up behind nodes that are slow.
+    /// Starts the read. If no permit is free, a request with parameters fails instead of queueing,
+    /// because reads would pile up while the nodes are slow.
     fn begin(self, site: Arc<Site>) -> Reading {
         let busy = || Answer::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE");
         let turn = match self.asked.is_empty() {
@@ -120,7 +121,7 @@ impl Question {
                 let json = told::for_people(self.view.json(site, &self.asked).await?);
                 (Answer::json(StatusCode::OK, &json), self.next(&json))
             }
-            // A file has no stamp, so a quorum must confirm it.
+            // A CSV file has no freshness stamp, so a quorum must confirm the data.
             Form::Csv => {
                 let page = self.view.confirmed(site, &self.asked).await?;
                 let next = self.next(&page.clone().into_json());
@@ -154,7 +155,8 @@ impl Answer {
         Self::of(status, "application/json", json.to_string())
     }
 
-    /// The reason alone: a remedy names commands, which the public does not have.
+    /// Returns an error with only its reason code. A remedy names commands that the public cannot
+    /// run.
     fn refusal(status: StatusCode, reason: &str) -> Self {
         Self::json(status, &json!({ "error": { "reason": reason } }))
     }
@@ -166,7 +168,7 @@ impl Answer {
                 _ => StatusCode::BAD_REQUEST,
             },
             None if error.is::<Usage>() => StatusCode::BAD_REQUEST,
-            // What is wrong between wall and nodes is not the public's affair.
+            // Errors between the wall and the nodes are not disclosed to the public.
             _ => return Self::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE"),
         };
         let fault = told::fault(error, site);

@@ -1,8 +1,8 @@
-//! What all figures rest on, asked once for all tabs and only while one looks: whether a
-//! quorum confirms the ledger, whether it has changed, and how the nodes do.
+//! Polls whether a quorum confirms the ledger, whether it has changed, and the status of the nodes.
+//! One poll serves all tabs, and runs only while a tab is open.
 //!
-//! A confirmation is dated by the console's clock: ledger time stands still while nothing is
-//! booked.
+//! A confirmation is timed by the console's clock, because ledger time does not advance while
+//! nothing is booked.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -23,26 +23,26 @@ use crate::commands::drill::now_ms;
 use crate::views::stamp;
 
 const EVERY: Duration = Duration::from_millis(400);
-/// So long after it began a confirmed read vouches for the present. With a page that asks every
-/// 0.3 s, a lost quorum shows within 1.5 s.
+/// How long after its start a confirmed read counts as current. Pages poll every 0.3 s, so a lost
+/// quorum shows within 1.5 s.
 const CURRENT_FOR: Duration = Duration::from_millis(1_100);
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
-/// A frozen node delays the news of the others by so much.
+/// The longest that an unresponsive node can delay the status of the other nodes.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(700);
-/// Nobody looks any more.
+/// The time without a request from a page after which polling stops.
 const IDLE_AFTER: Duration = Duration::from_secs(3);
 
-/// What the ledger said last.
+/// The result of the latest poll of the ledger.
 #[derive(Clone, Default)]
 pub(super) struct Beat {
-    /// When the last read began that a quorum confirmed. Not an `Instant`, which stands still
-    /// while a laptop sleeps.
+    /// The start of the last read, if a quorum confirmed it. It is not an `Instant`, which does not
+    /// advance while a laptop sleeps.
     confirmed_at: Option<SystemTime>,
-    /// With its date; null before the first answer.
+    /// The response's stamp with `as_of_ms` added, or null before the first response.
     pub(super) stamp: Value,
-    /// Another number after every change that the caller can see.
+    /// A counter that differs after every change that the caller can see.
     pub(super) changes: u64,
-    /// Why not even one node answers.
+    /// The error, if no node responds.
     pub(super) fault: Option<Arc<anyhow::Error>>,
 }
 
@@ -56,7 +56,7 @@ impl Beat {
 pub(super) struct Pulse {
     wanted: watch::Sender<Option<Wanted>>,
     ledger: watch::Sender<Beat>,
-    /// As `cluster status` has it; null for roles that may not ask.
+    /// The output of `cluster status`, or null for roles that may not request it.
     cluster: watch::Sender<Value>,
     expires_at_ms: watch::Sender<i64>,
 }
@@ -71,7 +71,7 @@ impl Pulse {
         }
     }
 
-    /// The first who looks after a pause waits for news.
+    /// Returns the latest poll result. After an idle period, it first waits for a fresh one.
     pub(super) async fn look(&self) -> Beat {
         let mut ledger = self.ledger.subscribe();
         let now = Instant::now();
@@ -85,7 +85,7 @@ impl Pulse {
         self.ledger.borrow().clone()
     }
 
-    /// Ends when no quorum confirms the ledger.
+    /// Waits until a quorum fails to confirm the ledger.
     pub(super) async fn lost(&self) {
         while self.look().await.is_current() {
             sleep(EVERY / 4).await;
@@ -96,7 +96,7 @@ impl Pulse {
         self.cluster.borrow().clone()
     }
 
-    /// Of the certificate in use.
+    /// Returns the expiry time of the TLS certificate in use.
     pub(super) fn expires_at_ms(&self) -> i64 {
         *self.expires_at_ms.borrow()
     }
@@ -153,7 +153,7 @@ impl Pulse {
     }
 }
 
-/// When somebody looked last, and when the first one did after a pause.
+/// The time of the last request from a page, and of the first request after an idle period.
 #[derive(Clone, Copy)]
 struct Wanted {
     at: Instant,
@@ -166,7 +166,7 @@ impl Wanted {
     }
 }
 
-/// The cheapest read that a role has.
+/// Returns the stamp and a change counter, using the cheapest read that the role may make.
 async fn position(
     global: &Global,
     role: &str,
@@ -174,7 +174,7 @@ async fn position(
 ) -> Result<(Option<Stamp>, u64)> {
     let reads = ReadClient::new(global.connector()?.with_timeout(READ_TIMEOUT));
     let consistency = consistency.into();
-    // These are not told how many events there are.
+    // These roles may not read the number of events.
     if ["operator", "display"].contains(&role) {
         let reply =
             reads.list_instrument_totals(ListInstrumentTotalsRequest { consistency }).await?;
@@ -184,8 +184,8 @@ async fn position(
     Ok((reply.stamp, reply.event_count))
 }
 
-/// A node that does not answer stays listed as it was known, with when it was last seen; also
-/// when none answers.
+/// Merges a new status with the previous one. An unresponsive node stays listed with its known
+/// details and the time when it was last seen, even if no node responds.
 fn remembering(before: &Value, status: Option<Value>, now_ms: i64) -> Value {
     let known = before["nodes"].as_array().map(Vec::as_slice).unwrap_or_default();
     let mut status = status.unwrap_or_else(|| {

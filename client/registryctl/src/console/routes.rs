@@ -1,4 +1,4 @@
-//! The routes of one console: those of its pages, and no others.
+//! The console's routes. It serves only the routes that its pages need.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use super::{Site, assets, public, told};
 use crate::account_arg::own_account;
 use crate::language::{self, Language};
 
-/// Views that are read at once; others wait.
+/// Limits the number of views that are read concurrently.
 pub(super) static TURNS: Semaphore = Semaphore::const_new(32);
 
 pub(super) fn router(site: Arc<Site>, guard: Guard) -> Router {
@@ -39,8 +39,8 @@ fn api(views: impl Iterator<Item = &'static View>) -> Router<Arc<Site>> {
     })
 }
 
-/// What pages ask several times a second. No stream: a browser opens six connections to a
-/// host, so the sixth tab would hang.
+/// Returns the status that pages poll several times a second. It is not a stream, because a browser
+/// opens only six connections to a host and the sixth tab would hang.
 async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<Asked>) -> Response {
     let beat = site.pulse.look().await;
     let cluster = site.pulse.cluster();
@@ -64,11 +64,12 @@ async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<Asked>) -> R
     })
 }
 
-/// Commands are written for a thread of their own, and for one language on it.
+/// Reads a view on a blocking thread, because commands expect their own thread and the language is
+/// set per thread.
 async fn read(view: &'static View, site: Arc<Site>, mut asked: Asked) -> Response {
     let turn = TURNS.acquire().await;
     let answered = tokio::task::spawn_blocking(move || {
-        // The read goes on when its browser is gone.
+        // Hold the permit on this thread, because the read continues after the browser disconnects.
         let _turn = turn;
         language::reading(language_of(&mut asked), || {
             let answer = Handle::current().block_on(Box::pin(answer(view, &site, asked)));
@@ -81,7 +82,7 @@ async fn read(view: &'static View, site: Arc<Site>, mut asked: Asked) -> Respons
 async fn answer(view: &View, site: &Site, mut asked: Asked) -> Result<Response> {
     let list = if site.menu.is_wall { None } else { asked.remove("csv") };
     let Some(list) = list else { return Ok(json(view.json(site, &asked).await?)) };
-    // A file has no stamp, and is taken for the truth wherever it goes.
+    // A CSV file has no freshness stamp and will be trusted, so a quorum must confirm the data.
     let page = view.confirmed(site, &asked).await?;
     let sheet = page.into_sheet(Some(&list))?;
     Ok(([(header::CONTENT_TYPE, assets::CSV)], sheet).into_response())

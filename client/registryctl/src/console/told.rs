@@ -1,5 +1,5 @@
-//! An answer for programs, made one for a person: sentences in the language that is read, and
-//! no character that hides or turns what stands beside it.
+//! Prepares a JSON result for display: translates its sentences, and escapes invisible and
+//! bidirectional characters.
 
 use serde_json::{Value, json};
 
@@ -10,7 +10,8 @@ use crate::language::say;
 use crate::output;
 use crate::task::Task;
 
-/// Keys whose texts are the programs' own. All others may be a user's, and stay as they are.
+/// The keys whose values are the programs' own sentences. Other values may come from users and are
+/// not translated.
 const SENTENCES: [&str; 11] = [
     "verdict", "told", "alarm", "alarms", "one_city", "does", "hint", "purpose", "what",
     "failures", "meaning",
@@ -21,11 +22,12 @@ pub(super) fn for_people(mut answer: Value) -> Value {
     answer
 }
 
-/// What failed and what to do, as an answer: a refusal by the registry is none by the console.
+/// Converts an error to a JSON result with its remedy. A rejection by the registry is not an HTTP
+/// error of the console.
 pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
     let asked = Asked { task: Task::Read, role: site.holder.role.clone() };
     let mut told = exit::as_json(error, &asked);
-    // A hall is told no address of a node and no name of a file.
+    // A wall display must not reveal node addresses or file names.
     if site.menu.is_wall {
         told = ["reason", "hint", "exit_code"]
             .into_iter()
@@ -35,8 +37,8 @@ pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
     json!({ "error": told })
 }
 
-/// Gives a stamp `as_of_ms`, the latest moment at which its answer was certainly true. Ledger
-/// time alone would not do: it stands still while nothing is booked.
+/// Adds `as_of_ms` to a stamp: the latest time at which the response was certainly true. Ledger
+/// time cannot serve for this, because it does not advance while nothing is booked.
 pub(super) fn date(stamp: &mut Value, asked_at_ms: i64) {
     stamp["as_of_ms"] = match stamp["stale_ms"].as_i64() {
         None => asked_at_ms.into(),

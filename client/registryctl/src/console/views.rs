@@ -1,5 +1,5 @@
-//! What pages read: one row for each route below `/api/` or `/v1/`. Most are a command of this program,
-//! so a page and `--output json` cannot disagree.
+//! The views that pages read, with one row for each route under `/api/` or `/v1/`. Most run a
+//! command of this program, so a page and `--output json` cannot disagree.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -26,19 +26,21 @@ pub(super) type Asked = BTreeMap<String, String>;
 pub(super) struct View {
     pub(super) name: &'static str,
     source: Source,
-    /// Parameters that a page may give: flags of the command, but `text`, which is its argument.
+    /// The parameters that a page may send. Each is a flag of the command, except `text`, which is
+    /// its positional argument.
     asks: &'static [&'static str],
-    /// Flags by which a bank, a firm or a province must name itself; the console does it.
+    /// The flags with which a bank, firm or province must identify itself. The console fills them
+    /// in.
     own: &'static [&'static str],
-    /// Without a quorum an old answer would do harm, or cannot be had.
+    /// Whether the view fails without a quorum, because a stale result is harmful or unavailable.
     is_never_stale: bool,
 }
 
 enum Source {
     Command(&'static [&'static str]),
-    /// `events list` prints as it reads, and has no page.
+    /// A page of events. `events list` cannot be used, because it prints as it reads.
     Events,
-    /// No node is asked.
+    /// A function that needs no call to a node.
     Here(fn(&Site, &Asked) -> Result<Value>),
 }
 
@@ -105,7 +107,7 @@ pub(super) const VIEWS: &[View] = &[
     of("drill-running", Source::Here(|site, _| Ok(drill::shown::running(&site.reports)))),
 ];
 
-/// The commands without the flags of the connection, which no page may give.
+/// The command parser without the connection flags, which no page may set.
 static COMMANDS: LazyLock<Mutex<clap::Command>> = LazyLock::new(|| {
     Mutex::new(Command::augment_subcommands(clap::Command::new("view").no_binary_name(true)))
 });
@@ -137,7 +139,8 @@ impl View {
         }
     }
 
-    /// Without a quorum as one node knows it, and the stamp says so.
+    /// Reads the view. Without a quorum it falls back to a stale read, if the view allows that, and
+    /// the stamp says so.
     async fn page(&self, site: &Site, asked: &Asked) -> Result<Page> {
         match self.confirmed(site, asked).await {
             Err(error) if is_unavailable(&error) && !self.is_never_stale => {
@@ -147,7 +150,8 @@ impl View {
         }
     }
 
-    /// Nobody waits for a quorum that is known to be lost.
+    /// Reads the view with a quorum's confirmation. Fails immediately once the quorum is known to
+    /// be lost.
     pub(super) async fn confirmed(&self, site: &Site, asked: &Asked) -> Result<Page> {
         let asked = self.checked(asked)?;
         tokio::select! {
@@ -175,7 +179,8 @@ impl View {
         }
     }
 
-    /// A value is a part of its flag's word, or stands behind `--`: it cannot be another flag.
+    /// Builds the view's command. Each value is passed as `--flag=value` or after `--`, so it
+    /// cannot be parsed as another flag.
     fn parsed(&self, words: &[&str], holder: &Holder, asked: &Asked) -> Result<Command> {
         let mut flags = asked.clone();
         let (own, name) = match own_account(holder) {
@@ -203,11 +208,11 @@ fn is_unavailable(error: &anyhow::Error) -> bool {
 }
 
 fn no_quorum(call: &'static str) -> anyhow::Error {
-    let cause = "no majority in both cities confirms it now".to_owned();
+    let cause = "no quorum is available to confirm the result".to_owned();
     ClientError::Unavailable { call, write: false, cause }.into()
 }
 
-/// One page of the events that the caller may see.
+/// Returns one page of the events that the caller may see.
 async fn events(global: &Global, holder: &Holder, asked: &Asked) -> Result<Page> {
     let about = match holder.role.as_str() {
         "bank" => Some(About::BankId(holder.name.parse()?)),
@@ -232,7 +237,7 @@ fn report(site: &Site, asked: &Asked) -> Result<Value> {
     drill::shown::one(&site.reports, asked.get("sha256").map_or("", String::as_str))
 }
 
-/// Null for a registry whose days are all real.
+/// Returns the days with published figures, or null if all of the registry's days are real.
 fn published(site: &Site, _: &Asked) -> Result<Value> {
     Ok(json!({ "days": site.published_days.as_deref().map(published_days).transpose()? }))
 }

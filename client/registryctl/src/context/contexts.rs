@@ -1,4 +1,4 @@
-//! The file of contexts: clusters and identities under names that a person chose.
+//! The contexts file, which stores clusters and identities under names that the user chose.
 //!
 //! ```toml
 //! current = "work"
@@ -8,7 +8,7 @@
 //! identity = "/home/li/pki/bank-102"
 //! ```
 //!
-//! People edit it too: comments and keys that this program does not know stay.
+//! Users also edit the file by hand, so comments and unknown keys are preserved.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -24,11 +24,11 @@ use toml_edit::{DocumentMut, de};
 use super::settings::Settings;
 use crate::exit::{Coded, Place, Usage};
 
-/// Names another file than the usual one.
+/// The environment variable that overrides the file's path.
 const VARIABLE: &str = "REGISTRYCTL_CONFIG";
 const USUAL: &str = "registryctl/contexts.toml";
 
-/// What the file says.
+/// The parsed contexts file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contexts {
     path: PathBuf,
@@ -43,7 +43,7 @@ struct Content {
     contexts: BTreeMap<String, Settings>,
 }
 
-/// A file that is there and cannot be read.
+/// The error for a contexts file that exists but cannot be read or parsed.
 #[derive(Clone, Debug)]
 pub(crate) struct Unreadable {
     why: String,
@@ -55,17 +55,17 @@ impl From<Unreadable> for anyhow::Error {
         let why = of.why;
         let coded = Coded {
             reason: "FILE",
-            text: format!("the file of contexts cannot be used: {why}"),
-            hint: "correct it there, or move the file away and make the contexts again with \
-                   `registryctl context add`; a command with --endpoints and --identity does \
-                   without it",
+            text: format!("the contexts file cannot be used: {why}"),
+            hint: "correct the file, or move it away and create the contexts again with \
+                 `registryctl context add`; a command with --endpoints and --identity does not \
+                 need the file",
         };
         Self::from(coded).context(Place(of.place))
     }
 }
 
 impl Contexts {
-    /// A file that is not there holds none.
+    /// Reads the contexts file. A missing file means that there are no contexts.
     pub(super) fn read() -> Result<Self, Unreadable> {
         match path() {
             Some(path) => Self::read_from(&path),
@@ -83,7 +83,7 @@ impl Contexts {
         let content: Content = de::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start));
             let line = before.map_or(1, |before| before.matches('\n').count() + 1);
-            // An explanation may go over several lines.
+            // The parser's message can span several lines.
             let why = error.message().replace('\n', ", ");
             Unreadable { why, place: format!("line {line} of {shown}") }
         })?;
@@ -101,23 +101,23 @@ impl Contexts {
         self.all.iter().map(|(name, settings)| (name.as_str(), settings))
     }
 
-    /// The context of this name.
+    /// Returns the context with this name.
     pub(crate) fn named(&self, name: &str) -> Result<&Settings> {
         let Some(settings) = self.all.get(name) else {
             let names: Vec<&str> = self.all.keys().map(String::as_str).collect();
             let names = names.join(", ");
             bail!(Usage(match names.is_empty() {
                 true => format!(
-                    "there is no context {name:?}, nor any other: make it with `registryctl \
+                    "there is no context {name:?}, nor any other: create it with `registryctl \
                      context add`"
                 ),
-                false => format!("there is no context {name:?}; there are: {names}"),
+                false => format!("there is no context {name:?}; the contexts are: {names}"),
             }));
         };
         Ok(settings)
     }
 
-    /// The one that counts where nothing else was said.
+    /// Returns the current context, which applies when no other source gives a setting.
     pub(crate) fn current(&self) -> Result<Option<(&str, &Settings)>> {
         let Some(name) = &self.current else { return Ok(None) };
         match self.all.get(name) {
@@ -134,12 +134,12 @@ impl Contexts {
         self.current.as_deref() == Some(name)
     }
 
-    /// Changes the file by `edit`, which may refuse. Answers what it says after that.
+    /// Applies `edit` to the file, unless `edit` fails. Returns the resulting contexts.
     pub(crate) fn change(edit: impl FnOnce(&Self, &mut DocumentMut) -> Result<()>) -> Result<Self> {
         let Some(path) = path() else {
             bail!(Usage(format!(
-                "nobody knows your home folder, where contexts are kept: name a file for them in \
-                 {VARIABLE}"
+                "cannot find your home folder, where contexts are stored: set {VARIABLE} to a \
+                 file for them"
             )));
         };
         Self::change_at(&path, edit)
@@ -149,13 +149,13 @@ impl Contexts {
         path: &Path,
         edit: impl FnOnce(&Self, &mut DocumentMut) -> Result<()>,
     ) -> Result<Self> {
-        // A link to the file stays one.
+        // Resolve a symbolic link, so that the write does not replace the link itself.
         let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         let written = || format!("cannot write {}", path.display());
         let folder = path.parent().with_context(written)?;
         fs::create_dir_all(folder).with_context(written)?;
-        // Two commands at once would each forget what the other wrote. Where a folder cannot
-        // be locked they are rare enough.
+        // Without the lock, concurrent commands would overwrite each other's changes. That is rare
+        // enough to continue if the folder cannot be locked.
         let folder_lock = File::open(folder).with_context(written)?;
         let _ = folder_lock.lock();
         let text = text(&path)?;
@@ -184,7 +184,7 @@ fn text(path: &Path) -> Result<String, Unreadable> {
     }
 }
 
-/// The file is whole at any moment. A temporary file is its owner's alone to read.
+/// Replaces the file atomically. The new file is readable only by its owner.
 fn write(path: &Path, folder: &Path, text: &str) -> io::Result<()> {
     let mut file = NamedTempFile::new_in(folder)?;
     file.write_all(text.as_bytes())?;
@@ -193,9 +193,9 @@ fn write(path: &Path, folder: &Path, text: &str) -> io::Result<()> {
     Ok(())
 }
 
-/// Where the file is, if anybody knows.
+/// Returns the path of the contexts file, if it can be determined.
 fn path() -> Option<PathBuf> {
-    // Whoever runs the tests may have contexts.
+    // Tests must not read the developer's own contexts.
     if cfg!(test) {
         return None;
     }
@@ -206,7 +206,7 @@ fn path_by(variable: impl Fn(&str) -> Option<OsString>, home: Option<PathBuf>) -
     if let Some(named) = variable(VARIABLE).filter(|named| !named.is_empty()) {
         return std::path::absolute(named).ok();
     }
-    // What is not absolute counts for nothing: XDG Base Directory Specification.
+    // The XDG Base Directory Specification says to ignore relative paths.
     let folder = variable("XDG_CONFIG_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
     let folder = folder.or_else(|| Some(home.filter(|path| path.is_absolute())?.join(".config")));
     Some(folder?.join(USUAL))

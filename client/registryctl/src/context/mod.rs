@@ -1,4 +1,4 @@
-//! Connections to the cluster that is meant, by whoever calls.
+//! Connects to the selected cluster with the caller's identity.
 
 mod contexts;
 mod settings;
@@ -22,8 +22,8 @@ use crate::args::Global;
 use crate::exit::{Advice, Usage, client_error};
 use crate::language::Language;
 
-/// What the person of a context reads; of the current one, unless another was typed. A file
-/// that cannot be read says nothing.
+/// Returns the language of the context `typed`, or else of the current context. Returns `None` if
+/// the contexts file cannot be read.
 pub(crate) fn language(typed: Option<&str>) -> Option<Language> {
     let contexts = Contexts::read().ok()?;
     match typed {
@@ -65,7 +65,7 @@ impl Global {
         Ok(ReadClient::new(self.connector()?))
     }
 
-    /// The request id given, or none for a fresh one.
+    /// Returns the given request id, or an empty string to have a new one generated.
     pub(crate) fn write_id(&self) -> String {
         self.request_id.clone().unwrap_or_default()
     }
@@ -74,7 +74,7 @@ impl Global {
         self.freshness().into()
     }
 
-    /// How fresh reads must be.
+    /// Returns the consistency that reads require.
     pub(crate) fn freshness(&self) -> Consistency {
         match self.stale_ok {
             true => Consistency::StaleOk,
@@ -82,22 +82,22 @@ impl Global {
         }
     }
 
-    /// A connector with the caller's own identity.
+    /// Returns a connector with the caller's own identity.
     pub(crate) fn connector(&self) -> Result<Connector> {
         self.held.clone().map_or_else(|| self.connector_as(self.own_identity()?), Ok)
     }
 
-    /// The same caller, who connects no more.
+    /// Returns a copy of the flags that reuses `connector` instead of connecting again.
     pub(crate) fn holding(&self, connector: Connector) -> Self {
         Self { held: Some(connector), ..self.clone() }
     }
 
-    /// A connector with the identity DIR/USER, for jobs that act for two parties.
+    /// Returns a connector with the identity DIR/USER, for commands that act for two parties.
     pub(crate) fn connector_of(&self, identity: &Path) -> Result<Connector> {
         self.connector_as(self.identity_of(identity)?)
     }
 
-    /// A connector to one node alone.
+    /// Returns a connector to a single node.
     pub(crate) fn connector_at(&self, endpoint: &str) -> Result<Connector> {
         self.connector_to(vec![endpoint.to_owned()], self.own_identity()?)
     }
@@ -113,7 +113,7 @@ impl Global {
         Ok(cluster.connector()?)
     }
 
-    /// Addresses of the nodes, the nearest first.
+    /// Returns the addresses of the nodes, nearest first.
     pub(crate) fn endpoints(&self) -> Result<Vec<String>> {
         let Some((_, endpoints)) = self.connection.endpoints()? else {
             bail!(Usage(
@@ -125,7 +125,7 @@ impl Global {
         Ok(endpoints)
     }
 
-    /// The caller's own identity.
+    /// Loads the caller's own identity.
     pub(crate) fn own_identity(&self) -> Result<Identity> {
         let (_, caller) = self.connection.caller()?;
         self.checking_revocation(caller.identity()?)
@@ -139,18 +139,20 @@ impl Global {
         })
     }
 
-    /// Whose the caller's certificate is; one without a role is the node's to refuse.
+    /// Returns the holder of the caller's certificate. A certificate without a role gives `None`,
+    /// and the node denies it.
     pub(crate) fn holder(&self) -> Result<Option<Holder>> {
         Ok(self.own_identity()?.holder().ok())
     }
 
-    /// The identity DIR/USER, or USER alone in the folder of the context's identity.
+    /// Loads the identity DIR/USER. A bare USER is looked up in the folder of the context's
+    /// identity.
     pub(crate) fn identity_of(&self, identity: &Path) -> Result<Identity> {
         self.checking_revocation(Caller::User(self.connection.in_folder(identity)?).identity()?)
     }
 
-    /// A node that is of another cluster than the one that is meant does not know who meant
-    /// it: perhaps not the person who typed the command.
+    /// Adds advice to an `OTHER_CLUSTER` rejection that names the source of the expected cluster
+    /// id. The user may not know that a context or the environment set it.
     pub(crate) fn told_who_meant_the_cluster(&self, error: anyhow::Error) -> anyhow::Error {
         let Some(ClientError::Rejected(refused)) = client_error(&error) else { return error };
         let Ok(Some((source, meant))) = self.connection.cluster_id() else { return error };
@@ -161,12 +163,12 @@ impl Global {
         let advice = match source {
             Source::Typed => return error,
             Source::Environment => format!(
-                "REGISTRY_CLUSTER_ID says {meant}, the nodes are of {of}: see which of them you \
-                 mean; for {of} type its --cluster-id, or --context"
+                "REGISTRY_CLUSTER_ID says {meant}, but the nodes belong to {of}: check which \
+                 cluster you mean; for {of}, give its --cluster-id or a --context"
             ),
             Source::Context(name) | Source::Current(name) => format!(
-                "context {name} says {meant}, the nodes are of {of}: see which of them you mean; \
-                 for {of} type its --cluster-id, or another --context"
+                "context {name} says {meant}, but the nodes belong to {of}: check which cluster \
+                 you mean; for {of}, give its --cluster-id or another --context"
             ),
         };
         error.context(Advice(advice))
@@ -174,7 +176,7 @@ impl Global {
 }
 
 impl Caller {
-    /// Reads the certificate, its key and the authority.
+    /// Reads the TLS certificate, its key and the CA certificate.
     pub(crate) fn identity(&self) -> Result<Identity> {
         match self {
             Self::Files { ca, cert, key } => Ok(Identity::from_files(ca, cert, key)?),
@@ -186,7 +188,7 @@ impl Caller {
         }
     }
 
-    /// The same caller, of nodes that another authority than its own vouches for.
+    /// Returns this caller with a different CA for verifying the nodes.
     fn believing(self, ca: PathBuf) -> Result<Self> {
         let [_, cert, key] = match self {
             Self::Files { ca, cert, key } => [ca, cert, key],
@@ -199,7 +201,7 @@ impl Caller {
     }
 }
 
-/// DIR and USER.
+/// Splits an identity path into DIR and USER.
 fn parts(identity: &Path) -> Result<(&Path, &str), Usage> {
     let user = identity.file_name().and_then(|name| name.to_str());
     let dir = identity.parent().filter(|dir| !dir.as_os_str().is_empty());

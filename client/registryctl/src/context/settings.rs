@@ -1,5 +1,5 @@
-//! What names a cluster and its caller, declared once: each field is a flag, a variable of
-//! the environment and a key in the file of contexts.
+//! The settings that select a cluster and a caller. Each field is declared once, and serves as a
+//! flag, an environment variable and a key in the contexts file.
 
 use std::path::{Path, PathBuf};
 
@@ -9,11 +9,11 @@ use serde::Deserialize;
 use crate::language::Language;
 use crate::lists::item;
 
-/// All that one source says.
+/// The connection settings from one source.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Args, Deserialize)]
 #[serde(default)]
 pub(crate) struct Settings {
-    /// Client addresses of the nodes, host:port, comma separated, the nearest first.
+    /// Client addresses of the nodes as host:port, comma separated, nearest first.
     #[arg(
         long,
         global = true,
@@ -22,11 +22,11 @@ pub(crate) struct Settings {
         value_parser = item::<String>
     )]
     pub(crate) endpoints: Vec<String>,
-    /// Who calls: DIR/USER in a folder made by `pki init`, e.g. pki/exchange-sh; or USER
-    /// alone, in the folder of the context's identity. Goes before --ca, --cert and --key.
+    /// The caller's identity: DIR/USER in a folder made by `pki init`, e.g. pki/exchange-sh. A bare
+    /// USER is looked up in the folder of the context's identity. Overrides --ca, --cert and --key.
     #[arg(long, visible_alias = "as", global = true, env = "REGISTRY_IDENTITY")]
     pub(crate) identity: Option<PathBuf>,
-    /// PEM file of the client authority.
+    /// PEM file of the client CA.
     #[arg(long, global = true, env = "REGISTRY_CA")]
     pub(crate) ca: Option<PathBuf>,
     /// PEM file of the caller's certificate.
@@ -38,20 +38,21 @@ pub(crate) struct Settings {
     /// Revocation list of the client CA, in PEM or DER. Nodes that it revokes are refused.
     #[arg(long, global = true, env = "REGISTRY_CRL", value_name = "FILE")]
     pub(crate) crl: Option<PathBuf>,
-    /// The cluster that is meant: nodes of another one, such as a restored registry,
-    /// refuse the call.
+    /// Id of the expected cluster. Nodes of any other cluster, such as a restored registry, reject
+    /// the call.
     #[arg(long, global = true, env = "REGISTRY_CLUSTER_ID", value_name = "ID")]
     pub(crate) cluster_id: Option<String>,
-    /// Only contexts have it.
+    /// The user's language. Only a context can set it.
     #[arg(skip)]
     pub(crate) language: Option<Language>,
-    /// Only contexts have it: which days of a sample registry are real, for the console.
+    /// The file that tells the console which days of a sample registry are real. Only a context can
+    /// set it.
     #[arg(skip)]
     pub(crate) published_days: Option<PathBuf>,
 }
 
 impl Settings {
-    /// Without the flags that are not `kept`, which has their names.
+    /// Clears every flag whose name `kept` does not accept.
     pub(super) fn only(self, kept: impl Fn(&str) -> bool) -> Self {
         Self {
             endpoints: if kept("endpoints") { self.endpoints } else { Vec::new() },
@@ -65,12 +66,12 @@ impl Settings {
         }
     }
 
-    /// An authority alone names nobody.
+    /// Returns whether these settings identify a caller. A CA alone does not.
     pub(super) fn names_caller(&self) -> bool {
         self.identity.is_some() || self.cert.is_some() || self.key.is_some()
     }
 
-    /// With paths as they are from anywhere.
+    /// Resolves relative paths against `folder`.
     pub(super) fn beneath(self, folder: &Path) -> Self {
         let whole = |path: PathBuf| folder.join(path);
         Self {

@@ -1,8 +1,8 @@
-//! Where a setting is taken from: what was typed, then a typed `--context`, then the
+//! The precedence of connection settings: flags, then the context that `--context` names, then the
 //! environment, then the current context.
 //!
-//! The endpoints, the cluster's id and the caller are taken each as a whole: a key of one
-//! source beside a certificate of another would have a command recorded as somebody else's.
+//! The endpoints, the cluster id and the caller each come from a single source. Mixing one source's
+//! key with another's certificate could record a command under the wrong person.
 
 use std::path::{Component, Path, PathBuf};
 use std::sync::OnceLock;
@@ -17,21 +17,21 @@ use crate::exit::Usage;
 use crate::language::Language;
 use crate::language::worded;
 
-/// Who said it.
+/// The source of a setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// A flag of the command line.
+    /// A command-line flag.
     Typed,
     /// The context that `--context` names.
     Context(String),
-    /// A variable.
+    /// An environment variable.
     Environment,
-    /// The context that counts where nothing else does.
+    /// The current context, which applies when no other source gives the setting.
     Current(String),
 }
 
 impl Source {
-    /// For programs.
+    /// Returns the source's code for JSON and CSV.
     pub(crate) fn code(&self) -> &'static str {
         match self {
             Self::Typed => "TYPED",
@@ -51,10 +51,10 @@ impl Source {
     }
 }
 
-/// The files that prove who calls.
+/// The files that authenticate the caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Caller {
-    /// DIR/USER.
+    /// An identity given as DIR/USER.
     User(PathBuf),
     Files {
         ca: PathBuf,
@@ -63,24 +63,25 @@ pub(crate) enum Caller {
     },
 }
 
-/// As clap takes it.
+/// The connection flags as clap parses them.
 #[derive(Debug, Args)]
 struct Flags {
     #[command(flatten)]
     settings: Settings,
-    /// The cluster and the identity that `context add` keeps under this name; goes before
-    /// the environment and the current context.
+    /// Use the cluster and identity that `context add` saved under this name. Overrides the
+    /// environment and the current context.
     #[arg(long, global = true, value_name = "NAME")]
     context: Option<String>,
 }
 
-/// What every source says of the cluster and the caller.
+/// The connection settings from all sources.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Connection {
     typed: Settings,
     context: Option<String>,
     environment: Settings,
-    /// Read when it is needed, and once: two readings might be of two files.
+    /// The contexts file. It is read on demand and only once, because it could change between two
+    /// reads.
     contexts: OnceLock<Result<Contexts, Unreadable>>,
 }
 
@@ -90,7 +91,8 @@ impl FromArgMatches for Connection {
     }
 
     fn from_arg_matches_mut(matches: &mut ArgMatches) -> Result<Self, clap::Error> {
-        // Who takes the values out cannot ask any more where they came from.
+        // Record the sources first: they are unavailable once the values are removed from
+        // `matches`.
         let was_typed =
             |id: &&clap::Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
         let typed: Vec<String> = matches.ids().filter(was_typed).map(ToString::to_string).collect();
@@ -121,7 +123,7 @@ impl Args for Connection {
 }
 
 impl Connection {
-    /// Addresses of nodes, none if nobody says any.
+    /// Returns the node addresses, or `None` if no source gives any.
     pub(crate) fn endpoints(&self) -> Result<Option<(Source, Vec<String>)>> {
         self.first(|settings| {
             let named = settings.endpoints.iter().filter(|endpoint| !endpoint.is_empty());
@@ -129,12 +131,13 @@ impl Connection {
         })
     }
 
-    /// The cluster that is meant. It protects also who types endpoints: nodes of another
-    /// cluster than the current context's refuse them.
+    /// Returns the expected cluster id. It also applies when endpoints are given as flags, so nodes
+    /// outside the current context's cluster reject the call.
     pub(crate) fn cluster_id(&self) -> Result<Option<(Source, String)>> {
         let found = self.first(|settings| settings.cluster_id.clone());
         match found {
-            // Whoever needs more of a broken file than this is told.
+            // Ignore a broken contexts file here. A command that needs other settings from it
+            // reports the error.
             Err(_) if self.context.is_none() => Ok(None),
             found => found,
         }
@@ -149,19 +152,19 @@ impl Connection {
         }
     }
 
-    /// Who calls.
+    /// Returns the caller's identity files and their source.
     pub(crate) fn caller(&self) -> Result<(Source, Caller)> {
         let found = self.first(|settings| settings.names_caller().then(|| settings.clone()))?;
         let Some((source, settings)) = found else {
             bail!(Usage(
-                "nobody is named who calls: give --identity DIR/USER, or --ca, --cert and --key, \
-                 or choose a context: `registryctl context list`"
+                "no identity: give --identity DIR/USER, or --ca, --cert and --key, or choose a \
+                 context: `registryctl context list`"
                     .to_owned()
             ));
         };
-        // The authority says which nodes are believed, not who calls. A wrong one ends in a
-        // refused handshake, before anything is asked: it may be typed for whoever calls, or be
-        // everybody's on this machine.
+        // The CA may come from another source than the caller, because it only selects which nodes
+        // are trusted. A wrong CA fails the handshake before any request is sent. So --ca applies
+        // to any caller, and a CA in the environment completes --cert and --key.
         let typed = self.typed.ca.clone();
         let caller = match settings.identity {
             Some(identity) => {
@@ -183,7 +186,8 @@ impl Connection {
         Ok((source, caller))
     }
 
-    /// DIR/USER; of USER alone the folder is that of the context's identity.
+    /// Returns the identity as DIR/USER. For a bare USER, DIR is the folder of the context's
+    /// identity.
     pub(crate) fn in_folder(&self, identity: &Path) -> Result<PathBuf> {
         let mut parts = identity.components();
         let (Some(Component::Normal(user)), None) = (parts.next(), parts.next()) else {
@@ -197,15 +201,15 @@ impl Connection {
         let Some(folder) = own else {
             let user = user.display();
             bail!(Usage(format!(
-                "identity {user}: must be DIR/USER, a folder made by `pki init` and a user's name \
-                 in it, e.g. pki/{user}; a name alone is one in the folder of the context's \
-                 identity, and there is none"
+                "identity {user}: must be DIR/USER, a folder made by `pki init` and a user's \
+                 name in it, e.g. pki/{user}; a bare name works only with a context that has an \
+                 identity"
             )));
         };
         Ok(folder.join(user))
     }
 
-    /// The context in use, if there is one.
+    /// Returns the context in use, if any.
     pub(crate) fn context(&self) -> Result<Option<(&str, &Settings)>> {
         match &self.context {
             Some(name) => Ok(Some((name, self.contexts()?.named(name)?))),
@@ -213,12 +217,13 @@ impl Connection {
         }
     }
 
-    /// What the person of the context in use reads; a file that cannot be read says nothing.
+    /// Returns the language of the context in use, or `None` if the contexts file cannot be read.
     pub(crate) fn language(&self) -> Option<Language> {
         self.context().ok()??.1.language
     }
 
-    /// Of the context that names the nodes: another one's file is about another registry.
+    /// Returns the published-days file of the context that supplies the endpoints. Another
+    /// context's file would describe another registry.
     pub(crate) fn published_days(&self) -> Result<Option<PathBuf>> {
         Ok(match self.endpoints()? {
             Some((Source::Context(name) | Source::Current(name), _)) => {
@@ -228,7 +233,7 @@ impl Connection {
         })
     }
 
-    /// Variables that go before the current context.
+    /// Returns the environment variables that are set and override the current context.
     pub(crate) fn variables(&self) -> Vec<&'static str> {
         let of = &self.environment;
         let set = [
@@ -242,13 +247,13 @@ impl Connection {
         set.into_iter().filter_map(|(is_set, name)| is_set.then_some(name)).collect()
     }
 
-    /// All of them.
+    /// Returns all contexts, reading the file on first use.
     pub(crate) fn contexts(&self) -> Result<&Contexts> {
         let read = self.contexts.get_or_init(Contexts::read);
         read.as_ref().map_err(|unreadable| unreadable.clone().into())
     }
 
-    /// What the first source says that says something.
+    /// Returns a setting from the first source that has it.
     fn first<T>(&self, of: impl Fn(&Settings) -> Option<T>) -> Result<Option<(Source, T)>> {
         if let Some(found) = of(&self.typed) {
             return Ok(Some((Source::Typed, found)));
@@ -261,7 +266,7 @@ impl Connection {
         if let Some(found) = of(&self.environment) {
             return Ok(Some((Source::Environment, found)));
         }
-        // A typed context stands in the place of the current one, which may be of another
+        // `--context` replaces the current context entirely, because that may belong to another
         // cluster.
         if self.context.is_some() {
             return Ok(None);
@@ -272,24 +277,24 @@ impl Connection {
     }
 }
 
-/// One of the three files, or which one of the source lacks.
+/// Returns the CA, certificate or key file, or an error that names the missing setting.
 fn given(file: Option<PathBuf>, key: &str, source: &Source) -> Result<PathBuf, Usage> {
     file.ok_or_else(|| {
         Usage(match source {
             Source::Typed => format!(
-                "no --{key}: --ca, --cert and --key are taken from one place as a whole; type it \
-                 too, or --identity DIR/USER"
+                "no --{key}: --ca, --cert and --key must come from the same source; give it \
+                 too, or use --identity DIR/USER"
             ),
             Source::Environment => {
                 let variable = format!("REGISTRY_{}", key.to_uppercase());
                 format!(
-                    "{variable} is not set: REGISTRY_CA, REGISTRY_CERT and REGISTRY_KEY are taken \
-                     as a whole; set it too, or type --identity DIR/USER"
+                    "{variable} is not set: REGISTRY_CA, REGISTRY_CERT and REGISTRY_KEY must be \
+                     set together; set it too, or use --identity DIR/USER"
                 )
             }
             Source::Context(name) | Source::Current(name) => format!(
-                "context {name} has no `{key}`: `ca`, `cert` and `key` are taken as a whole; make \
-                 it again with `registryctl context add {name} --replace`"
+                "context {name} has no `{key}`: `ca`, `cert` and `key` must be set together; \
+                 create it again with `registryctl context add {name} --replace`"
             ),
         })
     })
