@@ -1,5 +1,5 @@
-//! The settlement day: every step is one command; the two streams have files
-//! of their own.
+//! The settlement service. Each step of a day is one command. The streaming RPCs are in their own
+//! files.
 
 use std::sync::Arc;
 
@@ -206,7 +206,7 @@ impl SettlementService for Settlement {
     }
 }
 
-/// What the whole market traded that day is not a firm's to know, nor a bank's.
+/// Removes the market-wide figures from a day, because firms and banks may not see them.
 fn day_of_a_party(day: proto::Day) -> proto::Day {
     proto::Day {
         date: day.date,
@@ -230,11 +230,11 @@ fn status_filter(status: i32) -> Result<Option<StatusFilter>, Rejection> {
 }
 
 fn unknown_day(date: Date) -> Rejection {
-    let message = format!("{date} is no settlement day of this registry");
+    let message = format!("{date} is not a settlement day of this registry");
     Rejection::new(Reason::UnknownDay, "date", message)
 }
 
 fn not_cleared(day: &DaySummary) -> Rejection {
-    let message = format!("{} is {:?}; it has a clearing once it is cleared", day.date, day.state);
+    let message = format!("{} is {:?}; its clearing result is available only after the day is cleared", day.date, day.state);
     Rejection::new(Reason::DayState, "date", message)
 }

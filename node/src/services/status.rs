@@ -1,5 +1,7 @@
-//! The only place where a "no" becomes a gRPC status. `docs/reference/errors.md` lists
-//! every reason; the matches have no catch-all, so a new one must be placed.
+//! Converts every rejection and failure to a gRPC status. No other module does.
+//!
+//! `docs/reference/errors.md` lists every reason. The matches have no catch-all arm, so each new
+//! reason must be given a code.
 
 use std::collections::BTreeMap;
 use std::error::Error as _;
@@ -16,60 +18,60 @@ use crate::security::AccessError;
 use crate::services::error_details;
 use crate::services::quota::LimitReached;
 
-/// Reasons of statuses that no rule of the ledger gave.
+/// Reason codes of errors that do not come from the ledger's rules.
 pub(crate) mod transport {
-    /// This node follows; the metadata names the leader.
+    /// This node is a follower. The metadata names the leader.
     pub(crate) const NOT_LEADER: &str = "NOT_LEADER";
-    /// No leader is known to this node.
+    /// This node knows no leader.
     pub(crate) const NO_LEADER: &str = "NO_LEADER";
-    /// A read found no quorum.
+    /// A read could not reach a quorum.
     pub(crate) const NO_QUORUM: &str = "NO_QUORUM";
-    /// This node's own state lacks it; the others may have it.
+    /// The item is missing from this node's local state, but other nodes may have it.
     pub(crate) const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
-    /// A write may still commit.
+    /// The write may still commit.
     pub(crate) const OUTCOME_UNKNOWN: &str = "OUTCOME_UNKNOWN";
     /// The node is stopping.
     pub(crate) const SHUTTING_DOWN: &str = "SHUTTING_DOWN";
-    /// Too much is waiting already.
+    /// Too many requests are waiting, or the caller has reached a limit.
     pub(crate) const OVERLOADED: &str = "OVERLOADED";
     /// The cluster was recovered without this node.
     pub(crate) const SUPERSEDED: &str = "SUPERSEDED";
-    /// The caller knows an earlier recovery epoch.
+    /// The caller's recovery epoch is older than the cluster's.
     pub(crate) const EARLIER_EPOCH: &str = "EARLIER_EPOCH";
-    /// The leadership was not transferred.
+    /// Leadership was not transferred.
     pub(crate) const NOT_HANDED_OVER: &str = "NOT_HANDED_OVER";
-    /// A recovery plan does not fit what this node knows.
+    /// The recovery plan does not match this node's state.
     pub(crate) const NOT_RECOVERED: &str = "NOT_RECOVERED";
-    /// A node that takes part is not wiped.
+    /// The node was not wiped, for example because it is still a member.
     pub(crate) const NOT_WIPED: &str = "NOT_WIPED";
-    /// A copy of a data folder was asked for more than it holds.
+    /// A read-only copy of a data folder received a write or a linearizable read.
     pub(crate) const READ_ONLY_COPY: &str = "READ_ONLY_COPY";
-    /// No usable certificate.
+    /// The caller has no usable TLS certificate.
     pub(crate) const NO_IDENTITY: &str = "NO_IDENTITY";
-    /// The role may not do this.
+    /// The caller's role may not make this call.
     pub(crate) const NOT_AUTHORISED: &str = "NOT_AUTHORISED";
-    /// A member did not answer the bootstrap.
+    /// A member did not respond during a bootstrap or membership change.
     pub(crate) const MEMBER_UNREACHABLE: &str = "MEMBER_UNREACHABLE";
-    /// A member is of another cluster, or has a log already.
+    /// A member belongs to another cluster, or already has a log.
     pub(crate) const FOREIGN_MEMBER: &str = "FOREIGN_MEMBER";
-    /// A learner does not have the log.
+    /// A learner has not caught up with the log.
     pub(crate) const NOT_CAUGHT_UP: &str = "NOT_CAUGHT_UP";
-    /// The bootstrap stopped halfway; a retry at the same node resumes it.
+    /// The bootstrap was interrupted. A retry on the same node resumes it.
     pub(crate) const BOOTSTRAP_INCOMPLETE: &str = "BOOTSTRAP_INCOMPLETE";
-    /// A member takes part in the bootstrap of another node.
+    /// A member is already part of a bootstrap that another node started.
     pub(crate) const BOOTSTRAP_ELSEWHERE: &str = "BOOTSTRAP_ELSEWHERE";
-    /// The node keeps another backup's checkpoint.
+    /// The node is retaining the checkpoint of another backup.
     pub(crate) const BACKUP_IN_PROGRESS: &str = "BACKUP_IN_PROGRESS";
-    /// The node keeps no checkpoint of this id.
+    /// The node has no checkpoint with this backup id.
     pub(crate) const UNKNOWN_BACKUP: &str = "UNKNOWN_BACKUP";
-    /// An archive asks for entries that are gone from the log.
+    /// An archiver requested entries that have been purged from the log.
     pub(crate) const LOG_PURGED: &str = "LOG_PURGED";
-    /// An archive is of another cluster, or of a time before a recovery.
+    /// The caller or archive belongs to another cluster, or to another recovery epoch.
     pub(crate) const OTHER_CLUSTER: &str = "OTHER_CLUSTER";
-    /// Something that must not happen; the node's log has the details.
+    /// An internal fault. The node's log has the details.
     pub(crate) const FAULT: &str = "FAULT";
 
-    /// All of them with their codes, for documentation and tests.
+    /// Every reason with its gRPC code, for documentation and tests.
     #[cfg(test)]
     pub(crate) const ALL: &[(&str, tonic::Code)] = &[
         (NOT_LEADER, tonic::Code::Unavailable),
@@ -100,12 +102,12 @@ pub(crate) mod transport {
     ];
 }
 
-/// A rejection before or beside the log.
+/// Converts a rejection that was not decided in the log, such as one from decoding or from a read.
 pub(crate) fn rejected(rejection: &Rejection) -> Status {
     rejection_status(rejection, BTreeMap::new())
 }
 
-/// A rejection that the log decided: the answer for ever under this request id.
+/// Converts a rejection that was decided in the log. It is the stored response for this request id.
 pub(crate) fn rejected_in_log(rejection: &Rejection, answer: &Answer) -> Status {
     let metadata = BTreeMap::from([
         ("log_index".to_owned(), answer.log_index.to_string()),
@@ -115,24 +117,26 @@ pub(crate) fn rejected_in_log(rejection: &Rejection, answer: &Answer) -> Status 
     rejection_status(rejection, metadata)
 }
 
-/// Who answers from a state of its own.
+/// The kind of process that responds from its local state.
 pub(crate) enum Teller {
-    /// A member of the cluster, which may know whom to ask.
+    /// A cluster member, which may be able to name the leader.
     Node {
-        /// Where clients find the leader, as far as this node knows.
+        /// The leader's client address, if this node knows it.
         leader_address: Option<String>,
     },
-    /// A copy of a data folder, which learns nothing more.
+    /// A read-only copy of a data folder, which receives no updates.
     Copy,
 }
 
-/// Marks a status, so that the node itself can look further before it sends it.
+/// Marks a status, so that the node can repeat the read with a quorum before sending it.
 #[derive(Debug, thiserror::Error)]
 #[error("not known here")]
 struct NotKnownHere;
 
-/// A "no" from a node's own state, which the stamp places. Only what no state could
-/// answer is refused from there; of anything else the others may know more.
+/// Converts a rejection that is based on local state, at the position that `stamp` gives.
+///
+/// Only invalid arguments are rejected outright. Any other rejection becomes `NOT_KNOWN_HERE`,
+/// because other nodes may have newer state.
 pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &Teller) -> Status {
     if code(rejection.reason) == Code::InvalidArgument {
         return rejected(rejection);
@@ -150,21 +154,22 @@ pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &Teller) -> 
     if !rejection.field.is_empty() {
         metadata.insert("field".to_owned(), rejection.field.clone());
     }
-    let so_far = format!("has not heard of it up to log index {}", stamp.log_index);
+    let so_far = format!("has no record of it up to log index {}", stamp.log_index);
     let message = match (teller, stamp.stale_ms) {
         _ if rejection.reason == Reason::NotBootstrapped => rejection.message.clone(),
         (Teller::Copy, _) => {
             format!(
-                "this copy of a node's data folder {so_far} and learns nothing more; ask a node"
+                "this copy of a node's data folder {so_far} and receives no updates; query a \
+                 live node"
             )
         }
         (Teller::Node { .. }, ..0) => format!(
-            "this node {so_far}, does not know how old that is, and no quorum answers it; ask \
-             another node, or again without STALE_OK"
+            "this node {so_far}, does not know how stale its state is, and cannot reach a \
+             quorum; try another node, or retry without STALE_OK"
         ),
         (Teller::Node { .. }, stale_ms) => format!(
-            "this node {so_far}, may lack what came in the last {stale_ms} ms, and no quorum \
-             answers it; ask another node, or again without STALE_OK"
+            "this node {so_far}, may be missing the last {stale_ms} ms of changes, and cannot \
+             reach a quorum; try another node, or retry without STALE_OK"
         ),
     };
     if let Teller::Node { leader_address: Some(address) } = teller {
@@ -176,31 +181,31 @@ pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &Teller) -> 
     status
 }
 
-/// Whether a status is one of [`lacking`].
+/// Returns whether [`lacking`] built this status.
 pub(crate) fn is_not_known_here(status: &Status) -> bool {
     status.source().is_some_and(|source| source.is::<NotKnownHere>())
 }
 
-/// What a refusal says to whoever asked. The ledger's own words may name the party that
-/// may act, or what the other one holds: neither is every caller's to know.
+/// Returns the message that the caller sees. Some of the ledger's messages are replaced, because
+/// they name another party or reveal its balance.
 fn told(rejection: &Rejection) -> &str {
     match (rejection.reason, &*rejection.field) {
         (Reason::NotCounterparty, "pledge_id") => {
-            "this step of the pledge belongs to another party than the caller"
+            "this step of the pledge must be taken by another party"
         }
-        (Reason::NotMaker, _) => "somebody else proposed this; whoever did may withdraw it",
+        (Reason::NotMaker, _) => "another user submitted this proposal; only its maker may withdraw it",
         (Reason::GoodsShort, "repo_id") => {
-            "whoever is to give the tonnes has fewer to trade than the repo needs"
+            "the delivering party has fewer tradable allowances than the repo requires"
         }
         (Reason::CashShort, "repo_id") => {
-            "whoever is to pay has less at the repo's bank than it needs"
+            "the paying party has less money at its bank than the repo requires"
         }
-        // The exchange sees no accounts.
+        // The exchange may not see account balances.
         (Reason::GoodsShort | Reason::Pledged, "trade.seller_account") => {
-            "the seller has fewer tonnes to trade than the trade needs"
+            "the seller has fewer tradable allowances than the trade requires"
         }
         (Reason::CashShort, "trade.buyer_account") => {
-            "the buyer has less at its bank than the trade needs"
+            "the buyer has less money at its bank than the trade requires"
         }
         _ => &rejection.message,
     }
@@ -216,7 +221,7 @@ fn rejection_status(rejection: &Rejection, mut metadata: BTreeMap<String, String
     error_details::status(code, told(rejection), reason, metadata, wrong_field)
 }
 
-/// The gRPC code of a rejection.
+/// Returns the gRPC code for a rejection's reason.
 pub(crate) fn code(reason: Reason) -> Code {
     match reason {
         Reason::FieldMissing
@@ -404,10 +409,11 @@ pub(crate) fn code(reason: Reason) -> Code {
     }
 }
 
-/// The cluster cannot answer now. `client_address` says where clients find a node.
+/// Builds the status for a cluster that is currently unavailable. `client_address` maps a node id
+/// to its client address.
 ///
-/// The metadata `outcome` describes this attempt only. A node that refuses an attempt cannot
-/// know whether an earlier attempt with the same request id is still waiting in a log.
+/// The metadata `outcome` describes this attempt only. A node that refuses an attempt cannot know
+/// whether an earlier attempt with the same request id is still waiting in a log.
 pub(crate) fn unavailable(
     unavailable: &Unavailable,
     client_address: impl Fn(u64) -> String,
@@ -420,7 +426,8 @@ pub(crate) fn unavailable(
                 Code::Unavailable,
                 transport::NOT_LEADER,
                 &[("leader_id", &id.to_string()), ("leader_address", &address), NOT_APPLIED],
-                format!("this node follows; ask the leader, node {id} at {address}"),
+                format!("this node is a follower; send the request to the leader, node {id} at \
+                     {address}"),
             )
         }
         Unavailable::NotLeader { leader_id: None } => status(
@@ -435,8 +442,8 @@ pub(crate) fn unavailable(
             Code::Unavailable,
             transport::NO_QUORUM,
             &[NOT_APPLIED],
-            "no majority in every city answers, so nothing new can be known or decided here; \
-             retry, or read with STALE_OK"
+            "no quorum: a majority of the nodes in every city must respond, so this node cannot \
+             confirm reads or commit writes; retry, or read with STALE_OK"
                 .to_owned(),
         ),
         Unavailable::Superseded { by_epoch } => status(
@@ -444,17 +451,17 @@ pub(crate) fn unavailable(
             transport::SUPERSEDED,
             &[("recovery_epoch", &by_epoch.to_string()), NOT_APPLIED],
             format!(
-                "others went on in recovery epoch {by_epoch} without this node: it was given up, \
-                 or its part of the recovery waits to be finished, and it knows nothing newer; \
-                 ask another"
+                "the other nodes continued in recovery epoch {by_epoch} without this node: it \
+                 was excluded or has not finished its part of the recovery, so its state is out \
+                 of date; try another node"
             ),
         ),
         Unavailable::Fenced => status(
             Code::Unavailable,
             transport::NO_LEADER,
             &[NOT_APPLIED],
-            "this node came back with less of the log than it had acknowledged, and takes no part \
-             any more; ask another"
+            "this node is fenced, because it restarted without log entries that it had \
+             acknowledged; try another node"
                 .to_owned(),
         ),
         Unavailable::OutcomeUnknown => status(
@@ -475,25 +482,25 @@ pub(crate) fn unavailable(
             Code::Unavailable,
             transport::SHUTTING_DOWN,
             &[NOT_APPLIED],
-            "this node is stopping; ask another".to_owned(),
+            "this node is stopping; try another node".to_owned(),
         ),
         Unavailable::ReadOnlyCopy => status(
             Code::FailedPrecondition,
             transport::READ_ONLY_COPY,
             &[NOT_APPLIED],
-            "this is a copy of a node's data folder: it takes no writes and does not know what \
-             came later; read with STALE_OK"
+            "this is a read-only copy of a node's data folder: it accepts no writes and has no \
+             later changes; read with STALE_OK"
                 .to_owned(),
         ),
     }
 }
 
-/// The node is stopping.
+/// Returns the status of a node that is stopping.
 pub(crate) fn stopped() -> Status {
     unavailable(&Unavailable::Stopped, |_| String::new())
 }
 
-/// The caller may not do this.
+/// Converts an authentication or authorisation failure.
 pub(crate) fn access(error: &AccessError) -> Status {
     match error {
         AccessError::NoIdentity(_) => {
@@ -514,7 +521,7 @@ impl From<AccessError> for Status {
     }
 }
 
-/// The cluster could not be formed.
+/// Converts a bootstrap failure.
 pub(crate) fn bootstrap(error: &BootstrapError) -> Status {
     let message = error.to_string();
     match error {
@@ -539,17 +546,18 @@ pub(crate) fn bootstrap(error: &BootstrapError) -> Status {
     }
 }
 
-/// The caller means another cluster: perhaps the one that this is a restoration of.
+/// Refuses a caller that names another cluster, such as the one from which this cluster was
+/// restored.
 pub(crate) fn other_cluster(own: &str, named: &str) -> Status {
     status(
         Code::FailedPrecondition,
         transport::OTHER_CLUSTER,
         &[("cluster_id", own), ("outcome", "not_applied")],
-        format!("this node is of cluster {own}, the caller means {named}"),
+        format!("this node belongs to cluster {own}, but the caller expects cluster {named}"),
     )
 }
 
-/// The caller must learn that the cluster was recovered.
+/// Refuses a caller from an earlier recovery epoch, and tells it the current one.
 pub(crate) fn earlier_epoch(own: u64) -> Status {
     let epoch = own.to_string();
     let mut refused = status(
@@ -562,22 +570,23 @@ pub(crate) fn earlier_epoch(own: u64) -> Status {
     refused
 }
 
-/// The caller knows of a recovery that this node took no part in.
+/// Refuses a caller that knows of a recovery in which this node did not participate.
 pub(crate) fn later_epoch(own: u64) -> Status {
     status(
         Code::Unavailable,
         transport::SUPERSEDED,
         &[("recovery_epoch", &own.to_string()), ("outcome", "not_applied")],
-        format!("this node is in recovery epoch {own}, the caller knows a later one; ask another"),
+        format!("this node is in recovery epoch {own}, but the caller has seen a later epoch; try \
+             another node"),
     )
 }
 
-/// The leadership stays where it is.
+/// Converts a failed leadership transfer.
 pub(crate) fn not_transferred(why: &NotTransferred) -> Status {
     status(Code::FailedPrecondition, transport::NOT_HANDED_OVER, &[], why.to_string())
 }
 
-/// A node is not added, promoted or moved.
+/// Converts the reason why a node cannot be added, promoted or moved.
 pub(crate) fn not_met(why: &NotMet) -> Status {
     match why {
         NotMet::Unreachable { .. } => {
@@ -593,7 +602,7 @@ pub(crate) fn not_met(why: &NotMet) -> Status {
     }
 }
 
-/// A recovery is not carried out here.
+/// Converts the reason why this node refuses a recovery.
 pub(crate) fn not_recovered(why: &NotRecovered) -> Status {
     status(Code::FailedPrecondition, transport::NOT_RECOVERED, &[], why.to_string())
 }
@@ -610,37 +619,38 @@ pub(crate) fn cut_off_at_limit(reached: &LimitReached) -> Status {
     status(Code::Unavailable, transport::OVERLOADED, &[], reached.to_string())
 }
 
-/// A node's data stays.
+/// Refuses to wipe this node.
 pub(crate) fn not_wiped(message: String) -> Status {
     status(Code::FailedPrecondition, transport::NOT_WIPED, &[], message)
 }
 
-/// Why nothing is copied.
+/// Why a backup or archiving request is refused.
 pub(crate) enum BackupRefusal<'a> {
-    /// One at a time: each keeps disk space.
+    /// Another backup is in progress. Only one is allowed, because each checkpoint holds disk
+    /// space.
     InProgress {
-        /// If nobody asks for the other one.
+        /// Time until the other checkpoint is released, if it stays idle.
         frees_in: Duration,
     },
-    /// It was ended, or nobody asked for it too long.
+    /// The backup does not exist. It was ended, or was released after being idle.
     Unknown,
-    /// Entries that a snapshot has made superfluous here.
+    /// The requested entries were purged after a snapshot.
     LogPurged {
-        /// What was asked for.
+        /// The requested log index.
         from_index: u64,
-        /// What there is.
+        /// The first log index that is still available.
         begins_at: u64,
     },
-    /// Cluster id and recovery epoch differ.
+    /// The caller's cluster id or recovery epoch differs from this node's.
     OtherCluster {
-        /// This node's.
+        /// This node's cluster id and recovery epoch.
         own: (&'a str, u64),
-        /// The caller's.
+        /// The caller's cluster id and recovery epoch.
         asked: (&'a str, u64),
     },
 }
 
-/// Nothing is copied.
+/// Converts a refused backup or archiving request.
 pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
     match refusal {
         BackupRefusal::InProgress { frees_in } => status(
@@ -648,8 +658,8 @@ pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
             transport::BACKUP_IN_PROGRESS,
             &[("frees_in_s", &frees_in.as_secs().to_string())],
             format!(
-                "this node keeps another backup's checkpoint; it lets it go {} s after the last \
-                 question for it",
+                "this node is retaining the checkpoint of another backup; it will be released \
+                 in {} s unless that backup continues",
                 frees_in.as_secs()
             ),
         ),
@@ -657,31 +667,33 @@ pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
             Code::NotFound,
             transport::UNKNOWN_BACKUP,
             &[],
-            "this node keeps no checkpoint of this id; it was ended, or nobody asked for it for \
-             ten minutes"
+            "this node has no checkpoint with this backup id; the backup was ended, or was idle \
+             for ten minutes"
                 .to_owned(),
         ),
         BackupRefusal::LogPurged { from_index, begins_at } => status(
             Code::FailedPrecondition,
             transport::LOG_PURGED,
             &[("from_index", &from_index.to_string()), ("begins_at", &begins_at.to_string())],
-            format!("log entry {from_index} is gone here: the log begins at {begins_at}"),
+            format!("log entry {from_index} has been purged on this node: the log begins at \
+                 {begins_at}"),
         ),
         BackupRefusal::OtherCluster { own, asked } => status(
             Code::FailedPrecondition,
             transport::OTHER_CLUSTER,
             &[("cluster_id", own.0), ("recovery_epoch", &own.1.to_string())],
             format!(
-                "this node is of cluster {}, recovery epoch {}; asked for was cluster {}, epoch {}",
+                "this node belongs to cluster {}, recovery epoch {}; the request is for cluster \
+                 {}, epoch {}",
                 own.0, own.1, asked.0, asked.1
             ),
         ),
     }
 }
 
-/// Something that must not happen: the details go to this node's log only.
+/// Reports an internal fault. The details go only to this node's log, not to the caller.
 pub(crate) fn fault(details: &str) -> Status {
-    tracing::error!(details, "fault while answering");
+    tracing::error!(details, "internal fault while handling a request");
     let message = "internal fault; the node's log has the details".to_owned();
     status(Code::Internal, transport::FAULT, &[], message)
 }

@@ -1,6 +1,7 @@
-//! The exchange's stream of chunks: several in the log at once, answers in
-//! order, and no reading beyond a bound, so that the sender is slowed down
-//! instead of the node filling up.
+//! Handles the exchange's stream of trade chunks.
+//!
+//! Several chunks are in the log concurrently, and responses are sent in order. At the limit the
+//! stream is not read, which applies backpressure instead of filling the node's memory.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -20,22 +21,22 @@ use crate::decode::ChunkHead;
 use crate::security::Caller;
 use crate::services::gateway::{Gateway, unexpected};
 
-/// Chunks proposed and not yet answered, per stream.
+/// Maximum chunks in flight per stream.
 const CHUNKS_IN_FLIGHT: usize = 16;
 
 type Answer = Pin<Box<dyn Future<Output = Result<(Stamp, Receipt), Status>> + Send>>;
 
-/// A chunk, and the exchange's signature of it.
+/// A chunk, with the exchange's signature if it has one.
 pub(super) type Offer = (SubmitTradesRequest, Option<Bytes>);
 
-/// Which of this node's streams proposed the last chunk.
+/// Tracks which of this node's streams proposed the last chunk.
 #[derive(Default)]
 pub(super) struct Turns {
     streams: AtomicU64,
     last: Mutex<Turn>,
 }
 
-/// A stream by its number, and the term in which it proposed.
+/// A stream's number, and the Raft term in which it proposed.
 #[derive(Default, PartialEq, Eq)]
 struct Turn {
     stream: u64,
@@ -49,17 +50,16 @@ struct Submission {
     turns: Arc<Turns>,
     number: u64,
     in_flight: FuturesOrdered<Answer>,
-    /// Nothing is proposed behind the chunk in flight before it is answered.
+    /// Whether the chunk in flight must get its response before another is proposed.
     alone: bool,
-    /// What was read and goes alone, once nothing is in flight.
+    /// A received chunk that must be proposed alone, as soon as nothing is in flight.
     held: Option<Offer>,
-    /// Why nothing more is read, to be told after the answers in flight.
+    /// Why reading has stopped. It is reported after the responses in flight.
     stopped: Option<Result<(), Status>>,
 }
 
-/// One answer per chunk in the order of the chunks. The first failure ends the
-/// stream; chunks behind it that are in the log already are refused there,
-/// because chunks have no gaps.
+/// Streams one response per chunk, in order. The first failure ends the stream. The ledger rejects
+/// any later chunks that are already in the log, because chunk numbers must have no gaps.
 pub(super) fn answers(
     gateway: Gateway,
     turns: Arc<Turns>,
@@ -97,7 +97,7 @@ impl Submission {
             let bound = if self.alone { 1 } else { CHUNKS_IN_FLIGHT };
             let has_room = self.held.is_none() && self.in_flight.len() < bound;
             tokio::select! {
-                // Answers first: they make room for the next chunk.
+                // Poll responses first, because they free capacity for the next chunk.
                 biased;
                 Some(answer) = self.in_flight.next() => return Some(answer.and_then(reply)),
                 request = self.requests.next(), if has_room && self.stopped.is_none() => {
@@ -113,13 +113,13 @@ impl Submission {
         }
     }
 
-    /// Proposes a chunk, holds it until it may go, or notes why it cannot.
+    /// Proposes a chunk, holds it until it may be proposed, or records why it cannot be.
     ///
-    /// Two streams may send one day with different content. The ledger refuses a
-    /// chunk whose number was taken, but what follows that chunk fits behind the
-    /// other stream's. So a chunk is proposed behind an unanswered one only when
-    /// no other stream came between them and the day lacks it: then both or
-    /// neither follow what this stream sent before.
+    /// Two streams may send the same day with different content. The ledger rejects a chunk whose
+    /// number is already used, but would accept the next chunk as a continuation of the other
+    /// stream. A chunk is therefore pipelined only if no other stream has proposed in between and
+    /// the day does not have its number yet. Then either both chunks or neither continue this
+    /// stream's data.
     async fn offer(&mut self, (request, signature): Offer) {
         let repeats = repeats(&self.gateway, &request.chunk).await;
         let mut last = self.turns.last.lock();
@@ -142,7 +142,7 @@ impl Submission {
     }
 }
 
-/// Whether the day has a chunk of this number, perhaps with other content.
+/// Returns whether the day already has a chunk with this number, possibly with different content.
 async fn repeats(gateway: &Gateway, chunk: &[u8]) -> bool {
     let Ok(head) = ChunkHead::decode(chunk) else { return false };
     let view = gateway.replica.ledger().read().await;

@@ -1,4 +1,4 @@
-//! How the ledger's types stand in messages: one way for each, whatever the message.
+//! Converts ledger types to proto field values, in the same way for every message.
 
 use bytes::Bytes;
 use registry_ledger::amount::{format_price, format_yuan};
@@ -18,7 +18,7 @@ use crate::services::{
     publication, repo,
 };
 
-/// A value as a field of this type.
+/// Conversion of a ledger value to a proto field of type `T`.
 pub(super) trait OnWire<T> {
     fn on_wire(&self) -> T;
 }

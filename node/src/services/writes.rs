@@ -1,4 +1,4 @@
-//! What answers an operation: its command goes through the log, and the receipt becomes the
+//! The write path of the services: a command goes through the log, and its receipt becomes the
 //! reply.
 
 use futures::future::BoxFuture;
@@ -16,13 +16,14 @@ use crate::services::{
     offset, repo,
 };
 
-/// A reply that says what a receipt says.
+/// A reply that is built from a ledger receipt.
 pub(super) trait Reply: Sized {
-    /// Fails when the receipt is another command's.
+    /// Builds the reply. Fails if the receipt belongs to another kind of command.
     fn of(stamp: Stamp, receipt: Receipt) -> Result<Self, Status>;
 }
 
-/// `Name: receipt => { fields }`; every reply has a stamp.
+/// Implements `Reply` from rows of the form `Name: receipt => { fields }`. Every reply gets a
+/// stamp.
 macro_rules! replies {
     ($($name:ident: $receipt:pat => {$($field:ident: $value:expr),*};)+) => {$(
         impl Reply for proto::$name {
@@ -60,7 +61,7 @@ replies! {
         bank_id: bank.0.into(),
         expected_yuan: format_yuan(expected),
         reported_yuan: format_yuan(reported.balance),
-        // Neither is negative.
+        // Neither amount is negative, so the subtraction cannot overflow.
         difference_yuan: format_yuan(reported.balance.checked_sub(expected).unwrap_or_default())
     };
     RegisterInstrumentReply: Receipt::Done => {};
@@ -94,7 +95,7 @@ replies! {
     RepoReply: Receipt::Repo(step) => { repo: Some(repo::repo(&step)) };
 }
 
-/// The same of a [`MarketReceipt`].
+/// Works like `replies!`, for variants of [`MarketReceipt`].
 macro_rules! market_replies {
     ($($name:ident: $receipt:ident $fields:tt => {$($field:ident: $value:expr),*};)+) => {$(
         impl Reply for proto::$name {
@@ -132,7 +133,7 @@ market_replies! {
     };
 }
 
-/// The day as it then stands; none after a step that is about no day.
+/// The reply has the day's state after the command, or no day if the command concerns none.
 impl Reply for proto::DayReply {
     fn of(stamp: Stamp, receipt: Receipt) -> Result<Self, Status> {
         let stamp = Some(stamp);
@@ -178,7 +179,7 @@ impl Reply for proto::SurrenderReply {
     }
 }
 
-/// The receipt of a command of yearly compliance.
+/// Unwraps the receipt of a compliance command.
 pub(super) fn compliance(receipt: Receipt) -> Result<ComplianceReceipt, Status> {
     match receipt {
         Receipt::Compliance(receipt) => Ok(*receipt),
@@ -187,7 +188,7 @@ pub(super) fn compliance(receipt: Receipt) -> Result<ComplianceReceipt, Status> 
 }
 
 impl Gateway {
-    /// Carries out what was asked, if it is the caller's to ask.
+    /// Checks that the caller may make the request, executes it and builds the reply.
     ///
     /// The future is boxed here, so the compiler proves once for all operations that it is `Send`.
     pub(super) fn carry_out<M: Send + 'static, R: Reply + 'static>(
@@ -205,11 +206,11 @@ impl Gateway {
     }
 }
 
-/// The methods of a service that do nothing but carry out their operation:
-/// `method: Operation(Request) -> Reply`.
+/// Generates the service methods that only execute their operation, from rows of the form `method:
+/// Operation(Request) -> Reply`.
 macro_rules! writes {
     ($($method:ident: $operation:ident($request:ident) -> $reply:ident;)+) => {$(
-        // As `async_trait` writes it, which does not look into macros.
+        // This is the expansion of `async_trait`, which cannot see inside macros.
         fn $method<'a, 'async_trait>(
             &'a self,
             request: ::tonic::Request<::registry_proto::registry::$request>,

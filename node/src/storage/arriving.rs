@@ -1,9 +1,8 @@
-//! A snapshot that arrives from another node, file by file, in a folder that
-//! outlives the connection and this process: an interrupted transfer goes on
-//! where it stopped.
+//! Receives a snapshot from another node, file by file.
 //!
-//! A file is `<name>.part` while it arrives and gets its name when its bytes
-//! are those that the manifest vouches for and durable.
+//! The staging folder outlives the connection and the process, so an interrupted transfer resumes
+//! where it stopped. A file is named `<name>.part` during its transfer. It gets its final name when
+//! its content matches the manifest and is durable.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,19 +20,21 @@ use super::snapshot::{decode_manifest, read_manifest};
 use super::{StorageError, io_error, sync_folder};
 use crate::env::now_ms;
 
-/// Of each sender one; of senders that have begun nothing lately, none.
+/// Prefix of a partial snapshot's folder. There is one folder for each recent sender.
 const ARRIVING: &str = "staging-arriving-";
-/// Complete and about to be installed, apart from what arrives next.
+/// Prefix of a complete snapshot's folder, which awaits installation and is separate from the next
+/// transfer.
 const ARRIVED: &str = "staging-arrived-";
 const PART: &str = ".part";
-/// A leader of before may lead again.
+/// Number of senders whose partial snapshots are retained, because a former leader may lead again.
 const KEPT_SENDERS: usize = 2;
-/// A manifest takes about 100 bytes a file.
+/// Maximum size of a manifest, which needs about 100 bytes per file.
 const MAX_MANIFEST_BYTES: usize = 8 << 20;
-/// What a snapshot leaves free: the log and the ledger's records grow meanwhile.
+/// Disk space that a snapshot must leave free, because the log and the ledger's records keep
+/// growing.
 const KEPT_FREE_BYTES: u64 = 64 << 20;
 
-/// Which transfer of each sender is the latest.
+/// Tracks the latest transfer of each sender.
 #[derive(Debug, Default)]
 pub(crate) struct Arrivals {
     latest: BTreeMap<u64, u64>,
@@ -47,20 +48,20 @@ impl Arrivals {
         self.count
     }
 
-    /// Removes what arrived from a sender; its transfer can do nothing more.
+    /// Removes a sender's partial snapshot and invalidates its transfer.
     fn forget(&mut self, half: &HalfArrived) -> Result<(), StorageError> {
         self.latest.retain(|sender, _| sender.to_string() != half.sender);
         fs::remove_dir_all(&half.path).map_err(|e| io_error("remove", &half.path, e))
     }
 }
 
-/// What lies there of an unfinished transfer.
+/// The folder of an unfinished transfer.
 struct HalfArrived {
     sender: String,
     path: PathBuf,
 }
 
-/// One transfer of a snapshot. Dropping it keeps what arrived.
+/// One snapshot transfer. Dropping it retains the data received so far.
 pub(crate) struct ArrivingSnapshot {
     snapshots: SnapshotStore,
     sender: u64,
@@ -76,7 +77,8 @@ pub(super) fn is_half_arrived(name: &str) -> bool {
 }
 
 impl SnapshotStore {
-    /// What had arrived whole when the process ended can be offered again.
+    /// Turns snapshots that were complete but not installed when the process ended back into
+    /// partial ones, so that their files are reused.
     pub(super) fn keep_half_arrived(&self) -> Result<(), StorageError> {
         for name in self.names()? {
             let sender = name.strip_prefix(ARRIVED).and_then(|rest| rest.split('-').next());
@@ -98,7 +100,8 @@ impl SnapshotStore {
         Ok(half.collect())
     }
 
-    /// Removes the folders of all senders but one, and of so many latest others.
+    /// Removes the partial snapshots of all senders, except the one at `but` and the `kept` most
+    /// recent others.
     fn forget_senders(
         &self,
         arrivals: &mut Arrivals,
@@ -114,7 +117,7 @@ impl SnapshotStore {
         others.iter().skip(kept).try_for_each(|half| arrivals.forget(half))
     }
 
-    /// On a full disk half a snapshot gives way to the log.
+    /// Removes all partial snapshots if the disk is nearly full, because the log needs the space.
     pub(super) fn make_room(&self) -> Result<(), StorageError> {
         if free_bytes(self.folder())? >= KEPT_FREE_BYTES {
             return Ok(());
@@ -123,8 +126,8 @@ impl SnapshotStore {
         self.half_arrived()?.iter().try_for_each(|half| arrivals.forget(half))
     }
 
-    /// Removes what arrived of snapshots that bring nothing new to a node that has
-    /// applied this entry.
+    /// Removes partial snapshots that end at or before `last_index`, which this node has already
+    /// applied.
     pub(super) fn forget_arrivals_up_to(&self, last_index: u64) -> Result<(), StorageError> {
         let mut arrivals = self.arrivals.lock();
         for half in self.half_arrived()? {
@@ -144,9 +147,10 @@ fn arriving(sender: &str) -> String {
 }
 
 impl ArrivingSnapshot {
-    /// Begins or goes on with the snapshot of a manifest. Whatever of an
-    /// earlier one of this sender is not the same file goes. An earlier
-    /// transfer of the same sender can do nothing more.
+    /// Starts or resumes the transfer of the snapshot that `manifest` describes.
+    ///
+    /// Files from this sender's earlier snapshot are removed unless they are identical. The
+    /// sender's earlier transfer is invalidated.
     pub(crate) fn begin(
         snapshots: &SnapshotStore,
         sender: u64,
@@ -168,7 +172,8 @@ impl ArrivingSnapshot {
         };
         snapshot.keep_what_fits()?;
         if snapshot.check_room().is_err() {
-            // Half a snapshot that may never go on gives way to one that arrives.
+            // Other senders' partial snapshots may never be resumed, so free their space for this
+            // one.
             snapshots.forget_senders(&mut arrivals, &snapshot.folder, 0)?;
             snapshot.check_room()?;
         }
@@ -179,7 +184,7 @@ impl ArrivingSnapshot {
         Ok(snapshot)
     }
 
-    /// Bytes of each file that need not be sent.
+    /// Returns how many bytes of each file are already here and need not be sent.
     pub(crate) fn held(&self) -> Vec<(String, u64)> {
         let held = self.manifest.files.iter().map(|file| {
             let bytes = match self.verified.contains(&file.name) {
@@ -191,13 +196,13 @@ impl ArrivingSnapshot {
         held.filter(|(_, bytes)| *bytes > 0).collect()
     }
 
-    /// What is still to come.
+    /// Returns the number of bytes still to be received.
     pub(crate) fn missing_bytes(&self) -> u64 {
         let all: u64 = self.manifest.files.iter().map(|file| file.length_bytes).sum();
         all - self.held().iter().map(|(_, bytes)| bytes).sum::<u64>()
     }
 
-    /// Starts the next file at an offset up to which it is here already.
+    /// Starts the next file at `offset_bytes`, which must not exceed the bytes already received.
     pub(crate) fn file(
         &mut self,
         name: &str,
@@ -207,11 +212,11 @@ impl ArrivingSnapshot {
         self.end_of_file()?;
         let found = self.manifest.files.iter().find(|file| file.name == name).cloned();
         let wanted = found.filter(|file| file.length_bytes == length_bytes).ok_or_else(|| {
-            bad(format!("no file {name:?} of {length_bytes} bytes is in its manifest"))
+            bad(format!("its manifest has no file {name:?} of {length_bytes} bytes"))
         })?;
         let held = self.part_bytes(&wanted);
         if offset_bytes > held {
-            let why = format!("{name} is to go on at byte {offset_bytes}, {held} are here");
+            let why = format!("{name} resumes at byte {offset_bytes}, but only {held} bytes were received");
             return Err(bad(why));
         }
         let started = self.exclusively(|snapshot| {
@@ -223,11 +228,11 @@ impl ArrivingSnapshot {
         self.unless_full(started)
     }
 
-    /// Appends to the current file; the last of its bytes verify it.
+    /// Appends to the current file, and verifies the file after its last byte.
     pub(crate) fn data(&mut self, bytes: &[u8]) -> Result<(), StorageError> {
         let appended = self.exclusively(|snapshot| {
             let Some(current) = &mut snapshot.current else {
-                // An empty file is whole before its data.
+                // An empty file is already complete when its data message arrives.
                 if bytes.is_empty() {
                     return Ok(());
                 }
@@ -239,7 +244,7 @@ impl ArrivingSnapshot {
         self.unless_full(appended)
     }
 
-    /// All files are here: the folder as it can be kept.
+    /// Checks that all files have arrived, and returns the complete snapshot folder.
     pub(crate) fn finish(mut self) -> Result<SnapshotFolder, StorageError> {
         self.end_of_file()?;
         if let Some(missing) =
@@ -261,7 +266,8 @@ impl ArrivingSnapshot {
         })
     }
 
-    /// Does what no later transfer of this sender may meet half done.
+    /// Runs `work` under the lock, so that a later transfer from this sender never sees it half
+    /// done. Fails if such a transfer has already started.
     fn exclusively<T>(
         &mut self,
         work: impl FnOnce(&mut Self) -> Result<T, StorageError>,
@@ -283,7 +289,7 @@ impl ArrivingSnapshot {
         if found > file.length_bytes { 0 } else { found }
     }
 
-    /// Removes what is no file of this snapshot, and remembers what is whole.
+    /// Removes files that do not belong to this snapshot, and records the ones that are complete.
     fn keep_what_fits(&mut self) -> Result<(), StorageError> {
         let before = match fs::read(self.folder.join(MANIFEST)) {
             Ok(bytes) => decode_manifest(&bytes, "an earlier manifest").ok(),
@@ -342,23 +348,23 @@ impl ArrivingSnapshot {
         }
     }
 
-    /// The log needs the room more than half a snapshot does.
+    /// Removes the partial snapshot when the disk is full, because the log needs the space more.
     fn give_room_back(&mut self) -> StorageError {
         self.current = None;
         let error = self.no_room(0);
         if let Err(error) = fs::remove_dir_all(&self.folder) {
-            tracing::warn!(%error, path = %self.folder.display(), "half a snapshot stays");
+            tracing::warn!(%error, path = %self.folder.display(), "cannot remove a partial snapshot");
         }
         error
     }
 
-    /// Never half a manifest beside files that it does not vouch for.
+    /// Writes the manifest atomically, so that the folder never has a partial one.
     fn write_manifest(&self, manifest: &[u8]) -> Result<(), StorageError> {
         let (path, part) = (self.folder.join(MANIFEST), self.part(MANIFEST));
         File::create(&part)
             .and_then(|mut file| {
                 file.write_all(manifest)?;
-                // In a simulation too the order of senders is that of its time.
+                // Senders are ordered by this time, so a simulation must use its own clock.
                 file.set_modified(UNIX_EPOCH + Duration::from_millis(now_ms().unsigned_abs()))?;
                 file.sync_all()
             })
@@ -387,7 +393,7 @@ impl ArrivingSnapshot {
 }
 
 fn free_bytes(folder: &Path) -> Result<u64, StorageError> {
-    let space = rustix::fs::statvfs(folder).map_err(|e| io_error("look at", folder, e.into()))?;
+    let space = rustix::fs::statvfs(folder).map_err(|e| io_error("get the free space of", folder, e.into()))?;
     Ok(space.f_bavail.saturating_mul(space.f_frsize))
 }
 
@@ -395,13 +401,13 @@ fn bad(why: String) -> StorageError {
     StorageError::BadSnapshot(why)
 }
 
-/// A manifest that this node may act on.
+/// Decodes a received manifest, and validates its size, cluster and file names.
 fn check(snapshots: &SnapshotStore, manifest: &[u8]) -> Result<SnapshotManifest, StorageError> {
     if manifest.len() > MAX_MANIFEST_BYTES {
-        return Err(bad(format!("its manifest has {} bytes", manifest.len())));
+        return Err(bad(format!("its manifest has {} bytes, which exceeds the limit", manifest.len())));
     }
     let manifest = match decode_manifest(manifest, "an arriving snapshot") {
-        // Nothing of this node's own is corrupt.
+        // Report a bad snapshot, because this node's own data is not corrupt.
         Err(StorageError::Corrupt { why, .. }) => Err(bad(format!("its manifest: {why}"))),
         decoded => decoded,
     }?;
@@ -414,12 +420,12 @@ fn check(snapshots: &SnapshotStore, manifest: &[u8]) -> Result<SnapshotManifest,
     for file in &manifest.files {
         let name = &file.name;
         if !is_plain(name) || name.ends_with(PART) || name == MANIFEST || !names.insert(name) {
-            return Err(bad(format!("{name:?} is no plain file name, or is there twice")));
+            return Err(bad(format!("{name:?} is not a plain file name, or is listed twice")));
         }
     }
     let mut lengths = manifest.files.iter().map(|file| file.length_bytes);
     if lengths.try_fold(0_u64, u64::checked_add).is_none() {
-        return Err(bad("its files are longer than any disk".to_owned()));
+        return Err(bad("the total length of its files overflows 64 bits".to_owned()));
     }
     Ok(manifest)
 }

@@ -1,5 +1,4 @@
-//! One file of a snapshot while it arrives: written, hashed, and brought to disk
-//! behind what is written.
+//! Writes and hashes one file of an incoming snapshot, and syncs it in the background.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
@@ -11,8 +10,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::{StorageError, io_error};
 
-/// Synced so often, so that the log's own fsync never waits for much more: while
-/// one stretch is being synced the next is written.
+/// Bytes written between syncs. This bounds how much data the log's own fsync can wait for. One
+/// range is synced while the next is written.
 const SYNC_BYTES: u64 = 4 << 20;
 
 pub(super) struct ArrivingFile {
@@ -26,7 +25,7 @@ pub(super) struct ArrivingFile {
 }
 
 impl ArrivingFile {
-    /// Goes on after the first `offset_bytes` of `part`, which are hashed again.
+    /// Resumes after the first `offset_bytes` of `part`, which are hashed again.
     pub(super) fn open(
         wanted: SnapshotFile,
         part: PathBuf,
@@ -68,8 +67,8 @@ impl ArrivingFile {
         Ok(())
     }
 
-    /// Gives a file that is what its manifest says its name, durably but for the
-    /// folder; one that is not goes.
+    /// Verifies the hash, syncs the file and renames it to its final name. The caller must sync the
+    /// folder. A file with the wrong hash is removed.
     pub(super) fn complete(mut self) -> Result<(), StorageError> {
         if std::mem::take(&mut self.sha256).finalize()[..] != self.wanted.sha256[..] {
             self.remove();
@@ -81,7 +80,8 @@ impl ArrivingFile {
         fs::rename(&self.part, whole).map_err(|e| io_error("rename", &self.part, e))
     }
 
-    /// The one before has ended first: at most two stretches are not on disk.
+    /// Starts a background sync after the previous one has finished, so at most two ranges are
+    /// unsynced.
     fn begin_sync(&mut self) -> io::Result<()> {
         self.end_sync()?;
         let file = self.file.try_clone()?;
@@ -96,7 +96,8 @@ impl ArrivingFile {
         syncing.join().unwrap_or_else(|_| Err(io::Error::other("the syncing thread panicked")))
     }
 
-    /// What a failed sync did not bring to disk no later one does: all of it goes.
+    /// Removes the whole file after a failed sync, because a later sync would not write the lost
+    /// pages.
     fn not_synced(&self, error: io::Error) -> StorageError {
         self.remove();
         io_error("sync", &self.part, error)
@@ -104,17 +105,17 @@ impl ArrivingFile {
 
     fn remove(&self) {
         if let Err(error) = fs::remove_file(&self.part) {
-            tracing::warn!(%error, path = %self.part.display(), "a wrong file stays");
+            tracing::warn!(%error, path = %self.part.display(), "cannot remove a damaged snapshot file");
         }
     }
 }
 
 impl Drop for ArrivingFile {
-    /// What arrived stays for the next attempt.
+    /// Waits for the running sync. The data received so far is retained for the next attempt.
     fn drop(&mut self) {
         if let Err(error) = self.end_sync() {
             let error = self.not_synced(error);
-            tracing::warn!(%error, "a part of a snapshot is given up");
+            tracing::warn!(%error, "discarded a partial snapshot file after a failed sync");
         }
     }
 }

@@ -1,6 +1,7 @@
-//! Checkpoints kept for backups: each a snapshot with a signed manifest beside
-//! it, until whoever fetches it lets it go. They outlive a restart, so that a
-//! download goes on.
+//! Stores the RocksDB checkpoints that are retained for backups.
+//!
+//! Each is a snapshot with a signed manifest, retained until it is released. Checkpoints survive a
+//! restart, so that a download can resume.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -13,26 +14,26 @@ use registry_proto::storage::AppliedMark;
 use super::snapshot::{MANIFEST, SnapshotFolder, seal, sync_and_hash, write_durably};
 use super::{StorageError, io_error, sync_folder};
 
-/// The signed manifest of a backup, beside its other files.
+/// File name of a backup's signed manifest, in the same folder as its other files.
 pub(crate) const BACKUP_MANIFEST: &str = "backup.manifest";
 const STAGING: &str = "staging";
 
-/// The folder of a node's kept checkpoints.
+/// The folder of a node's retained checkpoints.
 #[derive(Clone, Debug)]
 pub(crate) struct BackupStore {
     folder: PathBuf,
 }
 
 impl BackupStore {
-    /// Opens the backups and removes what an interrupted run left unfinished. The
-    /// folder is made with the first checkpoint.
+    /// Opens the store and removes an interrupted run's staging folder. The store's folder is
+    /// created with the first checkpoint.
     pub(crate) fn open(folder: &Path) -> Result<Self, StorageError> {
         let backups = Self { folder: folder.to_owned() };
         remove_if_there(&backups.folder.join(STAGING))?;
         Ok(backups)
     }
 
-    /// A fresh staging path.
+    /// Returns the staging path, after removing anything left there.
     pub(crate) fn staging(&self) -> Result<PathBuf, StorageError> {
         fs::create_dir_all(&self.folder).map_err(|e| io_error("create", &self.folder, e))?;
         let path = self.folder.join(STAGING);
@@ -40,8 +41,8 @@ impl BackupStore {
         Ok(path)
     }
 
-    /// Completes a checkpoint in staging as a snapshot and lists its files. Reads all of
-    /// it: what is hashed here is signed, and nobody looks at it again before it is needed.
+    /// Turns a staged checkpoint into a snapshot and lists its files. It verifies all the data,
+    /// because the hashes will be signed and nothing checks the backup again before it is needed.
     pub(crate) fn seal(
         staging: &Path,
         mark: AppliedMark,
@@ -63,7 +64,7 @@ impl BackupStore {
         Ok(std::iter::once(manifest).chain(others).collect())
     }
 
-    /// Keeps what is in staging under its id.
+    /// Writes the signed manifest and moves the staged checkpoint to the folder for `id`.
     pub(crate) fn keep(
         &self,
         staging: &Path,
@@ -77,7 +78,8 @@ impl BackupStore {
         sync_folder(&self.folder)
     }
 
-    /// Every kept checkpoint with its manifest; what cannot be read goes.
+    /// Returns every retained checkpoint with its manifest. Removes those whose manifest is
+    /// unreadable.
     pub(crate) fn kept(&self) -> Result<Vec<(String, SignedDocument)>, StorageError> {
         let listing = match fs::read_dir(&self.folder) {
             Err(e) if e.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -96,13 +98,13 @@ impl BackupStore {
         Ok(kept)
     }
 
-    /// Where the checkpoint of this id lies.
+    /// Returns the folder of the checkpoint with this id.
     pub(crate) fn path(&self, id: &str) -> PathBuf {
         self.folder.join(id)
     }
 
-    /// Lets it go; one that is gone already is no error. Its manifest goes first: what an
-    /// interruption leaves is then no backup, instead of one whose files are missing.
+    /// Removes a checkpoint, if it exists. The manifest is removed first, so that an interruption
+    /// cannot leave a backup with missing files.
     pub(crate) fn release(&self, id: &str) -> Result<(), StorageError> {
         let path = self.path(id);
         let manifest = path.join(BACKUP_MANIFEST);

@@ -1,5 +1,4 @@
-//! A copy of a node's data folder, or one of its snapshots, opened to be read:
-//! not a byte of it changes.
+//! Opens a copy of a node's data folder, or one of its snapshots, strictly read-only.
 
 use std::fs::File;
 use std::io::ErrorKind;
@@ -19,45 +18,46 @@ use super::{LogExtent, StorageError, io_error};
 pub(crate) struct FolderCopy {
     pub(crate) opened: OpenedLedger,
     pub(crate) journal: Journal,
-    /// What became of the log; a snapshot has none.
+    /// The extent of the log. A snapshot has no log.
     pub(crate) log: Option<LogExtent>,
-    /// Id of the data folder that it is a copy of; a snapshot has none.
+    /// The storage id of the original data folder. A snapshot has no storage id.
     pub(crate) storage_id: Option<[u8; 16]>,
-    /// How the records differ from what was written.
+    /// A description of the damage, if the records differ from those that were written.
     pub(crate) damage: Option<String>,
-    /// Held so that no node starts in the folder meanwhile.
+    /// Locks that prevent a node from starting in the folder while the copy is open.
     pub(crate) locks: Vec<File>,
 }
 
 /// Why a folder cannot be served.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CopyError {
-    /// Nothing that this program has written.
+    /// The folder is neither a data folder nor a snapshot.
     #[error(
         "{0} is neither a node's data folder nor a snapshot of one: it has no ledger/ and no {MANIFEST}"
     )]
     NoCopy(PathBuf),
-    /// A node may change it at any time.
+    /// A running node uses the folder and may change it at any time.
     #[error(
         "{0} is in use by a running node: copy the folder while its node is stopped, or copy one of its snapshots"
     )]
     InUse(PathBuf),
-    /// Bytes are missing or not what was written.
+    /// Files are missing or corrupt.
     #[error(
-        "the copy is damaged: {what}: {why}; a copy is whole when its node was stopped while it was made, or when it is one of a snapshot"
+        "the copy is damaged: {what}: {why}; to get an intact copy, copy the folder while its \
+         node is stopped, or copy one of its snapshots"
     )]
     Damaged {
-        /// Which part.
+        /// The damaged file or component.
         what: String,
-        /// How it shows.
+        /// The symptom.
         why: String,
     },
-    /// Records that can be read and are not those that were written.
+    /// The records are readable but differ from those that were written.
     #[error(
         "the copy is damaged: {0}; serve it with --despite-damage to have `registryctl audit` name the first record that is wrong"
     )]
     Altered(String),
-    /// Of another format, or the file system refused.
+    /// The format is unsupported, or a file system operation failed.
     #[error(transparent)]
     Storage(StorageError),
 }
@@ -78,8 +78,8 @@ impl From<StorageError> for CopyError {
 }
 
 impl FolderCopy {
-    /// Opens a data folder or a snapshot. Records that are not what was written
-    /// are refused unless `despite_damage`, and then as far as they can be read.
+    /// Opens a data folder or a snapshot. Altered records are refused unless `despite_damage` is
+    /// set, in which case they are loaded as far as they are readable.
     pub(crate) fn open(folder: &Path, despite_damage: bool) -> Result<Self, CopyError> {
         if folder.join(MANIFEST).exists() {
             if !despite_damage {
@@ -88,7 +88,7 @@ impl FolderCopy {
             return Self::of(folder, None, None, Vec::new(), despite_damage);
         }
         let ledger = [folder.join("ledger.next"), folder.join("ledger")];
-        // A `.next` that is whole is newer: the node was about to put it in place.
+        // A complete `.next` folder is newer, because the node was about to swap it in.
         let ledger = ledger.into_iter().find(|of| of.join("CURRENT").exists());
         if ledger.is_none() && !folder.join("ledger").exists() {
             return Err(CopyError::NoCopy(folder.to_owned()));
@@ -130,15 +130,16 @@ impl FolderCopy {
     }
 }
 
-/// The log begins after what the ledger reflects: something between is missing.
+/// Describes the gap if the log begins after the ledger's last applied entry.
 fn behind_its_log(opened: &OpenedLedger, log: LogExtent) -> Option<String> {
     let applied = opened.mark.last_applied.map_or(0, |last| last.index);
     (applied < log.purged_index).then(|| {
-        format!("the ledger ends at log index {applied}, its log begins after {}", log.purged_index)
+        format!("the ledger ends at log index {applied}, but its log begins after {}", log.purged_index)
     })
 }
 
-/// Shares the lock that a node's database holds alone; a copy may lack the file.
+/// Takes a shared lock on the file that a running database locks exclusively. A copy may not have
+/// that file.
 fn lock(folder: &Path, database: &Path) -> Result<Option<File>, CopyError> {
     let path = database.join("LOCK");
     let file = match File::open(&path) {

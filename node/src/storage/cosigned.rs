@@ -1,5 +1,7 @@
-//! The last checkpoint that this node signed of each origin, among the log's notes: its format on
-//! a line, then the checkpoints' own lines. No snapshot replaces it.
+//! Persists the last log checkpoint that this node signed for each origin.
+//!
+//! They are stored as a note in the log database, so installing a snapshot never replaces them. The
+//! note is a line with the format version, followed by the checkpoints' own lines.
 
 use std::io;
 
@@ -11,14 +13,14 @@ use super::log_store::LogStore;
 use super::log_writer::Job;
 
 const FORMAT: u32 = 1;
-const WHAT: &str = "the signed checkpoints beside the log";
+const WHAT: &str = "the note of signed checkpoints in the log database";
 
 impl LogStore {
     pub(crate) fn cosigned(&self) -> Result<Vec<Checkpoint>, StorageError> {
         self.shared.disk.note(Note::Cosigned)?.map_or_else(|| Ok(Vec::new()), |it| decode(&it))
     }
 
-    /// They are on the disk when the call returns.
+    /// Stores the checkpoints. They are durable when the call returns.
     pub(crate) async fn write_cosigned(&self, checkpoints: &[Checkpoint]) -> io::Result<()> {
         let lines: String = checkpoints.iter().map(Checkpoint::to_string).collect();
         let bytes = format!("{FORMAT}\n{lines}").into_bytes();

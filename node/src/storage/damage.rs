@@ -1,4 +1,4 @@
-//! Changes what is stored, for tests of those who must notice.
+//! Corrupts stored data, for tests of corruption detection.
 
 use std::path::Path;
 
@@ -7,11 +7,11 @@ use registry_proto::storage::AppliedMark;
 
 use super::ledger_records::{flush, open_database};
 
-/// First page of what accounts hold.
+/// Key of the first page of account balances.
 const BALANCES: &[u8] = &[b'r', 7, 0, 0, 0, 0];
 const MARK: &[u8] = b"mark";
 
-/// Replaces bytes in the first page of what accounts hold.
+/// Replaces bytes in the first page of account balances.
 pub(crate) fn alter_balances(ledger: &Path, before: &[u8], after: &[u8]) {
     let db = open_database(ledger).expect("opens");
     let page = db.get(BALANCES).expect("readable").expect("a page of accounts");
@@ -19,7 +19,7 @@ pub(crate) fn alter_balances(ledger: &Path, before: &[u8], after: &[u8]) {
     flush(&db).expect("flushed");
 }
 
-/// Makes the records those of another format.
+/// Increments the format version in the applied-state marker.
 pub(crate) fn alter_format(ledger: &Path) {
     let db = open_database(ledger).expect("opens");
     let stored = db.get(MARK).expect("readable").expect("a mark");

@@ -40,8 +40,8 @@ pub(crate) fn lock(data_dir: &Path) -> Result<DataDirLock, StorageError> {
     }
 }
 
-/// Lists the node's own entries, which excludes recovery copies and whatever the system
-/// adds, such as `lost+found`, which only root can read.
+/// Lists the node's own entries. This excludes recovery copies and entries that the system adds,
+/// such as `lost+found`, which only root can read.
 pub(crate) fn own_entries(data_dir: &Path) -> Result<Vec<DirEntry>, StorageError> {
     let is_own = |name: &OsStr| {
         !is_stray(name) && !name.as_encoded_bytes().starts_with(RECOVERY_COPY.as_bytes())
@@ -94,7 +94,7 @@ pub(crate) fn companion(data_dir: &Path, name: &str) -> Result<PathBuf, StorageE
     Ok(parent.join(sibling))
 }
 
-/// Whether something is mounted on the directory, or it is a subvolume.
+/// Returns whether the directory is a mount point or a subvolume.
 fn is_mount_point(directory: &Path) -> io::Result<bool> {
     let device = |path: &Path| fs::metadata(path).map(|found| found.dev());
     // A bind mount within one file system has the same device. Kernels before 5.8 do not

@@ -1,4 +1,4 @@
-//! Whether tables may be written past the page cache.
+//! Detects whether RocksDB tables can be written with direct I/O, bypassing the page cache.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -9,24 +9,23 @@ use rocksdb::Options;
 
 const PROBE: &str = "direct-io.probe";
 
-/// What RocksDB writes at least, and how it lies in memory.
+/// A buffer with the size and alignment of RocksDB's smallest direct write.
 #[repr(align(4096))]
 struct Block([u8; 4096]);
 
-/// Tables are written once and hardly ever read while the node runs: past the
-/// page cache they cost no copy and push nothing out of it. Some file systems
-/// refuse that, and then they go through it.
+/// Enables direct I/O for tables if the file system supports it. Tables are written once and rarely
+/// read, so bypassing the page cache saves a copy and evicts nothing.
 pub(super) fn use_where_possible(options: &mut Options, folder: &Path) {
     options.set_use_direct_io_for_flush_and_compaction(is_possible(folder));
 }
 
 fn is_possible(folder: &Path) -> bool {
-    // RocksDB would create it as well, and says better why it cannot.
+    // RocksDB will try to create the folder too, and gives a better error.
     if fs::create_dir_all(folder).is_err() {
         return false;
     }
     let probe = folder.join(PROBE);
-    // Some file systems let a file be opened so and refuse to write it.
+    // Some file systems accept `O_DIRECT` when opening a file but fail the write.
     let written = OpenOptions::new()
         .write(true)
         .create(true)
@@ -34,7 +33,7 @@ fn is_possible(folder: &Path) -> bool {
         .custom_flags(libc::O_DIRECT)
         .open(&probe)
         .and_then(|mut file| file.write_all(&Block([0; 4096]).0));
-    // Left behind it would do no harm.
+    // A leftover probe file is harmless.
     drop(fs::remove_file(&probe));
     written.is_ok()
 }
@@ -52,7 +51,7 @@ mod tests {
         let file = folder.path().join("file");
         fs::write(&file, b"").expect("written");
         assert!(!is_possible(&file.join("ledger")));
-        // No file system for ordinary files.
+        // This file system cannot hold ordinary files.
         assert!(!is_possible(Path::new("/proc/self")));
     }
 }

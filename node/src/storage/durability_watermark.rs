@@ -1,13 +1,14 @@
-//! A small file beside the log that says how far this node has acknowledged.
+//! The acknowledgement mark: a small file in the log's folder that records how far this node has
+//! acknowledged.
 //!
-//! RocksDB's point-in-time recovery can drop a damaged tail of the log without
-//! an error (facebook/rocksdb#6288). A voter that forgot what it acknowledged
-//! could elect a leader without committed entries, so on opening the log is
-//! compared with this mark and a shorter one is refused. The mark is written
-//! after every group fsync but not synced itself: after a power cut it may be
-//! older than the log, which only makes it less strict, never wrong. Where the
-//! log is to become shorter the mark goes first and is synced, because there
-//! an old mark would demand what was rightly cut off.
+//! RocksDB's point-in-time recovery can drop a damaged tail of the log without an error
+//! (facebook/rocksdb#6288). A voter that lost acknowledged entries could help elect a leader that
+//! is missing committed entries. The log is therefore compared with the mark when it is opened, and
+//! a shorter log is refused.
+//!
+//! The mark is written after every group fsync, but is not itself synced. After a power cut it may
+//! be older than the log, which makes the check less strict but never wrong. Before a truncation
+//! the mark is lowered and synced first, because an old mark would demand the truncated entries.
 
 use std::fs::{File, OpenOptions};
 use std::io::ErrorKind;
@@ -22,19 +23,19 @@ use super::{StorageError, io_error, sync_folder};
 use crate::consensus_types::LeaderId;
 
 const NAME: &str = "acknowledged.mark";
-/// Five numbers, and eight bytes of their hash.
+/// Size of the mark: five 8-byte numbers and the first eight bytes of their SHA-256.
 pub(crate) const MARK_BYTES: usize = 48;
 const HASHED_BYTES: usize = 40;
 
-/// What was acknowledged last. A term may have several leaders, one after the other, so
-/// terms alone would not tell.
+/// The last acknowledged vote and log position. It stores leader ids, because one term may have
+/// several successive leaders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Acknowledged {
-    /// For whom this node voted.
+    /// The candidate for which this node last voted.
     pub(crate) vote: Option<LeaderId>,
-    /// Who wrote the last log entry.
+    /// The leader that wrote the last log entry.
     pub(crate) last: Option<LeaderId>,
-    /// Index of the last log entry, counted from 1 so that 0 is an empty log.
+    /// The index of the last log entry plus one, so that 0 means an empty log.
     pub(crate) next_index: u64,
 }
 
@@ -44,7 +45,7 @@ pub(crate) enum DurabilityWatermark {
 }
 
 impl DurabilityWatermark {
-    /// Opens or creates the mark and reads what it says.
+    /// Opens or creates the mark, and returns it with its content.
     pub(crate) fn open(folder: &Path) -> Result<(Self, Acknowledged), StorageError> {
         if let Some(disk) = simulated_disk::simulated(folder) {
             return simulated(disk);
@@ -60,8 +61,8 @@ impl DurabilityWatermark {
         let length = file.metadata().map_err(|e| io_error("read", &path, e))?.len();
         if length == 0 {
             let mark = Self::File { file, path };
-            // At full length from the start, so that later writes only replace bytes
-            // and a power cut cannot leave a file without its content.
+            // Create it at full length, so that later writes only overwrite bytes and a power cut
+            // cannot leave the file without content.
             mark.write_durably(Acknowledged::default())?;
             sync_folder(folder)?;
             return Ok((mark, Acknowledged::default()));
@@ -70,7 +71,7 @@ impl DurabilityWatermark {
         Ok((Self::File { file, path }, acknowledged))
     }
 
-    /// Reads what the mark of a folder says, if there is one.
+    /// Reads a folder's mark, if it has one, without modifying anything.
     pub(crate) fn look(folder: &Path) -> Result<Option<Acknowledged>, StorageError> {
         let path = folder.join(NAME);
         match File::open(&path) {
@@ -80,7 +81,8 @@ impl DurabilityWatermark {
         }
     }
 
-    /// Writes the mark in place; it lies in one sector.
+    /// Overwrites the mark in place, without syncing. It fits in one sector, so the write is
+    /// atomic.
     pub(crate) fn write(&self, acknowledged: Acknowledged) -> Result<(), StorageError> {
         let bytes = encode(acknowledged);
         match self {

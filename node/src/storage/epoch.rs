@@ -1,10 +1,12 @@
-//! The recovery epoch that a data folder is in, with the signed statement of what
-//! began it: a file of its own, because it is needed before anything of the ledger
-//! is read. No file is epoch 0. Beside it, in a folder that others went on without,
-//! lies the statement of the epoch that they began.
+//! Stores a data folder's recovery epoch, as the signed statement that began it.
 //!
-//! Either file is a SHA-256 of the rest, and an encoded `registry.v1.SignedDocument`. As text an
-//! epoch is its number and the SHA-256 of its plan: `0`, or `1:` and 64 hexadecimal digits.
+//! The statement has its own file, because it is needed before the ledger is read. A missing file
+//! means epoch 0. If other nodes recovered without this one, a second file has the statement of
+//! their later epoch.
+//!
+//! Each file is a SHA-256 of the remaining bytes, followed by an encoded
+//! `registry.v1.SignedDocument`. The text form of an epoch is its number and the SHA-256 of its
+//! plan: `0`, or for example `1:` followed by 64 hexadecimal digits.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -21,16 +23,16 @@ use super::{StorageError, io_error, sync_folder};
 const OWN: &str = "recovery.epoch";
 const LATER: &str = "recovery.later";
 const CHECK_BYTES: usize = 32;
-/// Format of statements that this version writes and reads.
+/// Format version of the statements that this release writes and reads.
 pub(crate) const FORMAT: u32 = 1;
 
-/// Names an epoch: two recoveries that were planned apart from each other may count
-/// the same number, and are not the same epoch.
+/// Identifies an epoch. The number alone is not enough, because two independently planned
+/// recoveries can have the same number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct EpochId {
-    /// From 0, which no recovery began.
+    /// The epoch number. It is 0 before the first recovery.
     pub(crate) number: u64,
-    /// Of the plan; zeros for epoch 0.
+    /// The SHA-256 of the recovery plan, or zeros for epoch 0.
     pub(crate) plan_sha256: [u8; 32],
 }
 
@@ -58,26 +60,27 @@ impl FromStr for EpochId {
     }
 }
 
-/// An epoch that a recovery began, and a survivor's word for it.
+/// A recovery epoch, with a survivor's signed statement that it began.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Begun {
     pub(crate) id: EpochId,
     pub(crate) plan: RecoveryPlan,
     pub(crate) approved_by: Vec<String>,
-    /// Of the statement.
+    /// The format version of the statement.
     pub(crate) format: u32,
-    /// What its writer knew of how much was acknowledged before.
+    /// The signer's evidence of how much of the log was acknowledged before the recovery.
     pub(crate) evidence: Option<Evidence>,
-    /// Who signed it, as it says itself.
+    /// The id of the signing node, as claimed in the statement.
     pub(crate) said_by: u64,
-    /// The ledger has recorded it: no other plan of its number can go on.
+    /// Whether the ledger has recorded this recovery. If so, no other plan with its number can
+    /// succeed.
     pub(crate) recorded: bool,
-    /// Purpose "recovery-epoch", content `EpochStatement`.
+    /// The signed document, with purpose "recovery-epoch" and an `EpochStatement` as content.
     pub(crate) document: SignedDocument,
 }
 
 impl Begun {
-    /// What a document says, whoever signed it.
+    /// Decodes a document without verifying its signature.
     pub(crate) fn of(document: SignedDocument) -> Result<Self, String> {
         let statement = EpochStatement::decode(&document.content[..]).map_err(|e| e.to_string())?;
         let plan = RecoveryPlan::decode(&statement.plan[..]).map_err(|e| e.to_string())?;
@@ -90,28 +93,28 @@ impl Begun {
         Ok(Self { id, plan, approved_by, format, evidence, said_by, recorded, document })
     }
 
-    /// Whether the plan goes on with this node.
+    /// Returns whether the plan lists this node as a survivor.
     pub(crate) fn names(&self, node_id: u64) -> bool {
         self.plan.survivors.iter().any(|survivor| survivor.node_id == node_id)
     }
 }
 
-/// What began the folder's epoch; none in epoch 0.
+/// Reads the statement that began the folder's epoch. Returns `None` in epoch 0.
 pub(crate) fn read(folder: &Path) -> Result<Option<Begun>, StorageError> {
     read_file(folder, OWN)
 }
 
-/// Writes down what began the folder's epoch, durably.
+/// Durably stores the statement that began the folder's epoch.
 pub(crate) fn write(folder: &Path, begun: &Begun) -> Result<(), StorageError> {
     write_file(folder, OWN, begun)
 }
 
-/// The epoch in which others go on, if the folder is not in it.
+/// Reads the statement of a later epoch that other nodes began and this folder has not joined.
 pub(crate) fn read_later(folder: &Path) -> Result<Option<Begun>, StorageError> {
     read_file(folder, LATER)
 }
 
-/// Writes down that others went on, durably.
+/// Durably stores the statement of a later epoch that other nodes began.
 pub(crate) fn write_later(folder: &Path, begun: &Begun) -> Result<(), StorageError> {
     write_file(folder, LATER, begun)
 }
@@ -125,7 +128,7 @@ fn read_file(folder: &Path, name: &str) -> Result<Option<Begun>, StorageError> {
         Err(e) => return Err(io_error("read", &path, e)),
     };
     let checked = bytes.split_at_checked(CHECK_BYTES);
-    let (check, document) = checked.ok_or_else(|| corrupt("it is cut off".to_owned()))?;
+    let (check, document) = checked.ok_or_else(|| corrupt("it is truncated".to_owned()))?;
     if Sha256::digest(document)[..] != *check {
         return Err(corrupt("its checksum is wrong".to_owned()));
     }

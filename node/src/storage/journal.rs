@@ -1,5 +1,5 @@
-//! The events in RocksDB, beside the records: by number, and by whom they are
-//! about. The newest are in memory until they are written.
+//! Stores the journal's events in the ledger database, indexed by number and by subject. The newest
+//! events stay in memory until they are written.
 
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
@@ -20,15 +20,15 @@ pub(super) const JOURNAL_FAMILY: &str = "journal";
 const EVENT: u8 = b'e';
 /// Key prefix of the index; the subject and the event's number follow.
 const SUBJECT: u8 = b's';
-/// Key prefix of accounts that were loaded together; the number of the last of
-/// them and the event's number follow, the value is the number of the first.
+/// Key prefix for a range of accounts that were imported together. The last account's number and
+/// the event's number follow. The value is the first account's number.
 const LOADED: u8 = b'l';
 const READ: &str = "read events";
 
 /// The ledger database, while it is open.
 pub(super) type SharedDb = Arc<RwLock<Option<DB>>>;
 
-/// Every event, whether it is written already or not.
+/// Read access to every event, including those not yet written to the database.
 #[derive(Clone)]
 pub(crate) struct Journal {
     db: SharedDb,
@@ -37,17 +37,17 @@ pub(crate) struct Journal {
     pub(super) recent_tiles: Arc<RecentTiles>,
 }
 
-/// Events that are not known to be in the database.
+/// Events that are not yet known to be in the database.
 #[derive(Default)]
 struct Tail {
     events: VecDeque<Arc<SealedEvent>>,
-    /// So many of them were handed to the writer.
+    /// The number of leading events that were handed to the writer.
     flushed: usize,
 }
 
 impl Tail {
-    /// Number of the first event here, and at most `limit` from a number on:
-    /// numbers have no gaps.
+    /// Returns the number of the tail's first event, and up to `limit` events starting at `from`.
+    /// Event numbers have no gaps.
     fn from(&self, from: u64, limit: usize) -> (u64, Vec<Arc<SealedEvent>>) {
         let first = self.events.front().map_or(u64::MAX, |event| event.ordinal);
         let before = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
@@ -55,11 +55,11 @@ impl Tail {
     }
 }
 
-/// An event as it lies in the journal.
+/// An event as the journal stores it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StoredEvent {
     pub(crate) ordinal: u64,
-    /// Canonical bytes.
+    /// The event's canonical bytes.
     pub(crate) bytes: Vec<u8>,
 }
 
@@ -69,20 +69,20 @@ impl Journal {
         Self { db, tail, last: watch::Sender::new(last), recent_tiles }
     }
 
-    /// Adds what the ledger has just sealed.
+    /// Appends events that the ledger has just finalized.
     pub(crate) fn append(&self, events: Vec<SealedEvent>) {
         let Some(last) = events.last().map(|event| event.ordinal) else { return };
         self.tail.lock().events.extend(events.into_iter().map(Arc::new));
         self.last.send_replace(last);
     }
 
-    /// Events that no write holds yet.
+    /// Returns the number of events not yet handed to the writer.
     pub(crate) fn waiting(&self) -> usize {
         let tail = self.tail.lock();
         tail.events.len() - tail.flushed
     }
 
-    /// Takes the events for the next write; they stay readable here.
+    /// Returns the events for the next write. They remain readable in the tail.
     pub(crate) fn take_unflushed(&self) -> Vec<Arc<SealedEvent>> {
         let mut tail = self.tail.lock();
         let taken = tail.events.range(tail.flushed..).cloned().collect();
@@ -90,7 +90,7 @@ impl Journal {
         taken
     }
 
-    /// Forgets events that are in the database now.
+    /// Drops events from the tail after they have been written to the database.
     pub(super) fn written(&self, events: &[Arc<SealedEvent>]) {
         let mut tail = self.tail.lock();
         let written = events.len().min(tail.flushed);
@@ -103,7 +103,7 @@ impl Journal {
         tail.flushed -= written;
     }
 
-    /// Starts anew behind a snapshot.
+    /// Resets the tail after a snapshot has replaced the database.
     pub(super) fn replaced(&self, last: u64) {
         #[cfg(feature = "planted")]
         if crate::planted::is(crate::planted::Bug::OldEventsKept) {
@@ -114,16 +114,16 @@ impl Journal {
         self.last.send_replace(last);
     }
 
-    /// Number of the last event, and word of every later one.
+    /// Returns a receiver with the last event's number, which is notified of every later event.
     pub(crate) fn last(&self) -> watch::Receiver<u64> {
         self.last.subscribe()
     }
 
-    /// The first events of a range that fit into a page of at most `limit` events and
-    /// `bytes`; the first of all whatever its size.
+    /// Reads events from the start of `range`, up to `limit` events and `bytes` bytes. The first
+    /// event is returned regardless of its size.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] when the first is missing: nobody reads over a gap.
+    /// Returns [`StorageError::Corrupt`] if the first event is missing. A gap is never skipped.
     pub(crate) fn read(
         &self,
         range: RangeInclusive<u64>,
@@ -131,7 +131,7 @@ impl Journal {
         bytes: usize,
     ) -> Result<Vec<StoredEvent>, StorageError> {
         let from = *range.start();
-        // Before the database, so that no event can be missed between the two.
+        // Read the tail before the database, so that an event written in between is not missed.
         let (first_in_tail, tail) = self.tail.lock().from(from, limit);
         let mut page = Page::new(range, limit, bytes);
         if from < first_in_tail {
@@ -148,7 +148,7 @@ impl Journal {
                 Ok(())
             })?;
         }
-        // A page that was closed in the database takes none of these.
+        // If the page was closed while reading the database, it accepts none of these.
         for event in &tail {
             if !page.take(event.ordinal, event.bytes.clone()) {
                 break;
@@ -157,23 +157,24 @@ impl Journal {
         page.finish()
     }
 
-    /// One event.
+    /// Reads one event by its number.
     ///
     /// # Errors
-    /// As [`Self::read`].
+    /// Fails like [`Self::read`].
     pub(crate) fn event(&self, ordinal: u64) -> Result<StoredEvent, StorageError> {
         let mut page = self.read(ordinal..=ordinal, 1, usize::MAX)?;
         page.pop().ok_or_else(|| missing(ordinal))
     }
 
-    /// Numbers of the events about a subject after one of them, oldest first.
+    /// Returns the numbers of up to `limit` events about a subject after event `after`, oldest
+    /// first.
     pub(crate) fn history(
         &self,
         subject: Subject,
         after: u64,
         limit: usize,
     ) -> Result<Vec<u64>, StorageError> {
-        // Before the database, as in `read`.
+        // Read the tail before the database, as in `read`.
         let waiting: Vec<_> = {
             let tail = self.tail.lock();
             let about = |event: &&Arc<SealedEvent>| {
@@ -199,8 +200,8 @@ impl Journal {
             }
             Ok(())
         })?;
-        // The first of either together have the first of all, some of them twice. What
-        // lies behind those that the database was not asked for is cut off again.
+        // The first `limit` events of each source together contain the first `limit` overall,
+        // possibly with duplicates. Truncate, because the database was not read beyond the limit.
         found.extend(waiting);
         found.sort_unstable();
         found.dedup();
@@ -208,11 +209,13 @@ impl Journal {
         Ok(found)
     }
 
-    /// Number of the event about the greatest place of a day that is not greater
-    /// than the subject's own; none for a subject that is no place.
+    /// Returns the number of the event whose batch of trades covers the subject's sequence number:
+    /// the batch of that day with the greatest first sequence number that is not above it.
+    ///
+    /// Returns `None` for a subject that is not a sequence number.
     pub(crate) fn covering(&self, wanted: Subject) -> Result<Option<u64>, StorageError> {
         let Some((kind, date, place)) = places(wanted) else { return Ok(None) };
-        // Before the database, as in `read`.
+        // Read the tail before the database, as in `read`.
         let waiting = {
             let tail = self.tail.lock();
             let subjects = tail.events.iter().flat_map(|event| {
@@ -252,11 +255,11 @@ impl Journal {
     }
 }
 
-/// Events that follow each other, wherever each of them lies. Once it refused one it
-/// takes no later one: what is read next begins where the page ends.
+/// Collects consecutive events from the database and the tail. After refusing one event it accepts
+/// no more, so the next read starts where the page ends.
 struct Page {
     events: Vec<StoredEvent>,
-    /// Numbers that are still wanted.
+    /// The event numbers still to be read.
     due: RangeInclusive<u64>,
     limit: usize,
     room: usize,
@@ -268,7 +271,7 @@ impl Page {
         Self { events: Vec::new(), due, limit, room, is_closed: false }
     }
 
-    /// Takes an event if it is the one that is due and fits; whether the next may follow.
+    /// Adds an event if it is the next in sequence and fits. Returns whether more may follow.
     fn take(&mut self, ordinal: u64, bytes: Vec<u8>) -> bool {
         let is_due = self.due.contains(&ordinal) && ordinal == *self.due.start();
         let fits = bytes.len() <= self.room || self.events.is_empty();
@@ -303,7 +306,7 @@ fn includes(of: Subject, wanted: Subject) -> bool {
     }
 }
 
-/// The event that loaded an account among others.
+/// Returns the event that imported this account as part of a range, if there is one.
 fn loaded_with(
     db: &DB,
     family: &ColumnFamily,
@@ -320,7 +323,7 @@ fn loaded_with(
     Ok(event.into_iter())
 }
 
-/// Puts the events and their index into a batch.
+/// Adds the events and their index entries to a write batch.
 pub(super) fn put_events(
     batch: &mut WriteBatch,
     family: &ColumnFamily,
@@ -342,7 +345,7 @@ pub(super) fn put_events(
     }
 }
 
-/// Whether the event with this number is in the database.
+/// Returns whether the event with this number is in the database.
 pub(super) fn has_event(db: &DB, ordinal: u64) -> Result<bool, StorageError> {
     let key = [&[EVENT][..], &ordinal.to_be_bytes()].concat();
     Ok(db.get_pinned_cf(family(db)?, key).map_err(StorageError::rocks(READ))?.is_some())
@@ -409,7 +412,8 @@ fn subject_key(subject: Subject, ordinal: Option<u64>) -> Vec<u8> {
     key
 }
 
-/// Kind, day and first place of trades that were taken or tried together.
+/// Returns the key kind, date and first sequence number of a batch of trades that were accepted or
+/// tried for delivery together.
 fn places(subject: Subject) -> Option<(u8, Date, u64)> {
     match subject {
         Subject::PlacesTaken(date, first) => Some((30, date, first)),
@@ -424,7 +428,7 @@ fn in_prefix(prefix: &[u8]) -> ReadOptions {
     options
 }
 
-/// The event's number at the end of a key.
+/// Parses the event number at the end of a key.
 fn ordinal_in(key: &[u8]) -> Result<u64, StorageError> {
     key.last_chunk().map(|number| u64::from_be_bytes(*number)).ok_or_else(|| unfit(key))
 }
@@ -432,7 +436,7 @@ fn ordinal_in(key: &[u8]) -> Result<u64, StorageError> {
 fn unfit(key: &[u8]) -> StorageError {
     StorageError::Corrupt {
         what: "the journal".into(),
-        why: format!("key {key:02x?} does not fit"),
+        why: format!("key {key:02x?} is malformed"),
     }
 }
 

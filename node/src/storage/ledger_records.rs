@@ -1,9 +1,9 @@
-//! The ledger's records as they lie in RocksDB: one write at a time, and all of
-//! them at a start. Each write is atomic with the mark of what it reflects.
+//! Writes the ledger's records to RocksDB, and loads all of them at startup.
 //!
-//! A record lies under its key with an `r` in front, or in a page (`pages`). The mark has their
-//! log position and digests; a node whose records have other digests refuses to start.
-//! Records are encoded for the store when they are flushed, not at every entry.
+//! A record is stored under its key with the prefix `r`, or in a page (`pages`). Each write
+//! atomically includes the applied-state marker (`AppliedMark`), which holds the log position and
+//! digests of the records. A node refuses to start if its records do not match those digests.
+//! Records are encoded when they are flushed, not for every log entry.
 
 use std::fs;
 use std::hash::{BuildHasher as _, RandomState};
@@ -40,27 +40,27 @@ pub(crate) const MARK_FORMAT: u32 = 11;
 const MARK_FORMAT_OF_CONTROLS: u32 = 10;
 /// The format under version 11 of the rules.
 const MARK_FORMAT_OF_PROOFS: u32 = 9;
-/// The same before version 11 of the rules is in force.
+/// The format under version 10 of the rules.
 const MARK_FORMAT_OF_FEWER_RECORDS: u32 = 8;
-/// The same up to version 9.
+/// The format under version 9 of the rules.
 const MARK_FORMAT_OF_REAL_MARKET: u32 = 7;
-/// The same up to version 8.
+/// The format under version 8 of the rules.
 const MARK_FORMAT_WITH_HOLDERS: u32 = 6;
-/// The same with those of version 7 alone.
+/// The format under version 7 of the rules.
 const MARK_FORMAT_WITH_PARAMETERS: u32 = 5;
-/// The same without them, and with records of payments.
+/// The format before version 7 of the rules, if the ledger has payment records.
 const MARK_FORMAT_WITH_PAYMENTS: u32 = 4;
-/// The same without those.
+/// The format before version 7 of the rules, if the ledger has no payment records.
 const MARK_FORMAT_BEFORE_PAYMENTS: u32 = 3;
-/// What a batch needs for one record beside its key and value, at most.
+/// Maximum overhead of one record in a write batch, in addition to its key and value.
 const FRAME_BYTES: usize = 16;
-/// The mark, generously.
+/// A generous estimate of the applied-state marker's size.
 const MARK_BYTES: usize = 1 << 10;
-/// Tables that may pile up before they are merged.
+/// Number of level-0 tables that may accumulate before compaction.
 const L0_FILES: i32 = 192;
-/// And their bytes.
+/// Target size of the base level into which those tables are compacted.
 const L0_BYTES: u64 = 4 << 30;
-/// Compression by level.
+/// The compression of each RocksDB level.
 const PACKED_LEVELS: [DBCompressionType; 7] = [
     DBCompressionType::None,
     DBCompressionType::None,
@@ -70,36 +70,37 @@ const PACKED_LEVELS: [DBCompressionType; 7] = [
     DBCompressionType::Lz4,
     DBCompressionType::Lz4,
 ];
-/// Records that the database keeps in memory before it makes a file of them.
-/// Many at once are files from the first on; a node at rest empties it.
+/// Size of the memtable. Large writes bypass it and become tables directly, and an idle node
+/// flushes it.
 const WRITE_BUFFER_BYTES: usize = 64 << 20;
-/// How the keys of a day's trades begin: the prefix, their kind and the date.
+/// Length of the key prefix of a day's trades: the record prefix, the record kind and the date.
 const DAY_PREFIX_BYTES: usize = 6;
-/// For each beginning of a key in a file: one file of a hundred is looked at in vain.
+/// Bloom filter bits per key prefix, which gives about 1% false positives.
 const FILTER_BITS: f64 = 10.0;
-/// How the name of a table begins that the database has not taken in yet.
+/// File name prefix of a table that the database has not ingested yet.
 const ARRIVING: &str = "arriving-";
 const TABLE: &str = "write a table of ledger records";
 const READ: &str = "read ledger records";
-/// From so many records on, a write makes table files of its own.
+/// A write with at least this many records is ingested as table files.
 pub(super) const MANY_RECORDS: usize = 20_000;
-/// The same of their bytes, which the memory table would copy twice and write later all the same.
+/// A write with at least this many bytes is ingested as table files. The memtable would copy it
+/// twice and then write it anyway.
 const MANY_BYTES: usize = 2 << 20;
 
-/// What changed between two marks.
+/// The changes between two applied-state markers.
 pub(crate) struct LedgerWrite {
     pub(crate) changes: Changes,
     pub(crate) events: Vec<Arc<SealedEvent>>,
-    /// What the records reflect with these changes.
+    /// The applied state of the records after these changes.
     pub(crate) mark: AppliedMark,
-    /// Days whose trades the ledger lets go of once this is written.
+    /// Days whose trades the ledger may evict from memory after this write.
     pub(crate) finished: Vec<Date>,
 }
 
 /// The ledger as found on disk.
 pub(crate) struct OpenedLedger {
     pub(crate) ledger: Ledger,
-    /// What it reflects; the default before the first write.
+    /// The ledger's applied-state marker, or the default before the first write.
     pub(crate) mark: AppliedMark,
 }
 
@@ -108,15 +109,15 @@ pub(crate) fn open_database(folder: &Path) -> Result<DB, StorageError> {
     let options = database_options(folder);
     let mut families = [("default", options.clone()), (JOURNAL_FAMILY, journal_options())];
     if simulation().is_some() {
-        // Threads of RocksDB merge files when they get to it, which no seed decides; and
-        // the length of a snapshot tells which are merged.
+        // Background compaction is not determined by the seed, and it would change the size of
+        // snapshots.
         families.iter_mut().for_each(|(_, options)| options.set_disable_auto_compactions(true));
     }
     DB::open_cf_with_opts(&options, folder, families)
         .map_err(StorageError::rocks("open the ledger database"))
 }
 
-/// Opens the records without changing a byte beside them.
+/// Opens the database without modifying any file.
 pub(super) fn open_read_only(folder: &Path) -> Result<DB, StorageError> {
     let options = record_options();
     let families = [("default", options.clone()), (JOURNAL_FAMILY, journal_options())];
@@ -124,7 +125,7 @@ pub(super) fn open_read_only(folder: &Path) -> Result<DB, StorageError> {
         .map_err(StorageError::rocks("open the ledger database"))
 }
 
-/// Events are written once, in order, and read while the node runs.
+/// Returns the options for events, which are written once, in order, and read while the node runs.
 fn journal_options() -> Options {
     let mut options = Options::default();
     options.set_write_buffer_size(16 << 20);
@@ -132,11 +133,11 @@ fn journal_options() -> Options {
     options
 }
 
-/// As RocksDB names it.
+/// The name of RocksDB's first manifest file.
 const FIRST_MANIFEST: &str = "MANIFEST-000001";
 
-/// Removes tables that a crash left before they were taken in, or second names
-/// of those that were; and refuses what RocksDB would take for a new database.
+/// Removes tables that a crash left before or during ingestion. Refuses a used folder without
+/// `CURRENT`, which RocksDB would treat as a new database.
 fn tidy(folder: &Path) -> Result<(), StorageError> {
     let listing = match fs::read_dir(folder) {
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
@@ -176,12 +177,12 @@ fn record_options() -> Options {
     // together.
     options.set_atomic_flush(true);
     options.set_write_buffer_size(WRITE_BUFFER_BYTES);
-    // What was just written is soon written again; only what settles down is packed.
+    // Recent data is soon rewritten, so only the lower levels are compressed.
     options.set_compression_per_level(&PACKED_LEVELS);
-    // Only finished days are read while the node runs: records need no order before they
-    // are flushed, and files may pile up before they are merged.
+    // Only finished days are read while the node runs. Records therefore need no order before they
+    // are flushed, and files may accumulate before compaction.
     options.set_merge_operator_associative("registry.page", pages::join);
-    // Those days are looked for in all files, and most files have nothing of them.
+    // A lookup of such a day searches all files. The prefix filter skips those without it.
     options.set_prefix_extractor(SliceTransform::create_fixed_prefix(DAY_PREFIX_BYTES));
     let mut tables = BlockBasedOptions::default();
     tables.set_bloom_filter(FILTER_BITS, false);
@@ -196,8 +197,7 @@ fn record_options() -> Options {
     options
 }
 
-/// Writes the records and the mark together: all of it is in the database, or
-/// nothing.
+/// Writes the records and the applied-state marker atomically.
 pub(crate) fn write(db: &DB, write: &LedgerWrite) -> Result<(), StorageError> {
     let many = is_many(write.changes.len(), write.changes.size_bytes());
     if many { ingest(db, write) } else { put(db, write) }
@@ -207,7 +207,7 @@ pub(super) fn is_many(records: usize, bytes: usize) -> bool {
     records >= MANY_RECORDS || bytes >= MANY_BYTES
 }
 
-/// Few records go through the memory table.
+/// Writes a small number of records through the memtable.
 fn put(
     db: &DB,
     LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
@@ -235,22 +235,22 @@ fn write_batch(db: &DB, batch: WriteBatch) -> Result<(), StorageError> {
     db.write_opt(batch, &options).map_err(StorageError::rocks("write ledger records"))
 }
 
-/// Many records, which are in order, become table files by themselves: nothing
-/// is sorted and nothing is written twice.
+/// Writes a large, already sorted set of records directly as table files, which avoids sorting them
+/// and writing them twice.
 fn ingest(
     db: &DB,
     LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
 ) -> Result<(), StorageError> {
-    // Without a write-ahead log what lies in memory must not be newer than the
-    // files: the tables may not become durable before it. Events that are ahead
-    // of the mark are written again, the same, when the log is applied again.
+    // There is no write-ahead log, so the memtable must be flushed before the new tables become
+    // durable. Events that end up ahead of the marker are rewritten identically when the log is
+    // replayed.
     let mut batch = WriteBatch::default();
     put_events(&mut batch, journal::family(db)?, events);
     write_batch(db, batch)?;
     flush(db)?;
     let options = table_options();
     let mut tables = ArrivingTables::new(db.path(), &options);
-    // The mark's key is below every record's.
+    // The marker's key sorts before every record's key.
     tables
         .of_kind(None)?
         .put(MARK_KEY, mark.encode_to_vec())
@@ -269,10 +269,10 @@ fn ingest(
     let mut options = IngestExternalFileOptions::default();
     options.set_move_files(true);
     db.ingest_external_file_opts(&options, tables.finish()?)
-        .map_err(StorageError::rocks("take in tables of ledger records"))
+        .map_err(StorageError::rocks("ingest tables of ledger records"))
 }
 
-/// Records and events, at one point in time.
+/// Flushes the records and events to disk atomically.
 pub(crate) fn flush(db: &DB) -> Result<(), StorageError> {
     let records = db.cf_handle("default");
     let families: Vec<_> = records.into_iter().chain([journal::family(db)?]).collect();
@@ -286,8 +286,8 @@ fn table_options() -> Options {
     options
 }
 
-/// Table files that the database has not taken in yet, one per kind of record:
-/// a kind that only grows is never merged with one that changes.
+/// Table files that await ingestion, one per kind of record. This way a kind that only grows is
+/// never compacted together with one that changes.
 struct ArrivingTables<'a> {
     folder: &'a Path,
     options: &'a Options,
@@ -300,7 +300,7 @@ impl<'a> ArrivingTables<'a> {
         Self { folder, options, open: None, paths: Vec::new() }
     }
 
-    /// The table of the kind, which follows those of the kinds before.
+    /// Returns the table writer for a kind of record. Kinds must be requested in key order.
     fn of_kind(&mut self, kind: Option<u8>) -> Result<&mut SstFileWriter<'a>, StorageError> {
         if self.open.as_ref().is_none_or(|(open, _)| *open != kind) {
             self.close()?;
@@ -330,7 +330,7 @@ impl<'a> ArrivingTables<'a> {
         }
     }
 
-    /// The finished files.
+    /// Closes the last table and returns the paths of all tables.
     fn finish(mut self) -> Result<Vec<PathBuf>, StorageError> {
         self.close()?;
         Ok(self.paths)
@@ -343,7 +343,8 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
     key.extend_from_slice(record);
 }
 
-/// The earliest format that has everything of a ledger: whoever reads that can read it.
+/// Returns the oldest format that can represent this ledger, so that any release that reads that
+/// format can load it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     match (ledger.rules_version(), ledger.has_payments()) {
         (FREEZES_HAVE_TERMS.., _) => MARK_FORMAT,
@@ -358,12 +359,12 @@ pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     }
 }
 
-/// Whether this version reads records of a format.
+/// Returns whether this release can read records of the given format.
 pub(crate) fn is_read(format: u32) -> bool {
     (MARK_FORMAT_BEFORE_PAYMENTS..=MARK_FORMAT).contains(&format)
 }
 
-/// Refuses records in another format than this version's.
+/// Refuses records in a format that this release cannot read.
 pub(super) fn check_format(mark: &AppliedMark, what: &str) -> Result<(), StorageError> {
     if is_read(mark.format) {
         return Ok(());
@@ -375,12 +376,12 @@ pub(super) fn check_format(mark: &AppliedMark, what: &str) -> Result<(), Storage
     })
 }
 
-/// The whole ledger in memory.
+/// Loads the whole ledger into memory.
 pub(crate) fn load(db: &DB) -> Result<OpenedLedger, StorageError> {
     load_with(db, Loader::default())
 }
 
-/// The ledger as the loader makes it, if its records are what was written.
+/// Loads the ledger with `loader`, and fails if its records do not match their digests.
 pub(super) fn load_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
     let opened = read_with(db, loader)?;
     match damage(db, &opened)? {
@@ -393,7 +394,7 @@ fn corrupt(why: String) -> StorageError {
     StorageError::Corrupt { what: "the ledger database".into(), why }
 }
 
-/// The ledger as its records have it, whether they are what was written or not.
+/// Loads the ledger without checking its records against their digests.
 pub(super) fn read(db: &DB) -> Result<OpenedLedger, StorageError> {
     read_with(db, Loader::default())
 }
@@ -409,7 +410,8 @@ fn read_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
     Ok(OpenedLedger { ledger: load_records(db, loader)?, mark })
 }
 
-/// How the records differ from what was written with their mark, if they do.
+/// Describes how the records differ from their applied-state marker, or returns `None` if they
+/// match.
 pub(super) fn damage(
     db: &DB,
     OpenedLedger { ledger, mark }: &OpenedLedger,
@@ -429,11 +431,11 @@ pub(super) fn damage(
     Ok(None)
 }
 
-/// Records with their hashes, in one piece of memory.
+/// Records and their hashes, with all keys and values in one buffer.
 #[derive(Default)]
 struct HashedRecords {
     bytes: Vec<u8>,
-    /// Where each key and its value end.
+    /// For each record, the end offsets of its key and value, and its hash.
     items: Vec<(usize, usize, [u8; 32])>,
 }
 
@@ -446,7 +448,7 @@ impl HashedRecords {
     }
 }
 
-/// One thread reads and hashes the records, this one makes a ledger of them.
+/// Builds the ledger on this thread, while a second thread reads and hashes the records.
 fn load_records(db: &DB, mut loader: Loader) -> Result<Ledger, StorageError> {
     const BATCHES_AHEAD: usize = 16;
     let corrupt = |e: CorruptRecord| corrupt(e.to_string());
@@ -470,18 +472,18 @@ fn load_records(db: &DB, mut loader: Loader) -> Result<Ledger, StorageError> {
     })
 }
 
-/// For reading everything once.
+/// Returns the read options for a single full scan.
 fn from_end_to_end() -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_readahead_size(4 << 20);
     options.fill_cache(false);
-    // No file is passed over, whatever keys begin with.
+    // Disable prefix filtering, so that no file is skipped.
     options.set_total_order_seek(true);
     options
 }
 
-/// Reads all records and events of a folder that nobody writes: RocksDB compares every
-/// block with its checksum.
+/// Reads all records and events of an unused folder, which makes RocksDB verify every block's
+/// checksum.
 pub(super) fn read_through(folder: &Path) -> Result<(), StorageError> {
     let db = open_read_only(folder)?;
     let records = db.cf_handle("default");
@@ -510,7 +512,7 @@ pub(super) fn read_beginning(
     Ok(())
 }
 
-/// Takes the record at a stored key, or all those of a page.
+/// Calls `take` for the record at a stored key, or for each record if the key is a page.
 fn each_record(
     stored: &[u8],
     value: &[u8],
@@ -533,11 +535,11 @@ fn read_records(db: &DB, batches: &SyncSender<HashedRecords>) -> Result<(), Stor
         let (key, value) = item.map_err(StorageError::rocks(READ))?;
         each_record(&key, &value, &mut |key, value| batch.push(key, value))?;
         if batch.bytes.len() >= BATCH_BYTES && batches.send(std::mem::take(&mut batch)).is_err() {
-            // The loader has found a fault and says so.
+            // The loader has stopped on an error, which it reports.
             return Ok(());
         }
     }
-    // As above.
+    // If the loader has stopped, it reports the error.
     drop(batches.send(batch));
     Ok(())
 }

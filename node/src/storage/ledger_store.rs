@@ -1,8 +1,8 @@
-//! The ledger's records in RocksDB, written behind the memory by one thread.
+//! Writes the ledger's records to RocksDB asynchronously, on one thread (write-behind).
 //!
-//! Each write holds the changed records and the mark of what they reflect in
-//! one batch, without a write-ahead log: after a crash the store is at some
-//! earlier mark, and the replicated log is applied again from there.
+//! Each write atomically stores the changed records and the applied-state marker, without a
+//! write-ahead log. After a crash the store is at an earlier marker, and the Raft log is replayed
+//! from there.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -21,12 +21,12 @@ use super::ledger_records::{LedgerWrite, OpenedLedger, flush, load_with, open_da
 use super::stored_days::StoredDays;
 use super::{StorageError, StorageThreads, io_error, ledger_records, sync_folder};
 
-/// Writes that may wait; beyond it changes gather with the caller.
+/// Maximum queued writes. When the queue is full, changes accumulate in the caller.
 const QUEUE: usize = 2;
 
-/// Records of a snapshot, not whole or not read yet.
+/// Suffix of the folder with a snapshot's records while they are being copied and verified.
 const ARRIVING: &str = ".arriving";
-/// Records of a snapshot that are whole.
+/// Suffix of the folder with a snapshot's records when they are complete.
 const NEXT: &str = ".next";
 
 enum Job {
@@ -46,7 +46,7 @@ pub(crate) struct LedgerStore {
 }
 
 impl LedgerStore {
-    /// Whether a write of so many records and bytes makes table files of its own.
+    /// Returns whether a write of this size is ingested as table files.
     pub(crate) fn is_many(records: usize, bytes: usize) -> bool {
         ledger_records::is_many(records, bytes)
     }
@@ -74,22 +74,22 @@ impl LedgerStore {
         Ok((Self { jobs, journal, days }, opened))
     }
 
-    /// The events.
+    /// Returns the journal of events.
     pub(crate) fn journal(&self) -> &Journal {
         &self.journal
     }
 
-    /// Lets the ledger go of finished days whose trades are in the database.
+    /// Evicts finished days from the ledger's memory, if their trades are in the database.
     pub(crate) fn put_away_days(&self, ledger: &mut Ledger) {
         self.days.put_away(ledger);
     }
 
-    /// Whether a write would be queued at once.
+    /// Returns whether a write would be queued without waiting.
     pub(crate) fn has_room(&self) -> bool {
         self.jobs.capacity() > 0
     }
 
-    /// Queues a write as soon as there is room.
+    /// Queues a write, waiting for capacity if necessary.
     pub(crate) async fn write(&self, write: LedgerWrite) -> Result<(), StorageError> {
         self.send(Job::Write(Box::new(write))).await
     }
@@ -104,19 +104,19 @@ impl LedgerStore {
         self.call(|done| Job::Checkpoint { into, done }).await
     }
 
-    /// Writes everything to files, for a clean stop.
+    /// Queues a write and then a flush to disk, for a clean shutdown.
     pub(crate) async fn flush(&self, write: LedgerWrite) -> Result<Underway<()>, StorageError> {
         self.write(write).await?;
         self.call(|done| Job::Flush { done }).await
     }
 
-    /// Makes files of what lies in the database's memory.
+    /// Flushes the memtables to disk and waits for completion.
     pub(crate) async fn settle(&self) -> Result<(), StorageError> {
         self.call(|done| Job::Flush { done }).await?.finished().await
     }
 
-    /// Copies the records of a snapshot folder beside this node's and loads
-    /// them; this node's own stay what they are.
+    /// Copies a snapshot's records to a sibling folder and loads them. This node's own records are
+    /// not changed.
     pub(crate) async fn prepare_replacement(
         &self,
         from: PathBuf,
@@ -124,7 +124,7 @@ impl LedgerStore {
         self.call(|done| Job::Prepare { from, done }).await
     }
 
-    /// Replaces all records by those prepared last, with so many events.
+    /// Replaces all records with the last prepared snapshot, whose last event is `last_event`.
     pub(crate) async fn replace(&self, last_event: u64) -> Result<Underway<()>, StorageError> {
         self.call(|done| Job::Replace { last_event, done }).await
     }
@@ -143,13 +143,13 @@ impl LedgerStore {
     }
 }
 
-/// What was queued and is not done yet.
+/// A queued job whose result can be awaited.
 pub(crate) struct Underway<T> {
     finished: oneshot::Receiver<Result<T, StorageError>>,
 }
 
 impl<T> Underway<T> {
-    /// Resolves when the writer has done it.
+    /// Resolves when the writer has finished the job.
     pub(crate) async fn finished(self) -> Result<T, StorageError> {
         self.finished.await.map_err(|_| stopped())?
     }
@@ -159,10 +159,10 @@ fn stopped() -> StorageError {
     StorageError::Corrupt { what: "the ledger writer".into(), why: "its thread has stopped".into() }
 }
 
-/// The thread that alone writes to the database.
+/// The only thread that writes to the database.
 struct Writer {
     folder: PathBuf,
-    /// Others only read it.
+    /// The database, which other threads only read.
     db: SharedDb,
     journal: Journal,
     days: StoredDays,
@@ -184,7 +184,7 @@ impl Writer {
                     let make = |db: &DB| {
                         Checkpoint::new(db)
                             .and_then(|checkpoint| checkpoint.create_checkpoint(&into))
-                            .map_err(StorageError::rocks("make a checkpoint"))
+                            .map_err(StorageError::rocks("create a checkpoint"))
                     };
                     drop(done.send(self.with_db(make)));
                 }
@@ -202,8 +202,8 @@ impl Writer {
         self.db.read().as_ref().map_or_else(|| Err(stopped()), work)
     }
 
-    /// The ledger's finished days come from this node's database: they are asked for when
-    /// the snapshot's records are in their place.
+    /// Loads a snapshot's ledger. Its finished days refer to this node's database, because they are
+    /// read only after the snapshot's records have been swapped in.
     fn prepare(&self, from: &Path) -> Result<OpenedLedger, StorageError> {
         prepare(&self.folder, from, Loader::putting_away(self.days.store.clone()))
     }
@@ -219,7 +219,7 @@ impl Writer {
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        // Readers may hold on to the handle; the database is closed here.
+        // Readers may still hold the handle, so close the database explicitly.
         *self.db.write() = None;
     }
 }
@@ -230,7 +230,7 @@ fn sibling(folder: &Path, suffix: &str) -> PathBuf {
     folder.with_file_name(name)
 }
 
-/// Copies the snapshot beside the records in use and reads all of it.
+/// Copies the snapshot to a sibling of the live folder, and loads all of it.
 fn prepare(folder: &Path, from: &Path, loader: Loader) -> Result<OpenedLedger, StorageError> {
     let next = sibling(folder, ARRIVING);
     remove_if_there(&next)?;
@@ -240,7 +240,7 @@ fn prepare(folder: &Path, from: &Path, loader: Loader) -> Result<OpenedLedger, S
         let target = next.join(item.file_name());
         let is_table = item.path().extension().is_some_and(|extension| extension == "sst");
         if is_table {
-            // Tables never change, so both folders may share them, where they can.
+            // Tables never change, so hard-link them where possible.
             fs::hard_link(item.path(), &target)
                 .or_else(|_| fs::copy(item.path(), &target).map(drop))
                 .map_err(|e| io_error("copy", &target, e))?;
@@ -263,15 +263,15 @@ fn without_requests(mut opened: OpenedLedger, bug: crate::planted::Bug) -> Opene
     opened
 }
 
-/// Puts what was prepared in the place of the records in use, by renames.
+/// Swaps the prepared records in for the live ones, by renaming folders.
 fn replace(folder: &Path) -> Result<DB, StorageError> {
     let next = sibling(folder, ARRIVING);
-    // Opening it may have written files, or moved a name.
+    // Opening the database may have written or renamed files.
     sync_files(&next)?;
     let complete = sibling(folder, NEXT);
     remove_if_there(&complete)?;
     fs::rename(&next, &complete).map_err(|e| io_error("rename", &next, e))?;
-    // Durable before the old records go: one of the two is whole at any moment.
+    // Sync before removing the old records, so that one complete set exists at every moment.
     sync_parent(folder)?;
     finish_replacement(folder)?;
     open_database(folder)
@@ -287,15 +287,15 @@ fn sync_files(folder: &Path) -> Result<(), StorageError> {
     sync_folder(folder)
 }
 
-/// Completes a swap that a crash may have interrupted: a `.next` folder is
-/// always complete, and then the old records are worthless.
+/// Completes a swap that a crash may have interrupted. A `.next` folder is always complete, so the
+/// old records can be discarded.
 fn finish_replacement(folder: &Path) -> Result<(), StorageError> {
     let complete = sibling(folder, NEXT);
     if !complete.exists() {
         return Ok(());
     }
     if !complete.join("CURRENT").exists() {
-        let why = "it is to replace the ledger beside it and is not whole".to_owned();
+        let why = "it should replace the current ledger folder but is incomplete".to_owned();
         return Err(StorageError::Corrupt { what: complete.display().to_string(), why });
     }
     remove_if_there(folder)?;

@@ -1,12 +1,12 @@
-//! The newest log entries in memory: replication and apply read them from
-//! here while the writer thread is still making them durable.
+//! Caches the newest log entries, so that replication and apply can read them while the writer
+//! thread is still making them durable.
 
 use std::collections::VecDeque;
 use std::ops::Range;
 
 use crate::consensus_types::{Entry, EntryContent};
 
-/// Entries `first_index ..`, without gaps.
+/// Consecutive entries, starting at `first_index`.
 #[derive(Default)]
 pub(super) struct LogCache {
     entries: VecDeque<Entry>,
@@ -23,8 +23,8 @@ fn size(entry: &Entry) -> usize {
 }
 
 impl LogCache {
-    /// Appends the next entry. A gap means that the log was purged up to a
-    /// snapshot: what came before is forgotten.
+    /// Appends the next entry. A gap means that the log was purged up to a snapshot, so the cache
+    /// is cleared first.
     pub(super) fn push(&mut self, entry: Entry) {
         #[cfg(feature = "planted")]
         if crate::planted::is(crate::planted::Bug::TruncationForgotten)
@@ -44,8 +44,8 @@ impl LogCache {
         self.first_index + self.entries.len() as u64
     }
 
-    /// Drops the oldest entries beyond `limit_bytes`, but none from `keep_from` on,
-    /// which the writer has not made durable yet.
+    /// Drops the oldest entries until the cache fits in `limit_bytes`. Entries from `keep_from` on
+    /// are retained, because they are not durable yet.
     pub(super) fn shrink(&mut self, limit_bytes: usize, keep_from: u64) {
         while self.bytes > limit_bytes && self.first_index < keep_from {
             let Some(entry) = self.entries.pop_front() else { return };
@@ -81,17 +81,17 @@ impl LogCache {
         self.bytes = 0;
     }
 
-    /// Another number whenever entries were dropped that others may replace.
+    /// Returns a counter that increases with every truncation.
     pub(super) fn truncations(&self) -> u64 {
         self.truncations
     }
 
-    /// First index held; `None` when empty.
+    /// Returns the first cached index, or `None` if the cache is empty.
     pub(super) fn first_index(&self) -> Option<u64> {
         (!self.entries.is_empty()).then_some(self.first_index)
     }
 
-    /// Clones the entries of `range` that are here, at most `limit_bytes` but at least one.
+    /// Clones the cached entries of `range`, up to `limit_bytes` but at least one.
     pub(super) fn read(&self, range: Range<u64>, limit_bytes: usize) -> Vec<Entry> {
         let start = range.start.max(self.first_index);
         let mut bytes = 0;

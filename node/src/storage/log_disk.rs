@@ -1,35 +1,37 @@
-//! Where a log lies: entries by index and a few notes beside them. RocksDB in a real
-//! node ([`super::rocks_log`]), a disk with faults in a simulation.
+//! The storage interface of the Raft log: entries by index, and a few metadata records (notes).
+//!
+//! A real node uses RocksDB ([`super::rocks_log`]), and a simulation uses a disk with injected
+//! faults.
 
 use std::time::Duration;
 
 use super::StorageError;
 
-/// What lies beside the entries.
+/// A metadata record that is stored with the entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Note {
-    /// The vote.
+    /// This node's last Raft vote.
     Vote,
-    /// Up to where entries are gone, for a snapshot has them.
+    /// The last entry that was purged because a snapshot covers it.
     Purged,
-    /// Up to where they are committed, as far as this node knows.
+    /// The last entry that this node knows to be committed.
     Committed,
-    /// Format of all of it.
+    /// The format version of the log database.
     Format,
-    /// What each member is known to hold of the log.
+    /// The highest entry that each member is known to have acknowledged.
     Watermarks,
-    /// The checkpoints that this node signed last.
+    /// The log checkpoints that this node signed last.
     Cosigned,
 }
 
-/// One change; they apply in order.
+/// One change to the log. Changes are applied in order.
 #[derive(Clone, Debug)]
 pub(crate) enum LogChange {
     /// Adds an entry.
     Put {
-        /// Its index.
+        /// The entry's log index.
         index: u64,
-        /// Encoded.
+        /// The encoded entry.
         bytes: Vec<u8>,
     },
     /// Removes every entry from an index on.
@@ -40,31 +42,31 @@ pub(crate) enum LogChange {
     Write(Note, Vec<u8>),
 }
 
-/// What is done with each stored entry, by index: whether the next one is wanted.
+/// A callback that receives each stored entry with its index, and returns whether to continue.
 pub(crate) type Take<'a> = dyn FnMut(u64, &[u8]) -> Result<bool, StorageError> + 'a;
 
-/// A log's place. One writes, many read.
+/// The storage of one log, with a single writer and many readers.
 pub(crate) trait LogDisk: Send + Sync {
-    /// A note, if it was ever written.
+    /// Returns a note, if it was ever written.
     fn note(&self, note: Note) -> Result<Option<Vec<u8>>, StorageError>;
 
-    /// The entry with the greatest index.
+    /// Returns the entry with the greatest index.
     fn last_entry(&self) -> Result<Option<Vec<u8>>, StorageError>;
 
-    /// Gives the stored entries from an index on, in order, until no more are wanted.
+    /// Passes the stored entries from an index on to `take`, in order, until it returns `false`.
     fn read(&self, from_index: u64, take: &mut Take<'_>) -> Result<(), StorageError>;
 
-    /// Makes all of the changes or none, so that they survive a power cut if `durably`.
+    /// Applies the changes atomically. If `durably` is set, they survive a power cut.
     fn write(&self, changes: Vec<LogChange>, durably: bool) -> Result<(), StorageError>;
 
-    /// About how many bytes of entries from an index on take room; what was written
-    /// last may not count.
+    /// Estimates the disk space used by entries from an index on. The latest writes may not be
+    /// counted.
     fn bytes_from(&self, index: u64) -> Result<u64, StorageError>;
 
-    /// Gives back the room of entries up to an index, which are gone already.
+    /// Reclaims the disk space of already purged entries up to an index.
     fn give_back(&self, through_index: u64) -> Result<(), StorageError>;
 
-    /// Makes files of what lies in memory as well, if anything does.
+    /// Flushes any in-memory buffers to files.
     fn settle(&self) -> Result<(), StorageError> {
         Ok(())
     }
@@ -72,7 +74,7 @@ pub(crate) trait LogDisk: Send + Sync {
     /// Releases the files and their lock, although other handles to this log may still exist.
     fn close(&self) {}
 
-    /// In a simulation, where no time passes by itself: how long a sync takes.
+    /// Returns the duration of a sync on a simulated disk, where I/O takes no time otherwise.
     fn sync_takes(&self) -> Option<Duration> {
         None
     }

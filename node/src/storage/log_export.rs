@@ -1,4 +1,4 @@
-//! Log entries as they lie in the log, for an archive.
+//! Exports log entries in their stored encoding, for archiving.
 
 use std::ops::RangeInclusive;
 use std::sync::atomic::Ordering;
@@ -8,19 +8,20 @@ use bytes::Bytes;
 use super::StorageError;
 use super::log_store::LogStore;
 
-/// Encoded entries that follow each other.
+/// Consecutive encoded entries.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct LogPage {
-    /// The first of them begins where was asked.
+    /// The entries, starting at the requested index.
     pub(crate) entries: Vec<Bytes>,
-    /// Where the log begins, when what was asked for is gone from it.
+    /// The first available index, if the requested one has been purged.
     pub(crate) begins_at: Option<u64>,
 }
 
 impl LogStore {
-    /// Entries from an index on, of at most so many bytes unless one alone has more. Only
-    /// what is on this node's disk, and of that only what was `applied` from this log:
-    /// others may never have been committed.
+    /// Reads entries from an index on, up to `limit_bytes` unless a single entry is larger.
+    ///
+    /// Only entries that are durable on this node and within `applied` are returned, because other
+    /// entries may never have been committed.
     pub(crate) fn page(
         &self,
         from_index: u64,
@@ -40,7 +41,7 @@ impl LogStore {
         self.shared.disk.read(from_index, &mut |index, value| {
             let Some(expected) = expected.next() else { return Ok(false) };
             if index != expected {
-                // A purge went on meanwhile: what follows the hole is asked for next.
+                // A concurrent purge left a gap. End the page here.
                 page.begins_at = page.entries.is_empty().then_some(index);
                 return Ok(false);
             }

@@ -15,7 +15,7 @@ use super::log_store::{LogStore, Shared};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, TypeConfig, Vote};
 
-/// Upper bound of one replication message, so that a slow link never waits for a huge one.
+/// Maximum size of one replication message, so that a huge message never stalls a slow link.
 const MESSAGE_BYTES: usize = 2 << 20;
 
 /// Reads one node's log.
@@ -28,8 +28,9 @@ impl LogReader {
         loop {
             let truncations = self.shared.cache.read().truncations();
             let entries = self.read_once(range.clone(), limit_bytes)?;
-            // An entry of the disk that was cut off since may stand before one of memory
-            // that took the place behind it: no log ever had both.
+            // Retry after a concurrent truncation. The result could otherwise combine a truncated
+            // entry from disk with a later replacement from the cache, a sequence that no log ever
+            // had.
             if self.shared.cache.read().truncations() == truncations {
                 return Ok(entries);
             }
@@ -48,9 +49,10 @@ impl LogReader {
                     break;
                 }
             }
-            // What memory no longer holds is durable: it is dropped only after the fsync.
+            // An entry that has left the cache is on disk, because it is evicted only after its
+            // fsync.
             if !self.read_stored(next..range.end, limit_bytes, &mut bytes, &mut entries)? {
-                // A log may begin later than asked for.
+                // The log may begin after the requested index.
                 if let Some(first) = self.shared.cache.read().first_index() {
                     next = next.max(first);
                     if next < range.end && entries.is_empty() {
@@ -64,7 +66,7 @@ impl LogReader {
         Ok(entries)
     }
 
-    /// Appends stored entries; false when there was none.
+    /// Appends entries from disk to `entries`, and returns whether it found any.
     fn read_stored(
         &self,
         range: Range<u64>,
@@ -78,7 +80,7 @@ impl LogReader {
             if index != entry.log_id.index {
                 return Err(StorageError::Corrupt {
                     what: format!("log entry {}", entry.log_id),
-                    why: "it lies under another index".into(),
+                    why: "it is stored under a different index".into(),
                 });
             }
             let gap = entries.last().is_some_and(|last| index != last.log_id.index + 1);
@@ -97,7 +99,7 @@ impl LogReader {
 }
 
 impl LogStore {
-    /// Every entry behind an index, on the disk or on its way there.
+    /// Returns every entry after an index, including those that are not durable yet.
     pub(crate) fn entries_behind(&self, index: u64) -> Result<Vec<Entry>, StorageError> {
         LogReader { shared: self.shared.clone() }.read(index + 1..u64::MAX, usize::MAX)
     }
@@ -132,8 +134,8 @@ impl RaftLogReader<TypeConfig> for LogReader {
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, MESSAGE_BYTES)?;
-        // A message that begins after a purged entry would leave a hole in a follower's
-        // log; without entries it retries, and then gets a snapshot.
+        // A message that starts after a purged entry would leave a gap in the follower's log. Given
+        // no entries, replication retries and then sends a snapshot.
         let whole = entries.first().is_some_and(|first| first.log_id.index == start);
         Ok(if whole { entries } else { Vec::new() })
     }

@@ -27,14 +27,14 @@ use super::{StorageError, StorageThreads, io_error};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, LeaderId, LogId, TypeConfig, Vote};
 
-/// Entries kept in memory for followers that lag a little.
+/// Size of the entry cache, which serves followers that lag slightly.
 const CACHE_BYTES: usize = 64 << 20;
-/// The same at rest, when nobody lags.
+/// Size of the entry cache when the node is idle and no follower lags.
 const CACHE_BYTES_AT_REST: usize = 1 << 20;
 
 pub(crate) const FORMAT: &[u8] = &[1];
 
-/// What the log did since the process started.
+/// The log's I/O counters since the process started.
 #[derive(Default)]
 pub(crate) struct LogCounters {
     pub(crate) fsyncs: AtomicU64,
@@ -48,10 +48,10 @@ pub(super) struct Shared {
     pub(super) disk: Box<dyn LogDisk>,
     pub(super) cache: RwLock<LogCache>,
     pub(super) vote: Mutex<Option<Vote>>,
-    /// Next index after the durable ones.
+    /// The index after the last durable entry.
     pub(super) durable_next_index: AtomicU64,
     pub(super) counters: Arc<LogCounters>,
-    /// Since when the writer has been at one group of writes.
+    /// When the writer started its current group of writes, if it is writing.
     pub(super) writing_since: Mutex<Option<Instant>>,
     pub(super) last_log_id: Mutex<Option<LogId>>,
     pub(super) purged: Mutex<Option<LogId>>,
@@ -69,8 +69,8 @@ impl LogStore {
     /// Opens the log in `folder`, creating it when new, and starts its writer.
     ///
     /// # Errors
-    /// [`StorageError::LogTailLost`] when it holds less than was acknowledged, others when
-    /// any of its entries cannot be read: nobody may vote who has lost one.
+    /// Returns [`StorageError::LogTailLost`] if the log has less than this node acknowledged, and
+    /// another error if any entry is unreadable. A node that has lost an entry must not vote.
     pub(crate) fn open(folder: &Path, threads: &StorageThreads) -> Result<Self, StorageError> {
         std::fs::create_dir_all(folder).map_err(|e| io_error("create", folder, e))?;
         let disk = open_disk(folder)?;
@@ -87,7 +87,7 @@ impl LogStore {
         }
         read_through(&shared)?;
         if found != acknowledged {
-            // A power cut may have left an older mark, which would miss what is lost next.
+            // A power cut may have left an older mark, which would fail to detect a later loss.
             mark.write_durably(found)?;
         }
         let shared = Arc::new(shared);
@@ -99,7 +99,7 @@ impl LogStore {
         Ok(Self { shared, jobs })
     }
 
-    /// The last position, and the term of the vote; 0 for none.
+    /// Returns the log's last position and the term of the vote. Missing values are 0.
     pub(crate) fn last(&self) -> LogEnd {
         let last = *self.shared.last_log_id.lock();
         let vote = *self.shared.vote.lock();
@@ -113,10 +113,11 @@ impl LogStore {
         }
     }
 
-    /// Begins behind the ledger where that is further. The process may have ended between
-    /// taking a snapshot in and letting go of the log before it. The consensus library
-    /// notices it by the leaders of the last entries, and a tail that nobody committed may
-    /// have the later one.
+    /// Purges the log up to the ledger's last applied entry, if the ledger is ahead of the log.
+    ///
+    /// The process may have ended between installing a snapshot and purging the log before it. The
+    /// Raft library detects this by comparing the leader ids of the last entries, which fails if an
+    /// uncommitted tail has the later leader id.
     pub(crate) async fn begin_behind(&mut self, last_applied: Option<LogId>) -> io::Result<()> {
         let last = *self.shared.last_log_id.lock();
         match last_applied.filter(|applied| last.is_some_and(|last| last.index < applied.index)) {
@@ -130,40 +131,39 @@ impl LogStore {
         *self.shared.last_log_id.lock()
     }
 
-    /// Whether the log holds anything at all.
+    /// Returns whether the log has no entries and no vote.
     pub(crate) fn is_empty(&self) -> bool {
         self.shared.last_log_id.lock().is_none() && self.shared.vote.lock().is_none()
     }
 
-    /// Whether the entry at `index` is on this node's disk.
+    /// Returns whether the entry at `index` is durable on this node.
     #[cfg(test)]
     pub(crate) fn durable_through(&self, index: u64) -> bool {
         self.shared.durable_next_index.load(Ordering::Acquire) > index
     }
 
-    /// What the log did since the process started.
+    /// Returns the log's I/O counters since the process started.
     pub(crate) fn counters(&self) -> &LogCounters {
         &self.shared.counters
     }
 
-    /// For how long what is being written has waited for the disk.
+    /// Returns how long the current write has been waiting for the disk.
     pub(crate) fn write_age(&self) -> Option<Duration> {
         self.shared.writing_since.lock().map(|since| since.elapsed())
     }
 
-    /// The same for who outlives the log.
+    /// Returns a handle to the counters that can outlive the log.
     pub(crate) fn shared_counters(&self) -> Arc<LogCounters> {
         self.shared.counters.clone()
     }
 
-    /// About how many bytes of entries from this index on are in files; what
-    /// was written last is not.
+    /// Estimates the bytes on disk of the entries from this index on, excluding unflushed writes.
     pub(crate) fn bytes_from(&self, index: u64) -> Result<u64, StorageError> {
         self.shared.disk.bytes_from(index)
     }
 
-    /// Gives back the memory that the newest entries take: they are in files then. For a
-    /// thread that may wait.
+    /// Shrinks the entry cache and flushes the memtables, to release memory. It blocks the calling
+    /// thread.
     pub(crate) fn settle(&self) -> Result<(), StorageError> {
         let durable = self.shared.durable_next_index.load(Ordering::Acquire);
         self.shared.cache.write().shrink(CACHE_BYTES_AT_REST, durable);
@@ -184,7 +184,7 @@ impl LogStore {
     }
 }
 
-/// Opens the place of the log in `folder`, creating it when new.
+/// Opens the log's storage in `folder`, creating it if it is new.
 pub(crate) fn open_disk(folder: &Path) -> Result<Box<dyn LogDisk>, StorageError> {
     Ok(match simulated_disk::simulated(folder) {
         Some(disk) => Box::new(disk),
@@ -192,8 +192,8 @@ pub(crate) fn open_disk(folder: &Path) -> Result<Box<dyn LogDisk>, StorageError>
     })
 }
 
-/// Reads every entry, which compares each block with its checksum, and looks whether one
-/// follows the other to the last: no index is left out, and no leader wrote after a later one.
+/// Reads every entry, which verifies each block's checksum. Also checks that indexes have no gaps
+/// and that leader ids never decrease.
 fn read_through(shared: &Shared) -> Result<(), StorageError> {
     let (purged, last) = (*shared.purged.lock(), *shared.last_log_id.lock());
     let mut next = purged.map_or(0, |purged| purged.index + 1);
@@ -208,8 +208,8 @@ fn read_through(shared: &Shared) -> Result<(), StorageError> {
         let by = id.leader_id.unwrap_or_default();
         let by = Some(LeaderId::new(by.term, by.node_id));
         if id.index != found || by < leader {
-            let calls_itself = format!("it calls itself {} of {by:?}", id.index);
-            return Err(corrupt(format!("{calls_itself}, and the one before is of {leader:?}")));
+            let calls_itself = format!("it has index {} and leader {by:?}", id.index);
+            return Err(corrupt(format!("{calls_itself}, and the previous entry has leader {leader:?}")));
         }
         (next, leader) = (next + 1, by);
         Ok(true)
@@ -217,7 +217,7 @@ fn read_through(shared: &Shared) -> Result<(), StorageError> {
     if last.is_some_and(|last| last.index >= next) { Err(missing(next)) } else { Ok(()) }
 }
 
-/// A stored entry without its content.
+/// The log id of a stored entry, decoded without the payload.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Place {
     #[prost(message, optional, tag = "1")]
@@ -225,11 +225,11 @@ struct Place {
 }
 
 fn missing(index: u64) -> StorageError {
-    let why = "it is missing, and later ones are there".into();
+    let why = "it is missing, although later entries exist".into();
     StorageError::Corrupt { what: format!("log entry {index}"), why }
 }
 
-/// Whether a log holds less than was acknowledged.
+/// Returns whether the log or its vote is behind the acknowledged state.
 pub(super) fn is_less(found: Acknowledged, acknowledged: Acknowledged) -> bool {
     found.next_index < acknowledged.next_index
         || found.vote < acknowledged.vote
@@ -239,38 +239,38 @@ pub(super) fn is_less(found: Acknowledged, acknowledged: Acknowledged) -> bool {
 /// Where a log ends.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LogEnd {
-    /// Greatest term voted in.
+    /// The highest term in which this node voted.
     pub(crate) vote_term: u64,
-    /// Of the last entry.
+    /// The term of the last entry.
     pub(crate) last_term: u64,
-    /// Who led when the last entry was written.
+    /// The id of the leader that wrote the last entry.
     pub(crate) last_leader_node_id: u64,
-    /// Of the last entry.
+    /// The index of the last entry.
     pub(crate) last_index: u64,
-    /// As far as this node knows.
+    /// The last index that this node knows to be committed.
     pub(crate) committed_index: u64,
 }
 
 impl LogEnd {
-    /// To be compared with that of others.
+    /// Returns the position by which logs of different nodes are compared.
     pub(crate) fn position(&self) -> LogPosition {
         (self.last_term, self.last_leader_node_id, self.last_index)
     }
 }
 
-/// From where to where a log reaches that nobody writes.
+/// The index range of a log that is not in use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LogExtent {
-    /// Entries up to this one are gone, for a snapshot has them.
+    /// The last index that was purged because a snapshot covers it.
     pub(crate) purged_index: u64,
-    /// As far as the node knew.
+    /// The last index that the node knew to be committed.
     pub(crate) committed_index: u64,
-    /// The last entry.
+    /// The index of the last entry.
     pub(crate) last_index: u64,
 }
 
 impl LogExtent {
-    /// Looks at the log in `folder` without changing a byte of it.
+    /// Reads the extent of the log in `folder` without modifying any file.
     pub(crate) fn look(folder: &Path) -> Result<Self, StorageError> {
         let disk = Box::new(RocksLog::open_read_only(folder)?);
         let acknowledged = DurabilityWatermark::look(folder)?.unwrap_or_default();
@@ -278,7 +278,7 @@ impl LogExtent {
         if is_less(found, acknowledged) {
             return Err(StorageError::Corrupt {
                 what: "the log".into(),
-                why: format!("it ends at {found:?}, the node acknowledged {acknowledged:?}"),
+                why: format!("it ends at {found:?}, but the node acknowledged {acknowledged:?}"),
             });
         }
         let index = |id: &Mutex<Option<LogId>>| id.lock().map_or(0, |id| id.index);
@@ -421,7 +421,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.shared.cache.write().truncate_from(from_index);
         *self.shared.last_log_id.lock() = last_log_id;
         self.call(|done| Job::Truncate { from_index, last, done }).await?;
-        // Once more, for whoever read the disk meanwhile.
+        // Count a second truncation, so that readers that read the disk in the meantime retry.
         self.shared.cache.write().truncate_from(from_index);
         Ok(())
     }

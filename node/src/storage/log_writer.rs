@@ -1,5 +1,5 @@
-//! The thread that makes the log durable: everything that waits goes into one
-//! write batch and one fsync (group commit), then each waiter is told.
+//! The thread that makes the log durable. All waiting jobs share one write batch and one fsync
+//! (group commit), and then each waiter is notified.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -15,7 +15,7 @@ use super::log_store::Shared;
 use crate::consensus_types::{LeaderId, LogId, TypeConfig};
 use crate::env::end_process;
 
-/// Bounds one fsync's share of memory, not the throughput.
+/// Maximum jobs per group. It bounds the memory of one fsync, not the throughput.
 const GROUP_LIMIT: usize = 256;
 
 /// Work for the writer, in order.
@@ -40,9 +40,9 @@ pub(super) enum Job {
         log_id: Vec<u8>,
         done: oneshot::Sender<()>,
     },
-    /// Kept with the next write that is made durable anyway.
+    /// Records the committed log id. It becomes durable with the next synced write.
     Committed(Vec<u8>),
-    /// Made durable.
+    /// Writes a note durably.
     Note {
         note: Note,
         bytes: Vec<u8>,
@@ -51,7 +51,7 @@ pub(super) enum Job {
 }
 
 impl Job {
-    /// Where it makes the log end.
+    /// Returns the first index that the job removes, if it is a truncation.
     fn cuts_from(&self) -> Option<u64> {
         match self {
             Self::Truncate { from_index, .. } => Some(*from_index),
@@ -75,8 +75,8 @@ impl Drop for CloseOnDrop<'_> {
     }
 }
 
-/// Runs until every sender is gone. A failed write or fsync ends the process:
-/// after it nobody knows what is on disk, and a retry could claim what is not.
+/// Runs until every sender is dropped. A failed write or fsync ends the process, because the disk's
+/// content is then unknown and a retry could falsely report success.
 pub(super) async fn run(
     shared: Arc<Shared>,
     mut jobs: UnboundedReceiver<Job>,
@@ -110,7 +110,8 @@ pub(super) async fn write_group(
     let mut waiters = Vec::with_capacity(group.len());
     let mut purged_through = None;
     if let Some(from_index) = group.iter().filter_map(Job::cuts_from).min() {
-        // A crash between the two writes must find a mark that the shorter log satisfies.
+        // Lower the mark first, so that the truncated log satisfies it after a crash between the
+        // two writes.
         let next_index = acknowledged.next_index.min(from_index);
         mark.write_durably(Acknowledged { next_index, last: None, ..*acknowledged })?;
     }
@@ -141,8 +142,8 @@ pub(super) async fn write_group(
                 changes.push(LogChange::CutThrough(through.index));
                 changes.push(LogChange::Write(Note::Purged, log_id));
                 if acknowledged.next_index <= through.index {
-                    // A snapshot replaced the log: its last entry may be of an older leader
-                    // than what nobody committed.
+                    // A snapshot replaced the log. Its last entry may have an older leader than the
+                    // uncommitted entries that it replaced.
                     acknowledged.next_index = through.index + 1;
                     acknowledged.last = Some(through.leader_id);
                 }
@@ -156,7 +157,7 @@ pub(super) async fn write_group(
             }
         }
     }
-    // A commit note alone is no reason to touch the disk: it goes with the next write.
+    // A commit note alone needs no fsync. The next synced write makes it durable.
     let started = Instant::now();
     let durably = !waiters.is_empty();
     #[cfg(feature = "planted")]
@@ -176,12 +177,12 @@ pub(super) async fn write_group(
     shared.counters.fsyncs.fetch_add(1, Ordering::Relaxed);
     shared.counters.fsync_total_us.fetch_add(micros, Ordering::Relaxed);
     shared.durable_next_index.store(acknowledged.next_index, Ordering::Release);
-    // The mark goes before the acknowledgements: it may never lag behind what others were told.
+    // Write the mark before acknowledging, so that it never lags behind an acknowledgement.
     mark.write(*acknowledged)?;
     for waiter in waiters {
         match waiter {
             Waiter::Entries(flushed) => flushed.io_completed(Ok(())),
-            // The caller may have gone away; the write stands all the same.
+            // The write is valid even if the caller has gone.
             Waiter::Call(done) => drop(done.send(())),
         }
     }

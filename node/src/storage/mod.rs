@@ -51,34 +51,35 @@ pub(crate) use snapshot::{FORMAT as SNAPSHOT_FORMAT, MANIFEST, SnapshotFolder, S
 pub(crate) use threads::StorageThreads;
 pub(crate) use watermarks::Watermarks;
 
-/// Storage that cannot be used; the process must not go on.
+/// A storage failure. Unless the variant says that the node is unchanged, the process must not
+/// continue.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StorageError {
-    /// The file system refused.
+    /// A file system operation failed.
     #[error("{what} {path}: {error}")]
     Io {
-        /// What was tried.
+        /// The attempted operation.
         what: &'static str,
         path: String,
-        /// Why it failed.
+        /// The operating system's error.
         error: std::io::Error,
     },
-    /// RocksDB refused.
+    /// A RocksDB operation failed.
     #[error("{what}: {error}")]
     Rocks {
-        /// What was tried.
+        /// The attempted operation.
         what: &'static str,
-        /// Why it failed.
+        /// RocksDB's error.
         error: rocksdb::Error,
     },
-    /// Bytes on disk are not what was written.
+    /// Data on disk differs from the data that was written.
     #[error(
         "{what} is corrupt: {why}; do not restart this node with these files: move its data folder away and let it rejoin empty under a new node id"
     )]
     Corrupt {
-        /// Which file or record.
+        /// The corrupt file or record.
         what: String,
-        /// How it shows.
+        /// The symptom.
         why: String,
     },
     /// The log was used after its node had stopped.
@@ -97,76 +98,87 @@ pub(crate) enum StorageError {
     /// The copy that a recovery makes would not fit.
     #[error("the disk of {data_dir} has {free_bytes} bytes free, and {needed_bytes} are needed")]
     NoSpaceForCopy { data_dir: PathBuf, needed_bytes: u64, free_bytes: u64 },
-    /// What another node sends is no snapshot; this node is as it was.
-    #[error("an arriving snapshot is refused: {0}; the fault is the sender's or the network's")]
+    /// Another node sent an invalid snapshot. This node is unchanged.
+    #[error("an incoming snapshot was refused: {0}; the fault is in the sender or the network")]
     BadSnapshot(String),
-    /// A file that another node sent is not the one that its manifest names.
+    /// A file that another node sent does not match the snapshot's manifest.
     #[error(
-        "file {file} of an arriving snapshot has not the SHA-256 of its manifest: it is thrown away, what else arrived stays, and the leader sends it again by itself; if that repeats, check the sender's disk and the network between"
+        "file {file} of an incoming snapshot does not match the SHA-256 in its manifest: the \
+         file was discarded, the other files are kept, and the leader resends it automatically; \
+         if this repeats, check the sender's disk and the network"
     )]
     DamagedFile { file: String },
-    /// The files are those that the sender vouches for, and cannot be read.
+    /// The files match the sender's manifest but are unreadable. This node is unchanged.
     #[error(
-        "an arriving snapshot is what its manifest names, and cannot be read: {0}; the sender's disk had changed it before the sender looked at it: this node is as it was, and the sender stops when it finds the same"
+        "an incoming snapshot matches its manifest but cannot be read: {0}; it was corrupted on \
+         the sender's disk before it was hashed: this node is unchanged, and the sender stops \
+         when it detects the same corruption"
     )]
     UnreadableSnapshot(String),
-    /// A snapshot of another ledger; this node is as it was.
+    /// The snapshot belongs to another cluster. This node is unchanged.
     #[error(
-        "an arriving snapshot is of cluster {theirs}, this node belongs to {ours}: it is refused and this node is as it was; correct cluster_id and members in the configuration of the node that is wrong"
+        "an incoming snapshot belongs to cluster {theirs}, but this node belongs to {ours}: the \
+         snapshot was refused and this node is unchanged; correct cluster_id and members in the \
+         configuration of the misconfigured node"
     )]
     ForeignSnapshot {
-        /// Cluster that the snapshot is of.
+        /// The snapshot's cluster id.
         theirs: String,
-        /// Cluster of this node.
+        /// This node's cluster id.
         ours: String,
     },
-    /// A snapshot does not fit on this node's disk.
+    /// A snapshot does not fit on this node's disk. This node is unchanged.
     #[error(
-        "an arriving snapshot needs {needed_bytes} bytes more in {folder}, where {free_bytes} are free and {kept_bytes} are kept for the log: this node is as it was; free space or enlarge its disk, the leader tries again by itself"
+        "an incoming snapshot needs {needed_bytes} more bytes in {folder}, where {free_bytes} \
+         are free and {kept_bytes} are reserved for the log: this node is unchanged; free space \
+         or enlarge its disk, and the leader retries automatically"
     )]
     NoRoom {
-        /// Where it would go.
+        /// The destination folder.
         folder: String,
-        /// What is still to come.
+        /// The bytes still to be received.
         needed_bytes: u64,
-        /// What the file system has.
+        /// The free space of the file system.
         free_bytes: u64,
-        /// What a snapshot must leave.
+        /// The space that a snapshot must leave free.
         kept_bytes: u64,
     },
-    /// The sender has begun the transfer again over another connection.
-    #[error("this transfer of a snapshot has been taken over by a later one of the same sender")]
+    /// The sender has restarted the transfer on another connection. This node is unchanged.
+    #[error("this snapshot transfer was superseded by a later one from the same sender")]
     TakenOver,
-    /// Written by a version of this program whose formats differ.
+    /// The data was written by a release with an incompatible format.
     #[error(
         "{what} has format {found}, this version reads format {reads}: nothing is lost; run the version that wrote it"
     )]
     OtherFormat {
-        /// Which files.
+        /// The affected files.
         what: String,
-        /// Their format.
+        /// The format that the files have.
         found: String,
-        /// The format that this version writes and reads.
+        /// The newest format that this release writes and reads.
         reads: u32,
     },
-    /// The log holds less than this node acknowledged to others.
+    /// The log has less than this node acknowledged to other nodes.
     #[error(
-        "the log ends at {found} but this node acknowledged {acknowledged}: entries that others count on are lost, so it must not vote; move its data folder away and let it rejoin empty under a new node id"
+        "the log ends at {found} but this node acknowledged {acknowledged}: entries that other \
+         nodes rely on are lost, so this node must not vote; move its data folder away and let \
+         it rejoin empty under a new node id"
     )]
     LogTailLost {
-        /// Last position found.
+        /// The last position in the log.
         found: String,
-        /// Position acknowledged before.
+        /// The position that this node had acknowledged.
         acknowledged: String,
     },
 }
 
 impl StorageError {
-    /// What RocksDB says, which is of another kind when it says that bytes rotted.
+    /// Returns a converter for RocksDB errors, which maps corruption to `Corrupt` and all other
+    /// errors to `Rocks`.
     pub(crate) fn rocks(what: &'static str) -> impl Fn(rocksdb::Error) -> Self + Copy {
         move |error| match error.kind() {
             rocksdb::ErrorKind::Corruption => Self::Corrupt {
-                what: format!("what RocksDB holds ({what})"),
+                what: format!("the data in RocksDB ({what})"),
                 why: error.to_string(),
             },
             _ => Self::Rocks { what, error },

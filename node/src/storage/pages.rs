@@ -1,28 +1,28 @@
-//! Pages: records with dense numbers lie in the store many together.
+//! Pages: stores records with dense (consecutive) numbers together under one RocksDB key.
 //!
-//! A page holds up to 4,096 records whose keys differ only in their last number.
-//! A write holds only the records of the page that changed; RocksDB joins what
-//! was written to a page when it merges tables, or when the page is read. So a
-//! changed account costs its bytes and not a record of RocksDB's.
+//! A page holds up to 4,096 records whose keys differ only in their last number. A write contains
+//! only the page's changed records. RocksDB merges these writes during compaction or when the page
+//! is read. A changed account therefore costs only its bytes, not a RocksDB record.
 //!
-//! A page is a list of slots in ascending order: the place in the page (u16),
-//! the length of the value (u32), the value. Its key is that of its records, with the
-//! last number divided by 4,096; the remainder is the place.
+//! A page is a list of slots in ascending order. Each slot has its index in the page (u16), the
+//! length of the value (u32) and the value. The page's key is that of its records with the last
+//! number divided by 4,096, and the remainder is the slot index.
 //!
-//! Without pages a changed account cost three times its trade, and most of a start.
+//! Without pages, storing a changed account costs three times as much as its trade, and loading
+//! accounts takes most of the startup time.
 
 use registry_ledger::{Changes, is_dense};
 use rocksdb::MergeOperands;
 
 use super::StorageError;
 
-/// Records of a page.
+/// Maximum records per page.
 pub(super) const SLOTS: u32 = 4_096;
 const NUMBER_BYTES: usize = size_of::<u32>();
 /// Bytes of a slot before its value.
 const SLOT_HEADER_BYTES: usize = size_of::<u16>() + size_of::<u32>();
 
-/// What a write does to one key of the store.
+/// The operation that a write performs on one RocksDB key.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step<'a> {
     Put(&'a [u8]),
@@ -31,7 +31,7 @@ pub(super) enum Step<'a> {
     Merge(&'a [u8]),
 }
 
-/// Takes the steps that write the changes, in the order of their keys.
+/// Calls `take` with each RocksDB operation that writes the changes, in key order.
 pub(super) fn steps(
     changes: &Changes,
     mut take: impl FnMut(&[u8], Step<'_>) -> Result<(), StorageError>,
@@ -39,7 +39,7 @@ pub(super) fn steps(
     let (mut page, mut next_page) = (Vec::new(), Vec::new());
     let mut slots = Vec::new();
     for (key, value) in changes.iter() {
-        // Nearly all of a large write.
+        // Fast path: nearly every record of a large write is in the current page.
         if let Some(value) = value.filter(|_| lies_in(key, &page)) {
             push_slot(&mut slots, key, value)?;
             continue;
@@ -67,18 +67,18 @@ fn unfit(key: &[u8], why: &str) -> StorageError {
     StorageError::Corrupt { what: "a ledger record".into(), why: format!("{key:02x?} {why}") }
 }
 
-/// The records of a page, as keys and values in order.
+/// Calls `take` with the key and value of each record of a page, in order.
 pub(crate) fn records(
     page_key: &[u8],
     page: &[u8],
     mut take: impl FnMut(&[u8], &[u8]),
 ) -> Result<(), &'static str> {
-    const NO_PAGE: &str = "its key is no page's";
+    const NO_PAGE: &str = "its key is not a valid page key";
     let (prefix, number) = page_key.split_last_chunk::<NUMBER_BYTES>().ok_or(NO_PAGE)?;
     let first = u32::from_be_bytes(*number).checked_mul(SLOTS).ok_or(NO_PAGE)?;
     let mut key = prefix.to_vec();
     for slot in slots(page) {
-        let slot = slot.ok_or("its slots do not fit")?;
+        let slot = slot.ok_or("its slots are malformed")?;
         let number = first.checked_add(slot.place.into()).ok_or(NO_PAGE)?;
         key.truncate(prefix.len());
         key.extend_from_slice(&number.to_be_bytes());
@@ -87,8 +87,8 @@ pub(crate) fn records(
     Ok(())
 }
 
-/// RocksDB's question: what a page is after these writes. No answer means that
-/// one of them is corrupt.
+/// The RocksDB merge operator, which combines a page with later writes. `None` means that an
+/// operand is corrupt.
 pub(super) fn join(_: &[u8], before: Option<&[u8]>, written: &MergeOperands) -> Option<Vec<u8>> {
     join_pages(before.into_iter().chain(written))
 }
@@ -107,11 +107,11 @@ pub(crate) fn join_pages<'a>(pages: impl Iterator<Item = &'a [u8]>) -> Option<Ve
 struct Slot<'a> {
     place: u16,
     value: &'a [u8],
-    /// The same with its header.
+    /// The value together with its header.
     whole: &'a [u8],
 }
 
-/// The slots of a page; `None` for one that is not whole, which ends them.
+/// Iterates over the slots of a page. A truncated slot yields `None` and ends the iteration.
 fn slots(page: &[u8]) -> impl Iterator<Item = Option<Slot<'_>>> {
     let mut rest = Some(page).filter(|page| !page.is_empty());
     std::iter::from_fn(move || {
@@ -132,7 +132,7 @@ fn first_slot(page: &[u8]) -> Option<(Slot<'_>, &[u8])> {
 
 fn push_slot(slots: &mut Vec<u8>, key: &[u8], value: &[u8]) -> Result<(), StorageError> {
     let number = key.last_chunk().map_or(0, |number| u32::from_be_bytes(*number));
-    let place = u16::try_from(number % SLOTS).map_err(|_| unfit(key, "has no place"))?;
+    let place = u16::try_from(number % SLOTS).map_err(|_| unfit(key, "has no valid slot index"))?;
     let length = u32::try_from(value.len()).map_err(|_| unfit(key, "is too long"))?;
     slots.extend_from_slice(&place.to_be_bytes());
     slots.extend_from_slice(&length.to_be_bytes());
@@ -140,7 +140,7 @@ fn push_slot(slots: &mut Vec<u8>, key: &[u8], value: &[u8]) -> Result<(), Storag
     Ok(())
 }
 
-/// Whether a record belongs to the page with this key.
+/// Returns whether a record belongs to the page with this key.
 fn lies_in(key: &[u8], page: &[u8]) -> bool {
     let both = key.split_last_chunk().zip(page.split_last_chunk());
     both.is_some_and(|((prefix, number), (of_page, page))| {
@@ -149,7 +149,7 @@ fn lies_in(key: &[u8], page: &[u8]) -> bool {
     })
 }
 
-/// Key of the page that a dense record lies in; nothing for no record.
+/// Sets `page` to the key of the page that holds a dense record, or clears it if `key` is empty.
 fn set_page_key(page: &mut Vec<u8>, key: &[u8]) {
     page.clear();
     let Some((prefix, number)) = key.split_last_chunk::<NUMBER_BYTES>() else { return };
@@ -167,7 +167,7 @@ mod tests {
         [&[7][..], &number.to_be_bytes()].concat()
     }
 
-    /// What one write puts into the page of these records.
+    /// Encodes the slots that one write of these records adds to their page.
     fn written(records: &BTreeMap<u32, Vec<u8>>) -> Vec<u8> {
         let mut slots = Vec::new();
         for (number, value) in records {
@@ -186,7 +186,7 @@ mod tests {
 
     #[test]
     fn a_page_is_the_newest_of_each_record_however_the_writes_are_joined() {
-        // Numbers of page 2 in a fixed disorder, with values of all lengths.
+        // Record numbers of page 2 in a fixed shuffled order, with values of varying length.
         let number = |seed: u32| 2 * SLOTS + seed.wrapping_mul(2_654_435_761) % SLOTS;
         let writes: Vec<BTreeMap<u32, Vec<u8>>> = (0..20_u32)
             .map(|round| {
@@ -231,7 +231,7 @@ mod tests {
         }
         let no_place = [&[0x10, 0][..], &page[2..]].concat();
         assert_eq!(join_pages([&no_place[..]].into_iter()), None);
-        // The last page has no room for it.
+        // In the last page, this slot index would overflow the record number.
         assert!(read(&key(u32::MAX / SLOTS), &no_place).is_err());
         assert!(read(&key(u32::MAX), &page).is_err(), "there is no such page");
         assert!(read(&[7], &page).is_err(), "no key of a page");

@@ -1,11 +1,12 @@
-//! A recovery on disk: what began the epoch is kept beside the log, the folder is
-//! copied first, and the log of whoever ends where the newest one ends gets one entry
-//! more, with the survivors as its voters. Everything is done with the storage closed,
-//! and doing it again after an interruption goes on where it stopped.
+//! Performs a recovery on disk.
 //!
-//! The epoch is written first, so that the next start finishes an interrupted recovery. The new
-//! entry's term is higher by `TERM_STEP` of `raft/recovery/plan.rs`. Every survivor with
-//! the newest log writes the same entry, so a recovery does not hang on one node.
+//! It copies the data folder and stores the statement that begins the new epoch. Each survivor with
+//! the newest log then appends one entry that makes the survivors the voters. The storage is closed
+//! throughout, and an interrupted recovery resumes where it stopped.
+//!
+//! The epoch is written before the entry, so that the next start finishes an interrupted recovery.
+//! The new entry's term is higher by `TERM_STEP` of `raft/recovery/plan.rs`. Every survivor with
+//! the newest log writes the same entry, so a recovery does not depend on one node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -56,8 +57,8 @@ fn ends_at(found: &Acknowledged, survivor: &Survivor) -> bool {
     (term, node_id, found.next_index.saturating_sub(1)) == survivor.position()
 }
 
-/// Gives the log its next entry if it ends where the newest of the survivors does,
-/// unless it has it. Whoever writes it writes the same one.
+/// Appends the recovery's membership entry, if this node has the newest log among the survivors and
+/// has not appended it yet. Every such node writes an identical entry.
 pub(crate) fn finish(folder: &Path, node_id: u64) -> Result<(), StorageError> {
     let Some(Begun { plan, .. }) = epoch::read(folder)? else { return Ok(()) };
     let newest = plan.survivors.iter().map(Survivor::position).max();
@@ -79,14 +80,15 @@ pub(crate) fn finish(folder: &Path, node_id: u64) -> Result<(), StorageError> {
         return Err(StorageError::LogTailLost {
             found: format!("{found:?}"),
             acknowledged: format!(
-                "term {last_term}, index {last_index} by the recovery plan, {acknowledged:?} before"
+                "term {last_term}, index {last_index} according to the recovery plan, and \
+                 {acknowledged:?} before that"
             ),
         });
     }
     append_survivors(&shared, &plan, own.last_log_index + 1)
 }
 
-/// The entry by which the survivors are the voters, and the vote that goes with it.
+/// Writes the entry that makes the survivors the voters, together with the matching vote.
 fn append_survivors(shared: &Shared, plan: &RecoveryPlan, index: u64) -> Result<(), StorageError> {
     let survivors: BTreeSet<u64> = plan.survivors.iter().map(|of| of.node_id).collect();
     let nodes: BTreeMap<u64, EmptyNode> = survivors.iter().map(|id| (*id, EmptyNode {})).collect();
@@ -107,7 +109,8 @@ fn append_survivors(shared: &Shared, plan: &RecoveryPlan, index: u64) -> Result<
         lost_city = plan.lost_city,
         log_index = index,
         term = plan.new_term,
-        "the membership is rewritten: this node and the other survivors go on alone"
+        "the membership was rewritten: this node and the other survivors continue without the \
+         lost city"
     );
     Ok(())
 }

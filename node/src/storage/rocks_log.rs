@@ -1,4 +1,4 @@
-//! A log in RocksDB.
+//! The RocksDB implementation of the log's storage.
 
 use std::path::Path;
 
@@ -27,7 +27,7 @@ impl RocksLog {
             .map_err(StorageError::rocks("open the log database"))
     }
 
-    /// Opens it without changing a byte.
+    /// Opens the database without modifying any file.
     pub(super) fn open_read_only(folder: &Path) -> Result<Self, StorageError> {
         DB::open_cf_descriptors_read_only(&Options::default(), folder, families(), false)
             .map(|db| Self(RwLock::new(Some(db))))
@@ -61,7 +61,7 @@ fn key(note: Note) -> &'static [u8] {
 fn index_in(key: &[u8]) -> Result<u64, StorageError> {
     let bytes = key.try_into().map_err(|_| StorageError::Corrupt {
         what: "the log database".into(),
-        why: format!("an entry lies under {key:02x?}, which is no index"),
+        why: format!("an entry is stored under key {key:02x?}, which is not a log index"),
     })?;
     Ok(u64::from_be_bytes(bytes))
 }
@@ -123,7 +123,7 @@ impl LogDisk for RocksLog {
 
     fn give_back(&self, through_index: u64) -> Result<(), StorageError> {
         let db = self.database()?;
-        // Whole files below the purge point go at once instead of by compaction.
+        // Delete whole files below the purge point immediately, instead of waiting for compaction.
         let log = family(&db, LOG_FAMILY)?;
         db.delete_file_in_range_cf(log, 0u64.to_be_bytes(), through_index.to_be_bytes())
             .map_err(StorageError::rocks("purge the log"))
@@ -141,14 +141,14 @@ impl LogDisk for RocksLog {
     }
 }
 
-/// What is read goes on its way and is not asked for again.
+/// Returns read options that bypass the block cache, because log entries are read only once.
 fn once() -> ReadOptions {
     let mut options = ReadOptions::default();
     options.fill_cache(false);
     options
 }
 
-/// Room for a change in a batch, at most.
+/// Returns the maximum size of a change in a write batch.
 fn room(change: &LogChange) -> usize {
     const FRAME_BYTES: usize = 64;
     match change {
@@ -174,10 +174,11 @@ fn database_options(folder: &Path) -> Options {
 
 fn family_options() -> Options {
     let mut options = Options::default();
-    // With smaller ones, and so more files, settlement took up to a tenth longer. A node at
-    // rest empties them.
+    // Smaller memtables create more files, and made settlement up to 10% slower. An idle node
+    // flushes them.
     options.set_write_buffer_size(64 << 20);
-    // Entries are read while they are young and purged when they are old.
+    // Compression would not pay off, because entries are read soon after they are written and then
+    // purged.
     options.set_compression_type(DBCompressionType::None);
     options.set_max_write_buffer_number(4);
     options

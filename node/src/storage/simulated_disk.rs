@@ -1,6 +1,8 @@
-//! The log's disk in a simulation: it keeps what was synced, may lose the rest, and may
-//! refuse or rot. A write that a power cut tears has a wrong checksum and is dropped when
-//! the database opens, so here each write is whole or not there.
+//! A simulated disk for the log. It retains synced data, may lose unsynced data, and can fail or
+//! become corrupt.
+//!
+//! In RocksDB, a write torn by a power cut has a wrong checksum and is dropped when the database
+//! opens. Each simulated write is therefore atomic.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -23,7 +25,7 @@ use crate::operations::log_entry;
 
 /// The disks of a simulation's nodes.
 pub trait SimulatedDisks {
-    /// The disk on which the log in this folder lies.
+    /// Returns the disk that holds the log in this folder.
     fn log_disk(&self, folder: &Path) -> SimulatedDisk;
 }
 
@@ -31,28 +33,28 @@ thread_local! {
     static DISKS: RefCell<Option<Rc<dyn SimulatedDisks>>> = const { RefCell::new(None) };
 }
 
-/// Has the nodes on this thread keep their logs on these disks, or on files again.
+/// Makes the nodes on this thread store their logs on simulated disks, or in real files for `None`.
 pub fn simulate_disks(disks: Option<Rc<dyn SimulatedDisks>>) {
     DISKS.set(disks);
 }
 
-/// The disk of a simulated node.
+/// Returns the folder's simulated disk, if this thread runs a simulation.
 pub(super) fn simulated(folder: &Path) -> Option<SimulatedDisk> {
     DISKS.with_borrow(|disks| disks.as_ref().map(|disks| disks.log_disk(folder)))
 }
 
-/// What is wrong with a disk from now on.
+/// A fault that is injected into a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskFault {
-    /// The next durable write fails, and nobody knows what of it is there.
+    /// The next durable write fails.
     SyncFails,
-    /// No room for another byte.
+    /// The disk is full.
     Full,
-    /// Every durable write takes so much longer.
+    /// Every durable write takes this long.
     Slow(Duration),
 }
 
-/// All that a disk had once.
+/// A copy of a disk's content at an earlier time.
 #[derive(Clone)]
 pub struct DiskCopy(Content);
 
@@ -62,18 +64,18 @@ pub struct SimulatedDisk(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    /// As the node reads it.
+    /// The content that the node reads.
     written: Content,
-    /// As it is after a power cut that loses all that may be lost.
+    /// The content that remains after a power cut that loses all unsynced writes.
     durable: Content,
-    /// What was purged because a snapshot has it, for whoever compares.
+    /// Entries that were purged after a snapshot, retained for the simulation's checks.
     purged: BTreeMap<u64, Vec<u8>>,
-    /// What was synced until it rotted, or an older copy took the disk's place, for whoever
-    /// compares.
+    /// Synced entries that were lost to corruption or to a restored older copy, retained for the
+    /// simulation's checks.
     gone: BTreeMap<u64, Vec<u8>>,
-    /// Writes since the last sync, each whole or not there.
+    /// The writes since the last sync. Each survives or is lost as a whole.
     unsynced: Vec<Vec<LogChange>>,
-    /// Behind the last entry written since the start.
+    /// The index after the last entry written since the node started.
     next_index: u64,
     was_replaced: bool,
     fault: Option<DiskFault>,
@@ -84,13 +86,12 @@ struct State {
 struct Content {
     entries: BTreeMap<u64, Vec<u8>>,
     notes: BTreeMap<Note, Vec<u8>>,
-    /// The mark beside the log.
+    /// The acknowledgement mark.
     mark: Option<[u8; MARK_BYTES]>,
 }
 
 impl Content {
-    /// The place that a note names: up to where the node knew that its entries are
-    /// committed, or up to where a snapshot has them.
+    /// Returns the log index in a `Committed` or `Purged` note, or 0 if there is none.
     fn place(&self, note: Note) -> u64 {
         let bytes = self.notes.get(&note).map(|bytes| &bytes[..]);
         peer::LogId::decode(bytes.unwrap_or_default()).map_or(0, |id| id.index)
@@ -124,26 +125,25 @@ impl State {
 }
 
 impl SimulatedDisk {
-    /// Makes the disk faulty, or whole again.
+    /// Injects a fault, or clears it for `None`.
     pub fn fault(&self, fault: Option<DiskFault>) {
         self.0.lock().fault = fault;
     }
 
-    /// Whether a write has failed since the last start; its node stands still.
+    /// Returns whether a write has failed since the last start, which halts the node.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.0.lock().has_failed
     }
 
-    /// Whether entries were written where others of an earlier leader lay, since this was
-    /// last asked.
+    /// Returns whether entries of an earlier leader were overwritten since the previous call.
     #[must_use]
     pub fn was_replaced(&self) -> bool {
         std::mem::take(&mut self.0.lock().was_replaced)
     }
 
-    /// Whether the entry of this term was synced, here or in a snapshot: no power cut can
-    /// take it.
+    /// Returns whether the entry with this term was synced, in the log or in a snapshot, so that no
+    /// power cut can lose it.
     #[must_use]
     pub fn has_synced(&self, term: u64, log_index: u64) -> bool {
         let state = self.0.lock();
@@ -156,16 +156,15 @@ impl SimulatedDisk {
             .any(|bytes| decode_entry(bytes).is_ok_and(|entry| entry.log_id.leader_id.term == term))
     }
 
-    /// A process begins where another one ended: what that had written is there, and
-    /// opening the database syncs it.
+    /// Simulates a process restart. All written data survives, and opening the database syncs it.
     pub fn restart(&self) {
         let mut state = self.0.lock();
         state.restart();
         state.sync();
     }
 
-    /// The power fails. What was not synced is lost, but for the first so many writes,
-    /// and the mark, if it was not synced, with them. Answers how many were lost.
+    /// Simulates a power cut, and returns the number of lost writes. Only the first `kept_writes`
+    /// unsynced writes survive, and an unsynced mark survives only if `keeps_mark` is set.
     pub fn power_cut(&self, kept_writes: usize, keeps_mark: bool) -> usize {
         let mut state = self.0.lock();
         let unsynced = std::mem::take(&mut state.unsynced);
@@ -181,9 +180,10 @@ impl SimulatedDisk {
         unsynced.len() - kept
     }
 
-    /// Bytes of the newest entries rot while nobody reads them. The database finds it
-    /// and drops them and everything behind them without a word (facebook/rocksdb#6288).
-    /// Answers how many entries that were synced are gone.
+    /// Silently corrupts the newest entries, and returns how many synced entries are lost.
+    ///
+    /// RocksDB drops corrupt entries and everything after them without an error
+    /// (facebook/rocksdb#6288).
     pub fn rot(&self, newest: usize) -> usize {
         let mut state = self.0.lock();
         let first_rotten = state.durable.entries.keys().rev().nth(newest.saturating_sub(1));
@@ -195,13 +195,13 @@ impl SimulatedDisk {
         state.gone.len()
     }
 
-    /// A copy of the disk of a node that is down.
+    /// Copies the disk of a stopped node.
     #[must_use]
     pub fn copied(&self) -> DiskCopy {
         DiskCopy(self.0.lock().written.clone())
     }
 
-    /// Whether the node knows of committed entries behind all that a copy has.
+    /// Returns whether the node knows of committed entries after the end of the copy.
     #[must_use]
     pub fn has_committed_beyond(&self, copy: &DiskCopy) -> bool {
         let DiskCopy(older) = copy;
@@ -209,7 +209,7 @@ impl SimulatedDisk {
         self.0.lock().written.place(Note::Committed) > last.max(older.place(Note::Purged))
     }
 
-    /// An older copy takes the place of what is there.
+    /// Replaces the disk's content with an older copy.
     pub fn put_back(&self, copy: DiskCopy) {
         let mut state = self.0.lock();
         state.gone = std::mem::take(&mut state.durable.entries);
@@ -218,15 +218,15 @@ impl SimulatedDisk {
         state.restart();
     }
 
-    /// What the ledgers applied of this log, in order, up to where it is committed as
-    /// far as its node knew.
+    /// Returns the ledger commands of this log, in order, up to the last entry that its node knew
+    /// to be committed.
     ///
     /// # Errors
-    /// When an entry does not decode.
+    /// Fails if an entry does not decode.
     pub fn committed(&self) -> anyhow::Result<Vec<Entry>> {
         let state = self.0.lock();
         let through = state.written.place(Note::Committed);
-        // A power cut can bring back what was purged: it is there twice then.
+        // A power cut can undo a purge, so an entry may be in both maps.
         let kept = state.written.entries.range(..=through);
         let all: BTreeMap<&u64, &Vec<u8>> = state.purged.iter().chain(kept).collect();
         let mut entries = Vec::new();
@@ -249,10 +249,10 @@ impl SimulatedDisk {
     }
 }
 
-/// What the ledger applied of a log entry, as it lies in a log or in an archive of it.
+/// Decodes the ledger commands of one entry, as stored in a log or a log archive.
 ///
 /// # Errors
-/// When it does not decode.
+/// Fails if the entry does not decode.
 pub fn commands_in(entry: &[u8]) -> anyhow::Result<Vec<Entry>> {
     let entry = decode_entry(entry)?;
     let EntryContent::Normal(payload) = &entry.payload else { return Ok(Vec::new()) };
@@ -303,7 +303,7 @@ impl LogDisk for SimulatedDisk {
             if let LogChange::CutThrough(index) = change {
                 let kept = state.written.entries.split_off(&(index + 1));
                 let mut gone = std::mem::replace(&mut state.written.entries, kept);
-                // Behind it may lie what was never committed, and a snapshot came instead.
+                // Later entries may be uncommitted ones that a snapshot replaced.
                 let committed = state.written.place(Note::Committed);
                 drop(gone.split_off(&(committed + 1)));
                 state.purged.append(&mut gone);

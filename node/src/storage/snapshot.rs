@@ -18,7 +18,7 @@ use super::{StorageError, io_error, sync_folder};
 
 pub(crate) const MANIFEST: &str = "snapshot.manifest";
 pub(super) const STAGING: &str = "staging-";
-/// Format of the manifest.
+/// Format version of the manifest.
 pub(crate) const FORMAT: u32 = 1;
 
 /// One complete snapshot on this node's disk.
@@ -33,17 +33,18 @@ pub(crate) struct SnapshotFolder {
 #[derive(Clone, Debug)]
 pub(crate) struct SnapshotStore {
     folder: PathBuf,
-    /// Held to look at the folder or to change it: a snapshot of this node's own
-    /// may be put there while one from the leader arrives.
+    /// Serialises access to the folder, because a local snapshot may be published while one from
+    /// the leader arrives.
     order: Arc<Mutex<()>>,
-    /// What arrives from other nodes.
+    /// The transfers from other nodes.
     pub(super) arrivals: Arc<Mutex<Arrivals>>,
-    /// Noted in each manifest; empty where it does not matter.
+    /// The cluster id that each manifest records. If it is empty, no cluster check is made.
     pub(super) cluster_id: Arc<str>,
 }
 
 impl SnapshotStore {
-    /// Opens the folder and removes what an interrupted run left unfinished.
+    /// Opens the folder and removes the staging folders of an interrupted run, except resumable
+    /// transfers.
     pub(crate) fn open(folder: &Path) -> Result<Self, StorageError> {
         fs::create_dir_all(folder).map_err(|e| io_error("create", folder, e))?;
         let snapshots = Self {
@@ -63,7 +64,7 @@ impl SnapshotStore {
         Ok(snapshots)
     }
 
-    /// The same for snapshots of one cluster only.
+    /// Restricts the store to the snapshots of one cluster.
     pub(crate) fn of_cluster(self, cluster_id: &str) -> Self {
         Self { cluster_id: cluster_id.into(), ..self }
     }
@@ -83,14 +84,14 @@ impl SnapshotStore {
         Ok(names)
     }
 
-    /// The newest complete snapshot.
+    /// Returns the newest complete snapshot.
     pub(crate) fn latest(&self) -> Result<Option<SnapshotFolder>, StorageError> {
         let _order = self.order.lock();
         let newest = self.names()?.into_iter().rfind(|name| !name.starts_with(STAGING));
         newest.map(|name| read_manifest(&self.folder.join(name))).transpose()
     }
 
-    /// A fresh staging path; `purpose` keeps two users apart.
+    /// Returns an unused staging path. `purpose` gives each user its own path.
     pub(crate) fn staging(&self, purpose: &str) -> Result<PathBuf, StorageError> {
         let path = self.folder.join(format!("{STAGING}{purpose}"));
         match fs::remove_dir_all(&path) {
@@ -101,20 +102,21 @@ impl SnapshotStore {
         Ok(path)
     }
 
-    /// Completes a checkpoint in `staging`: manifest, fsync, rename; older snapshots go.
+    /// Publishes the checkpoint in `staging`: writes its manifest, syncs and renames it, and
+    /// removes older snapshots.
     pub(crate) fn publish(
         &self,
         staging: &Path,
         mark: AppliedMark,
     ) -> Result<SnapshotFolder, StorageError> {
-        // Whatever is wrong with it does not concern the new one.
+        // An unreadable previous snapshot must not block the new one.
         let before = self.latest().ok().flatten();
         seal(staging, mark, before.as_ref(), &self.cluster_id)?;
         self.keep(staging)
     }
 
-    /// Moves a complete snapshot to its place; older ones go. One that lies in
-    /// its place already stays: after a crash it may be installed from there.
+    /// Moves a complete snapshot into place and removes older ones. A snapshot that is already in
+    /// place stays, because it may be installed from there after a crash.
     pub(crate) fn keep(&self, staging: &Path) -> Result<SnapshotFolder, StorageError> {
         let kept = self.put(staging)?;
         self.forget_arrivals_up_to(kept.mark.last_applied.unwrap_or_default().index)?;
@@ -131,7 +133,8 @@ impl SnapshotStore {
             return Ok(staged);
         }
         if target.exists() {
-            // Never half a snapshot under a complete one's name, not even after a crash.
+            // Move the old one away first, so that a crash never leaves a partial snapshot under a
+            // final name.
             let replaced = self.staging("replaced")?;
             fs::rename(&target, &replaced).map_err(|e| io_error("rename", &target, e))?;
         }
@@ -147,8 +150,8 @@ impl SnapshotStore {
         read_manifest(&target)
     }
 
-    /// Drops an arrived snapshot that was not wanted; one that was kept has
-    /// left this path.
+    /// Removes a received snapshot that is not needed. One that was retained has already left this
+    /// path.
     pub(crate) fn discard(&self, arrived: &Path) {
         if arrived.parent() == Some(&self.folder)
             && let Err(error) = fs::remove_dir_all(arrived)
@@ -159,8 +162,8 @@ impl SnapshotStore {
     }
 }
 
-/// Makes a checkpoint a snapshot where it lies: manifest and fsync. Tables that
-/// `before` has as well are not hashed again.
+/// Turns a checkpoint into a snapshot in place, by writing a manifest and syncing. Tables shared
+/// with `before` are not hashed again.
 pub(super) fn seal(
     folder: &Path,
     mark: AppliedMark,
@@ -190,7 +193,7 @@ pub(super) fn seal(
     read_manifest(folder)
 }
 
-/// Writes a new file whole.
+/// Creates a file with the given content and syncs it.
 pub(super) fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), StorageError> {
     File::create(path)
         .and_then(|mut file| {
@@ -201,9 +204,10 @@ pub(super) fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), StorageErro
 }
 
 impl SnapshotFolder {
-    /// The table of this snapshot that `item` is another name of. RocksDB never
-    /// changes a table, so it is on disk and has the hash that it had; if the
-    /// disk has changed it since, whoever gets it finds out.
+    /// Returns this snapshot's table of which `item` is a hard link.
+    ///
+    /// RocksDB never changes a table, so it is already durable and has the same hash. If the disk
+    /// has corrupted it since, the receiver detects that.
     fn same_table(&self, item: &fs::DirEntry) -> Option<&SnapshotFile> {
         let name = item.file_name();
         let is_table = Path::new(&name).extension().is_some_and(|extension| extension == "sst");
@@ -215,7 +219,7 @@ impl SnapshotFolder {
         (same(&here, &there) && there.len() == table.length_bytes).then_some(table)
     }
 
-    /// The first file that is not what its manifest says.
+    /// Returns the name of the first file that does not match the manifest.
     pub(crate) fn first_damaged(&self) -> Result<Option<String>, StorageError> {
         for file in &self.files {
             let (length_bytes, sha256) = sync_and_hash(&self.path.join(&file.name))?;
@@ -226,23 +230,24 @@ impl SnapshotFolder {
         Ok(None)
     }
 
-    /// Why its records cannot be read, if they cannot. Its hashes do not tell: the disk may
-    /// have changed a table before it was hashed.
+    /// Returns why the snapshot's records are unreadable, if they are. The hashes cannot show this,
+    /// because a table may have been corrupted before it was hashed.
     pub(crate) fn unreadable(&self) -> Result<Option<String>, StorageError> {
         let why = match read_through(&self.path) {
             Err(StorageError::Corrupt { why, .. }) => why,
             read => return read.map(|()| None),
         };
-        // RocksDB says the same of a table that is gone, as those of a replaced snapshot are.
+        // RocksDB also reports a missing table as corruption, as happens when the snapshot was
+        // replaced.
         for file in &self.files {
             let path = self.path.join(&file.name);
-            fs::metadata(&path).map_err(|e| io_error("look at", &path, e))?;
+            fs::metadata(&path).map_err(|e| io_error("get the metadata of", &path, e))?;
         }
         Ok(Some(why))
     }
 
-    /// A snapshot that lies in a folder of its own, with all of its files as they
-    /// were. Nothing is written.
+    /// Opens the snapshot in `folder` and verifies every file against the manifest, without writing
+    /// anything.
     pub(crate) fn look(folder: &Path) -> Result<Self, StorageError> {
         let snapshot = read_manifest(folder)?;
         for file in &snapshot.files {
@@ -250,14 +255,15 @@ impl SnapshotFolder {
             let opened = File::open(&path).map_err(|e| io_error("open", &path, e))?;
             let (length_bytes, sha256) = hash(opened, &path)?;
             if length_bytes != file.length_bytes || sha256[..] != file.sha256[..] {
-                let why = "it is not what the snapshot's manifest says".to_owned();
+                let why = "it does not match the snapshot's manifest".to_owned();
                 return Err(StorageError::Corrupt { what: path.display().to_string(), why });
             }
         }
         Ok(snapshot)
     }
 
-    /// What identifies this snapshot and vouches for its files.
+    /// Returns the encoded manifest, which identifies this snapshot and has the hashes of its
+    /// files.
     pub(crate) fn manifest(&self) -> Result<Vec<u8>, StorageError> {
         let path = self.path.join(MANIFEST);
         fs::read(&path).map_err(|e| io_error("read", &path, e))
@@ -272,7 +278,8 @@ pub(crate) fn read_manifest(folder: &Path) -> Result<SnapshotFolder, StorageErro
     Ok(SnapshotFolder { path: folder.to_owned(), mark, files: manifest.files })
 }
 
-/// A manifest of a format that this version reads, with its mark.
+/// Decodes a manifest, and checks that it has an applied-state marker and formats that this release
+/// reads.
 pub(super) fn decode_manifest(bytes: &[u8], what: &str) -> Result<SnapshotManifest, StorageError> {
     let corrupt = |why: String| StorageError::Corrupt { what: what.to_owned(), why };
     let manifest = SnapshotManifest::decode(bytes).map_err(|e| corrupt(e.to_string()))?;

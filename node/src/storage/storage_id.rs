@@ -1,8 +1,8 @@
-//! A random id of the node's data folder, made with it.
+//! The storage id: a random id that is created with the node's data folder.
 //!
-//! A node that lost its disk has forgotten what it acknowledged and whom it
-//! voted for. Under its old node id it could help to elect a leader without
-//! committed entries, so its peers know it by this id as well.
+//! A node that lost its disk has forgotten its acknowledgements and its vote. Under its old node id
+//! it could help elect a leader that is missing committed entries, so peers also identify it by the
+//! storage id.
 
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write as _};
@@ -14,26 +14,26 @@ use super::{StorageError, io_error, sync_folder};
 
 const FILE: &str = "storage.id";
 
-/// Refuses an id whose log is gone. Asked before the log is opened, which makes a new one:
-/// the next start would find that, and nothing missing.
+/// Refuses a storage id whose log is missing. Call this before opening the log, which would create
+/// a new one and hide the loss from the next start.
 pub(crate) fn check_log_is_there(folder: &Path) -> Result<(), StorageError> {
     let (id, log) = (folder.join(FILE), folder.join("log"));
     if id.exists() && !log.exists() {
-        Err(corrupt(&id, "the log beside it is gone"))
+        Err(corrupt(&id, "the log that belongs to it is missing"))
     } else {
         Ok(())
     }
 }
 
-/// Reads the id of a data folder, or makes it with a new log. The log is made
-/// first, so that an id without the log of its time, or a log without the id
-/// of its time, shows that a part of the folder was lost.
+/// Reads the data folder's storage id, or creates one if the log is empty. The log is created
+/// first, so an id without a log, or a used log without an id, shows that part of the folder was
+/// lost.
 pub(crate) fn open(folder: &Path, log_is_empty: bool) -> Result<[u8; 16], StorageError> {
     let path = folder.join(FILE);
     match fs::read(&path) {
         Ok(bytes) => bytes.try_into().map_err(|_| corrupt(&path, "it does not hold 16 bytes")),
         Err(e) if e.kind() == ErrorKind::NotFound && !log_is_empty => {
-            Err(corrupt(&path, "it is missing beside a log"))
+            Err(corrupt(&path, "it is missing, although the log exists"))
         }
         Err(e) if e.kind() == ErrorKind::NotFound => make(folder),
         Err(e) => Err(io_error("read", &path, e)),
@@ -46,7 +46,7 @@ fn corrupt(path: &Path, why: &str) -> StorageError {
 
 fn make(folder: &Path) -> Result<[u8; 16], StorageError> {
     let id: [u8; 16] = random_bytes()
-        .map_err(|e| io_error("draw a random id for", folder, std::io::Error::other(e)))?;
+        .map_err(|e| io_error("generate a random id for", folder, std::io::Error::other(e)))?;
     let staged = folder.join("storage.id.new");
     File::create(&staged)
         .and_then(|mut file| {

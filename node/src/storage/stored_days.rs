@@ -1,9 +1,9 @@
-//! Finished days: the ledger lets go of their trades once they are in the database, and
-//! has them read back from there when somebody asks.
+//! Evicts the trades of finished days from the ledger's memory, and reads them back from the
+//! database on demand.
 //!
-//! A day is put away once it is final, a later one is open and its records are written. A reader
-//! fetches it before it looks at the ledger (`services::reading`), so nobody waits for the disk
-//! behind a reader.
+//! A day is evicted when it is final, a later day is open and its records are written. A reader
+//! fetches the day before it locks the ledger (`services::reading`), so other tasks do not wait for
+//! the disk.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,8 +14,8 @@ use registry_ledger::{Date, DayStore, Ledger, StoredRecords};
 use super::journal::SharedDb;
 use super::ledger_records::read_beginning;
 
-/// The records of a database that may be replaced meanwhile, by a snapshot that has the
-/// same days.
+/// The records of the ledger database. A snapshot may replace the database, but it has the same
+/// finished days.
 struct Records(SharedDb);
 
 impl fmt::Debug for Records {
@@ -32,11 +32,11 @@ impl StoredRecords for Records {
     }
 }
 
-/// Which days the ledger may let go of. Cheap to clone.
+/// Tracks the days that the ledger may evict. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct StoredDays {
     pub(super) store: DayStore,
-    /// Finished, written, and not put away yet.
+    /// Days that are finished and written, but not evicted yet.
     written: Arc<Mutex<Vec<Date>>>,
 }
 
@@ -45,7 +45,7 @@ impl StoredDays {
         Self { store: DayStore::new(Records(Arc::clone(db))), written: Arc::default() }
     }
 
-    /// Notes days that were finished when a write began which is done now.
+    /// Records that a write has completed, with the days that were finished when it began.
     pub(super) fn written(&self, finished: &[Date]) {
         self.written.lock().extend_from_slice(finished);
     }

@@ -37,8 +37,8 @@ impl Default for StorageThreads {
 }
 
 impl StorageThreads {
-    /// Starts a named thread for this work alone; a simulation, which has one thread for
-    /// all, a task.
+    /// Starts a named thread for `work`. In a simulation, which is single-threaded, it spawns a
+    /// task instead.
     pub(super) fn spawn(
         &self,
         name: &str,
@@ -56,9 +56,9 @@ impl StorageThreads {
                     future::pending::<()>().await;
                 }
             };
-            // The work goes first: it is given up only while it has nothing to do.
+            // The work is polled first, so it is abandoned only while it is idle.
             if let Either::Right(_) = block_on(future::select(pin!(work), pin!(given_up))) {
-                tracing::warn!(thread = thread::current().name(), "still had a sender; closed");
+                tracing::warn!(thread = thread::current().name(), "closed a storage thread that still had a sender");
             }
         })?;
         self.running.lock().push(Running { handle, alive, give_up });
@@ -90,8 +90,8 @@ impl StorageThreads {
     }
 }
 
-/// A test that ends leaves nodes behind whose threads are still closing their databases. If
-/// it was the last one the process would end meanwhile, and abort after all tests passed.
+/// Makes each test wait for its storage threads to close their databases. Otherwise the process
+/// could exit during a close, and abort after all tests had passed.
 #[cfg(test)]
 mod of_tests {
     use std::cell::RefCell;
@@ -108,8 +108,8 @@ mod of_tests {
     }
 
     thread_local! {
-        /// Of the test that this thread runs. It is waited for, and its runtime is gone by the
-        /// time that this is dropped.
+        /// The storage threads of this thread's test. The harness joins the test's thread, and the
+        /// test's runtime has ended by the time this is dropped.
         static STARTED: Started = Started::default();
     }
 
@@ -124,7 +124,7 @@ mod of_tests {
         let test = std::thread::spawn(move || {
             let closing = async move {
                 let _ended = open.await;
-                // Too late for a thread that does not wait.
+                // Delay, so that the test fails if its thread does not wait.
                 std::thread::sleep(std::time::Duration::from_millis(50));
                 closed.send(()).expect("somebody waits");
             };
