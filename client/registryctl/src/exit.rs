@@ -1,4 +1,4 @@
-//! What the process's exit code means, and how errors are told.
+//! Exit codes, and how errors are printed.
 
 use std::fmt;
 use std::process::ExitCode;
@@ -19,12 +19,12 @@ use crate::language::say;
 use crate::output::{self, Format};
 use crate::write_outcome::{Interrupted, RequestOutcome};
 
-/// Flags that do not fit together.
+/// A usage error, such as flags that contradict each other.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Usage(pub(crate) String);
 
-/// A value of the command line that a node would refuse: the command ends as if one had.
+/// A command-line value that a node would reject. The command fails as if a node had rejected it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
 pub(crate) struct Malformed {
@@ -32,7 +32,7 @@ pub(crate) struct Malformed {
     pub(crate) text: String,
 }
 
-/// The answer is complete, and it needs a person.
+/// A problem that needs attention, found by a command that printed its complete result.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
 pub(crate) struct Alarm {
@@ -50,8 +50,8 @@ pub(crate) struct Coded {
     pub(crate) hint: &'static str,
 }
 
-/// Where in a file an error lies: context of an error, told on a line of its own
-/// so that the reason code comes first.
+/// Error context that gives a location in a file. It is printed on its own line, so that the reason
+/// code comes first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Place(pub(crate) String);
 
@@ -61,8 +61,7 @@ impl fmt::Display for Place {
     }
 }
 
-/// What to do in this very case: context of an error, told instead of the general
-/// advice.
+/// Error context with advice for this specific case, printed instead of the general advice.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Advice(pub(crate) String);
 
@@ -72,41 +71,40 @@ impl fmt::Display for Advice {
     }
 }
 
-/// Anything not named below.
+/// The exit code for any error that has no code of its own.
 pub(crate) const OTHER: u8 = 1;
-/// As clap's own.
+/// The exit code for a usage error, the same as clap's.
 const USAGE: u8 = 2;
-/// The rules said no.
+/// The rules rejected the request.
 pub(crate) const REJECTED: u8 = 3;
 /// The deadline passed. This attempt was not applied, but an earlier attempt may still be.
 pub(crate) const UNAVAILABLE: u8 = 4;
-/// Deadline passed, maybe applied.
+/// The deadline passed, and the write may have been applied.
 const UNKNOWN: u8 = 5;
-/// The certificate does not allow it.
+/// The caller's certificate does not permit the call.
 const DENIED: u8 = 6;
-/// An audit found what cannot be, or a verification failed.
+/// An audit found an inconsistency, or a verification failed.
 pub(crate) const BROKEN: u8 = 7;
 
-/// Reasons of a [`Coded`] error with that exit code.
+/// The reason codes of [`Coded`] errors that exit with `BROKEN`.
 pub(crate) const CERTIFICATE_REFUSED: &str = "CERTIFICATE_REFUSED";
 pub(crate) const LOG_BROKEN: &str = "LOG_BROKEN";
 
-const OTHER_ROOT_HINT: &str = "compare --checkpoint with its source digit by digit; if it is \
-    certain, the journal was changed as a whole: let nothing more be settled, keep the disks of all \
-    nodes and `journal export`, and audit another node: --endpoints";
+const OTHER_ROOT_HINT: &str = "compare --checkpoint with its source digit by digit; if it is correct, the whole journal \
+     was rewritten: stop all settlement, preserve the disks of all nodes and a `journal \
+     export`, and audit another node: --endpoints";
 
-const BROKEN_REPORT_HINT: &str = "see that --peer-ca is the authority of the nodes' peer port; if \
-    it is, do not rely on this file: `failover recover --report` of the same recovery, or each \
-    survivor's recovery.epoch, has what was approved";
+const BROKEN_REPORT_HINT: &str = "check that --peer-ca is the CA of the nodes' peer port; if it is, do not rely on this \
+     file: the approved plan is in `failover recover --report` of the same recovery, and in \
+     each survivor's recovery.epoch";
 
-const BROKEN_OVERRIDE_HINT: &str = "see that --peer-ca is the authority of the nodes' peer port; \
-    if it is, issue another override while both cities are there: `failover override`, then \
-    `failover seal`";
+const BROKEN_OVERRIDE_HINT: &str = "check that --peer-ca is the CA of the nodes' peer port; if it is, issue another override \
+     while both cities are up: `failover override`, then `failover seal`";
 
-const BROKEN_HINT: &str = "let nothing more be settled; keep the disks of all nodes and \
-    `journal export`, and audit another node: --endpoints";
+const BROKEN_HINT: &str = "stop all settlement; preserve the disks of all nodes and a `journal export`, and audit \
+     another node: --endpoints";
 
-/// Tells an error on standard error and gives its exit code.
+/// Prints an error to standard error and returns its exit code.
 pub(crate) fn report(error: &anyhow::Error, format: Format, asked: &Asked) -> ExitCode {
     output::tell(&match format {
         Format::Json => format!("{:#}", as_json(error, asked)),
@@ -115,8 +113,8 @@ pub(crate) fn report(error: &anyhow::Error, format: Format, asked: &Asked) -> Ex
     ExitCode::from(code(error))
 }
 
-/// The error and its causes without place and advice; what an error says of its
-/// own cause is not said twice.
+/// Joins the error and its causes, without the location, advice and outcome. A cause that an outer
+/// error already quotes is not repeated.
 fn message(error: &anyhow::Error) -> String {
     let place = error.downcast_ref::<Place>().map(|place| place.0.as_str());
     let advice = error.downcast_ref::<Advice>().map(|advice| advice.0.as_str());
@@ -132,7 +130,7 @@ fn message(error: &anyhow::Error) -> String {
     told.join(": ")
 }
 
-/// The reason code comes first, unless what is told has it already.
+/// Returns the message prefixed with its reason code, unless it already contains the code.
 fn with_reason(error: &anyhow::Error) -> String {
     let (reason, message) = (reason(error), message(error));
     match reason == "OTHER" || message.contains(reason) {
@@ -141,7 +139,8 @@ fn with_reason(error: &anyhow::Error) -> String {
     }
 }
 
-/// The error, and below it what helps, a line each.
+/// Formats the error as text, followed by one line each for its location, outcome, advice and
+/// metadata.
 fn for_people(error: &anyhow::Error, asked: &Asked) -> String {
     let message = output::lines(&with_reason(error));
     let mut lines = vec![format!("{} {message}", output::trouble(&say("error:")))];
@@ -158,7 +157,7 @@ fn for_people(error: &anyhow::Error, asked: &Asked) -> String {
     }
     if let Some(ClientError::Rejected(rejected)) = client_error(error) {
         for (key, value) in &rejected.metadata {
-            // The field stands in the first line already.
+            // The first line already names the field.
             if key != "field" {
                 lines.push(format!("  {}", output::line(key, value)));
             }
@@ -167,7 +166,7 @@ fn for_people(error: &anyhow::Error, asked: &Asked) -> String {
     lines.join("\n")
 }
 
-/// The error for programs: one object.
+/// Formats the error as one JSON object.
 pub(crate) fn as_json(error: &anyhow::Error, asked: &Asked) -> Value {
     let mut object = json!({
         "reason": reason(error),
@@ -233,7 +232,7 @@ pub(crate) fn as_json(error: &anyhow::Error, asked: &Asked) -> Value {
     object
 }
 
-/// As gRPC writes it: NOT_FOUND.
+/// Returns a status code's name as gRPC spells it, such as `NOT_FOUND`.
 fn code_name(code: Code) -> String {
     let mut name = String::new();
     for (at, letter) in format!("{code:?}").char_indices() {
@@ -245,7 +244,8 @@ fn code_name(code: Code) -> String {
     name
 }
 
-/// Reasons that no node gives: `docs/reference/errors.md` lists them apart.
+/// The reason codes that this program produces itself. `docs/reference/errors.md` lists them
+/// separately.
 #[cfg(test)]
 pub(crate) const OWN_REASONS: [&str; 26] = [
     "UNAVAILABLE",
@@ -276,7 +276,7 @@ pub(crate) const OWN_REASONS: [&str; 26] = [
     "OTHER",
 ];
 
-/// The node's reason code, or the kind of error where no node gave one.
+/// Returns the node's reason code, or a code for the kind of error if no node gave one.
 fn reason(error: &anyhow::Error) -> &str {
     if let Some(interrupted) = error.downcast_ref::<Interrupted>() {
         return interrupted.reason;
@@ -298,7 +298,7 @@ fn reason(error: &anyhow::Error) -> &str {
     }
 }
 
-/// Of an error that is neither a node's nor a backup's.
+/// Returns the reason code of an error that comes from neither a node nor a backup.
 fn uncommon(error: &anyhow::Error) -> &'static str {
     match error.downcast_ref::<Coded>() {
         Some(coded) => coded.reason,
@@ -332,72 +332,77 @@ fn backup_hint(error: &BackupError) -> String {
         BackupError::NotRestored { reason, .. } => restore_hint(reason),
         BackupError::Exists(_) => "choose another --out: nothing is ever overwritten",
         BackupError::InUse(_) => "wait until the other command has ended, or choose another --out",
-        BackupError::NoSpace { .. } => "make room, or choose another disk for --out",
+        BackupError::NoSpace { .. } => "free some disk space, or choose another disk for --out",
         BackupError::File { .. } if error.reason() == "NO_SPACE" => {
-            "make room, then repeat the command: it goes on where it stopped"
+            "free some disk space, then repeat the command: it continues where it stopped"
         }
-        BackupError::File { .. } => "see that the folder is there and yours to read and write",
+        BackupError::File { .. } => "check that the folder exists and that you can read and write it",
         BackupError::Broken { .. } => {
-            "do not restore from it; take another copy of it, or make a new one: `backup create`, \
+            "do not restore from it; use another copy, or create a new one: `backup create`, \
              `backup follow --from-backup`"
         }
         BackupError::Signed { .. } => {
-            "see that --peer-ca is the authority of the nodes' peer port; if it is, do not restore \
+            "check that --peer-ca is the CA of the nodes' peer port; if it is, do not restore \
              from this backup"
         }
         BackupError::OtherFormat { .. } => "use the version of this program that wrote it",
         BackupError::Gap { .. } => {
-            "look for the missing segments; what is lost cannot be fetched again: make a new \
-             backup and a new archive behind it: `backup create`, `backup follow --from-backup`"
+            "look for the missing segments; lost segments cannot be fetched again: create a new \
+             backup and start a new archive from it: `backup create`, `backup follow \
+             --from-backup`"
         }
         BackupError::Recovered { .. } => {
-            "make a new backup and begin a new archive behind it: `backup create`, `backup follow \
-             --from-backup`; keep the old ones, which hold the registry up to the recovery"
+            "create a new backup and start a new archive from it: `backup create`, `backup \
+             follow --from-backup`; keep the old ones, which hold the registry up to the \
+             recovery"
         }
         BackupError::OtherCluster { .. } => {
-            "put the backup and the archive of one cluster together"
+            "use a backup and an archive from the same cluster"
         }
     };
     hint.to_owned()
 }
 
-/// The data folder is as it was in every case.
+/// Returns advice for a failed restore. The data folder is unchanged in every case.
 fn restore_hint(reason: &str) -> &'static str {
     match reason {
         "FOLDER_IN_USE" => {
-            "give the node an empty data folder: move what is there away; nothing is overwritten"
+            "give the node an empty data folder: move its current contents away; nothing is \
+             overwritten"
         }
         "MOUNT_POINT" => {
-            "name a folder below the mount point as `data_dir` of the node's configuration, such as \
-             DATA_DIR/registry; it need not be there"
+            "set `data_dir` in the node's configuration to a folder below the mount point, such \
+             as DATA_DIR/registry; the folder need not exist"
         }
         "FILE" => {
-            "run this as the user that the node runs as, where that user may write: the folder is \
-             made beside the data folder and gets its name when it is whole"
+            "run this as the node's user, who needs write access to the parent of the data \
+             folder: the restore builds a temporary folder there and renames it when it is \
+             complete"
         }
-        "NO_SPACE" => "make room where the data folder lies; nothing was kept",
+        "NO_SPACE" => "free some space on the data folder's disk; no partial data was kept",
         "BACKUP_BROKEN" => {
-            "see that --peer-ca is the peer authority of the cluster that was copied; if it is, \
-             take another copy of the backup and its archive, or an earlier backup"
+            "check that --peer-ca is the peer CA of the cluster that was backed up; if it is, \
+             use another copy of the backup and its archive, or an earlier backup"
         }
         "OTHER_FORMAT" => "restore with the version of registry-node that wrote it",
         "ARCHIVE_GAP" => {
-            "look for the archive's missing segments, or restore up to the entry before with \
-             --to-position"
+            "look for the archive's missing segments, or use --to-position to restore up to the \
+             entry before the gap"
         }
         "OTHER_CLUSTER" => "use the archive of the backup's own cluster and recovery epoch",
         "POSITION_NOT_HELD" => {
-            "an earlier backup has what is before this one, a longer archive what is behind it"
+            "use an earlier backup for a position before this backup, or a longer archive for a \
+             position after it"
         }
         "SAME_CLUSTER" => {
-            "give the new cluster a cluster_id in every node's configuration that no cluster of \
-             this registry ever had"
+            "in every node's configuration, set a cluster_id that this registry has never used"
         }
-        _ => "see that --node-config is the node's file and --node-program runs there",
+        _ => "check that --node-config is the node's configuration file and that --node-program \
+             runs on this machine",
     }
 }
 
-/// The exit code of an error.
+/// Returns the exit code for an error.
 pub(crate) fn code(error: &anyhow::Error) -> u8 {
     if error.downcast_ref::<Usage>().is_some() {
         return USAGE;
@@ -426,7 +431,7 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
     }
 }
 
-/// The client's error inside, also within a job's.
+/// Returns the client library's error, even if a workflow, audit, backup or plan error wraps it.
 pub(crate) fn client_error(error: &anyhow::Error) -> Option<&ClientError> {
     if let Some(WorkflowError::Call { cause, .. }) = error.downcast_ref::<WorkflowError>() {
         return Some(cause);
@@ -447,7 +452,7 @@ fn backup_error(error: &anyhow::Error) -> Option<&BackupError> {
     error.downcast_ref()
 }
 
-/// A backup or an archive that cannot be relied on.
+/// Returns whether the error means that a backup or an archive cannot be trusted.
 fn is_broken_backup(error: &anyhow::Error) -> bool {
     let reason = backup_error(error).map(BackupError::reason);
     matches!(reason, Some("BACKUP_BROKEN" | "ARCHIVE_GAP" | "OTHER_CLUSTER"))
@@ -468,7 +473,7 @@ fn is_other_root(error: &anyhow::Error) -> bool {
         || matches!(error.downcast_ref(), Some(StateError::OtherRoot { .. }))
 }
 
-/// What an audit found.
+/// Returns the audit finding in an error, if any.
 fn finding(error: &anyhow::Error) -> Option<&Finding> {
     match error.downcast_ref::<AuditError>() {
         Some(AuditError::Broken(finding)) => Some(finding),

@@ -1,4 +1,4 @@
-//! An instrument as people name it: as nodes do, or by its published code.
+//! Parses an instrument argument, given by its wire name or its published code.
 
 use std::convert::Infallible;
 
@@ -6,14 +6,15 @@ use registry_client::sample::instrument_on_wire;
 
 use crate::date::narrow;
 
-/// What nodes call it. Whatever is no published code goes as it is, for the node to judge.
+/// Converts a published code to the wire name. Any other text is passed on unchanged for the node
+/// to validate.
 pub(crate) fn on_wire(typed: &str) -> String {
     let code = typed.trim().chars().map(narrow).collect::<String>().to_ascii_uppercase();
     let on_wire = instrument_on_wire(&code);
     if on_wire == code { typed.to_owned() } else { on_wire }
 }
 
-/// The parser of every option that takes an instrument.
+/// Parses the value of any option that takes an instrument.
 #[expect(clippy::unnecessary_wraps, reason = "clap takes a parser that may fail")]
 pub(crate) fn instrument(typed: &str) -> Result<String, Infallible> {
     Ok(on_wire(typed))

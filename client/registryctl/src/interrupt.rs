@@ -1,5 +1,5 @@
-//! Handles Ctrl-C, SIGTERM and SIGHUP. A command that changes the cluster reports what became of
-//! its writes before it ends. `write_outcome` words the report.
+//! Handles Ctrl-C, SIGTERM and SIGHUP. A command that changes the cluster reports the outcome of
+//! its writes before it ends. `write_outcome` composes the report.
 
 use std::io::{self, IsTerminal as _};
 use std::os::unix::process::CommandExt as _;

@@ -1,5 +1,5 @@
-//! Calls that came after the first release. A node that does not have one refuses it as if
-//! the caller's role might not make it.
+//! Explains errors from calls that were added after the first release. An older node denies such a
+//! call as if the caller's role were not allowed to make it.
 
 use anyhow::Error;
 use registry_client::ClientError;
@@ -8,24 +8,24 @@ use tonic::Code;
 use crate::args::Global;
 use crate::exit::Advice;
 
-/// Who may look for accounts.
+/// The roles that may search for accounts.
 pub(crate) const ACCOUNTS: &[&str] = &["registry", "auditor", "bank", "firm", "province"];
-/// Who may list the settlement days.
+/// The roles that may list the settlement days.
 pub(crate) const DAYS: &[&str] = &["registry", "exchange", "auditor", "bank", "firm"];
-/// Who may read the price board.
+/// The roles that may read the price board.
 pub(crate) const PRICES: &[&str] = &["registry", "exchange", "auditor", "bank", "firm", "province"];
-/// Who may read what is public.
+/// The roles that may read public information.
 pub(crate) const PUBLIC: &[&str] = &[
     "registry", "exchange", "operator", "auditor", "bank", "firm", "province", "platform",
     "display", "bridge", "clearing",
 ];
-/// Who may see what a firm owes.
+/// The roles that may see a firm's obligations.
 pub(crate) const OBLIGATIONS: &[&str] = &["registry", "auditor", "firm", "province"];
-/// Who may ask for a holder: its own people, and officers on its request.
+/// The roles that may act for a holder: its representatives, and officers on its request.
 pub(crate) const HOLDERS: &[&str] = &["registry", "firm"];
 
-/// The error, with advice when it means that the node is of an earlier release: these roles
-/// may make the call.
+/// Adds `advice` to the error if it shows that the node runs an older release: the call was denied
+/// although the caller has one of the permitted `roles`.
 pub(crate) fn explained(
     error: ClientError,
     global: &Global,
@@ -40,18 +40,20 @@ pub(crate) fn explained(
     }
 }
 
-/// The same of a call that nothing else stands in for. Who names another's account or province is
-/// refused in other words, and no upgrade helps it.
+/// Adds advice to use an upgraded node, for a call that has no alternative.
+///
+/// A caller that names another party's account or province is denied with a different message. That
+/// error gets no advice, because an upgrade would not help.
 pub(crate) fn upgraded(error: ClientError, global: &Global, roles: &[&str]) -> Error {
     let advice =
-        "the node that answered is of an earlier release: ask an upgraded node (--endpoints)";
+        "the node runs an older release: use an upgraded node (--endpoints)";
     match &error {
         ClientError::Denied { message, .. } if !message.contains("registry.v1.") => error.into(),
         _ => explained(error, global, roles, advice),
     }
 }
 
-/// [`upgraded`] for `map_err`.
+/// Returns [`upgraded`] as a closure for `map_err`.
 pub(crate) fn call_of<'a>(
     global: &'a Global,
     roles: &'a [&'a str],
@@ -59,7 +61,7 @@ pub(crate) fn call_of<'a>(
     move |error| upgraded(error, global, roles)
 }
 
-/// Whether the caller may not make the call, or the node does not have it.
+/// Returns whether the caller may not make the call, or the node does not implement it.
 pub(crate) fn is_unknown_call(error: &ClientError) -> bool {
     match error {
         ClientError::Denied { reason, .. } => reason == "NOT_AUTHORISED",

@@ -1,12 +1,12 @@
-//! Lists on the command line.
+//! Parses comma-separated lists on the command line.
 
 use std::fmt::Display;
 use std::str::FromStr;
 
-/// Commas that a Chinese keyboard writes.
+/// The commas that a Chinese keyboard types.
 const WIDE_COMMAS: [char; 2] = ['，', '、'];
 
-/// One value of a comma separated list, which people write with blanks in between.
+/// Parses one value of a comma-separated list, ignoring the spaces around it.
 pub(crate) fn item<T: FromStr<Err: Display>>(text: &str) -> Result<T, String> {
     if let Some(comma) = text.chars().find(|letter| WIDE_COMMAS.contains(letter)) {
         return Err(format!("separate the values with `,`, not with `{comma}`"));

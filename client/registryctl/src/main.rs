@@ -50,13 +50,13 @@ fn main() -> ExitCode {
         .with_env_filter(tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG"))
         .with_ansi(output::may_colour_notes())
         .with_writer(std::io::stderr)
-        // It would tell them where it could not write.
+        // The subscriber would report a failed write to standard error on standard error again.
         .log_internal_errors(false)
         .init();
     let task = Task::of(&cli.command);
-    // What a write looks up before, such as whose a credit code is, must be so now.
+    // Lookups before a write, such as of an account by credit code, must not be stale.
     cli.global.stale_ok &= task.is_read();
-    // A whole day is settled by two roles, neither of them the caller's own.
+    // `settle-day` uses two identities of its own, so the caller's role is irrelevant.
     let role = if task == Task::SettleDay { None } else { task::role(&cli.global) };
     let asked = Asked { task, role: role.unwrap_or_default() };
     let writes = WriteTracker::default();

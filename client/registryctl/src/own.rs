@@ -1,4 +1,4 @@
-//! A firm that asks about no account means its own, and a bank itself.
+//! Defaults for `--account` and `--bank`: a firm means its own account, and a bank means itself.
 
 use anyhow::Result;
 
@@ -6,7 +6,7 @@ use crate::account_arg::{AccountArg, own_account};
 use crate::args::Global;
 use crate::exit::Usage;
 
-/// The account that is named, or the caller's.
+/// Returns the given account, or else the caller's own account.
 pub(crate) async fn account(named: Option<&AccountArg>, global: &Global) -> Result<u64> {
     if let Some(named) = named {
         return named.number(global).await;
@@ -15,7 +15,8 @@ pub(crate) async fn account(named: Option<&AccountArg>, global: &Global) -> Resu
     Ok(global.holder()?.as_ref().and_then(own_account).ok_or_else(refused)?)
 }
 
-/// The same for a list, where who has no account asks about all: 0.
+/// Returns the given account, or else the caller's own account. Returns 0, meaning all accounts,
+/// for a caller without one.
 pub(crate) async fn account_or_all(named: Option<&AccountArg>, global: &Global) -> Result<u64> {
     match named {
         Some(named) => named.number(global).await,
@@ -23,7 +24,7 @@ pub(crate) async fn account_or_all(named: Option<&AccountArg>, global: &Global) 
     }
 }
 
-/// The bank that is named, or the caller.
+/// Returns the given bank, or else the calling bank.
 pub(crate) fn bank(named: Option<u32>, global: &Global) -> Result<u32> {
     if let Some(named) = named {
         return Ok(named);

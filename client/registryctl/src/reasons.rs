@@ -1,4 +1,4 @@
-//! What each reason code means and what to do about it, from `docs/reference/errors.md`.
+//! The meaning and remedy of each reason code, parsed from `docs/reference/errors.md`.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -9,17 +9,18 @@ use crate::pages;
 const PAGE: &str = include_str!("../../../docs/reference/errors.md");
 const PAGE_ZH: &str = include_str!("../../../docs/zh/reference/errors.md");
 
-/// What the page says of a reason code.
+/// The documentation of one reason code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Explained {
-    /// The gRPC code; none where no node gives the reason.
+    /// The gRPC code, or `None` for a reason that no node returns.
     pub(crate) code: Option<&'static str>,
     pub(crate) meaning: String,
-    /// Of reasons that no node gives the meaning says it.
+    /// The remedy. It is empty for a reason that no node returns, whose meaning includes the
+    /// remedy.
     pub(crate) remedy: String,
 }
 
-/// By reason code, in the language that is read.
+/// The documentation by reason code, in the user's language.
 static EXPLAINED: LazyLock<BTreeMap<&str, Explained>> = LazyLock::new(|| {
     let page = match language::chosen() {
         Language::En => PAGE,
@@ -28,7 +29,7 @@ static EXPLAINED: LazyLock<BTreeMap<&str, Explained>> = LazyLock::new(|| {
     given_by_nodes(page).chain(given_by_programs(page)).collect()
 });
 
-/// The rows of the tables: reason, gRPC code, meaning, what to do.
+/// Parses the table rows, whose columns are the reason, the gRPC code, the meaning and the remedy.
 fn given_by_nodes(page: &'static str) -> impl Iterator<Item = (&'static str, Explained)> {
     page.lines().filter_map(|line| {
         let mut cells = line.strip_prefix("| `")?.trim_end_matches(" |").split(" | ");
@@ -38,8 +39,8 @@ fn given_by_nodes(page: &'static str) -> impl Iterator<Item = (&'static str, Exp
     })
 }
 
-/// The lists of what the client library and this program say by themselves. Where a node
-/// gives the same reason, its row counts.
+/// Parses the lists of reasons that the client library and this program produce. If a node returns
+/// the same reason, its table row takes precedence.
 fn given_by_programs(page: &'static str) -> impl Iterator<Item = (&'static str, Explained)> {
     let is_given_by_nodes = |reason: &str| page.contains(&format!("\n| `{reason}` | "));
     page.lines().filter_map(move |line| {
@@ -52,18 +53,18 @@ fn given_by_programs(page: &'static str) -> impl Iterator<Item = (&'static str, 
     })
 }
 
-/// What to do about what a node said.
+/// Returns the remedy for a reason code from a node.
 pub(crate) fn remedy(reason: &str) -> Option<&'static str> {
     let remedy = EXPLAINED.get(reason)?.remedy.as_str();
     (!remedy.is_empty()).then_some(remedy)
 }
 
-/// What the page says of one reason.
+/// Returns the documentation of one reason code.
 pub(crate) fn explained(reason: &str) -> Option<(&'static str, &'static Explained)> {
     EXPLAINED.get_key_value(reason).map(|(reason, explained)| (*reason, explained))
 }
 
-/// Every reason code of the page, in alphabetical order.
+/// Returns every documented reason code, in alphabetical order.
 pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static Explained)> {
     EXPLAINED.iter().map(|(reason, explained)| (*reason, explained))
 }

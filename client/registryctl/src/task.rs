@@ -1,4 +1,4 @@
-//! What kind of job a command line asks for: advice and flags depend on it.
+//! Classifies commands. The advice for errors and the permitted flags depend on the class.
 
 use crate::args::{Command, Global};
 use crate::commands::account::AccountCommand;
@@ -29,24 +29,24 @@ use crate::commands::repo::RepoCommand;
 use crate::context::Caller;
 use crate::exit::Usage;
 
-/// A job as far as errors are concerned.
+/// The class of a command, for error handling.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Task {
-    /// Nothing is changed at the registry, or no request id is sent.
+    /// A command that changes nothing in the registry, or that sends no request id.
     Read,
-    /// The price board.
+    /// A read of the price board.
     Prices,
     /// One write under one request id.
     Write,
-    /// One trade settled at once.
+    /// One trade that is settled immediately.
     SettleTrade,
-    /// A stream of chunks, request ids made of `--run`.
+    /// A stream of chunks, with request ids derived from `--run`.
     Submit,
     /// Delivery: a stream that has no request id.
     Deliver,
-    /// `load-population`, `account load`: many writes, request ids made of `--run`.
+    /// `load-population`, `account load`: many writes, with request ids derived from `--run`.
     Load,
-    /// `settle-day`: many writes, request ids made of `--run`.
+    /// `settle-day`: many writes, with request ids derived from `--run`.
     SettleDay,
     /// `bank import`: many writes, each made idempotent by its bank reference.
     Import,
@@ -174,7 +174,7 @@ impl Task {
         matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay | Self::Import)
     }
 
-    /// Refuses flags that the job would ignore.
+    /// Rejects `--request-id` for commands that would ignore it.
     pub(crate) fn check(self, global: &Global) -> Result<(), Usage> {
         if global.request_id.is_none() {
             return Ok(());
@@ -182,8 +182,8 @@ impl Task {
         let why = match self {
             Self::Write | Self::SettleTrade => return Ok(()),
             Self::Submit | Self::Load | Self::SettleDay => {
-                "this command sends many requests and makes their ids of --run; give the same \
-                 --run again"
+                "this command sends many requests and derives their ids from --run; give the \
+                 same --run again"
             }
             Self::Deliver => "delivery needs no request id; nothing is delivered twice",
             Self::Import => bank_import::NEEDS_NO_REQUEST_ID,
@@ -209,7 +209,7 @@ pub(crate) fn changes_cluster(command: &Command) -> bool {
     has_effect_without_request_id || !Task::of(command).is_read()
 }
 
-/// Whether a command is asked for its answer alone: it changes neither the registry nor a file.
+/// Returns whether a command is read-only: it changes neither the registry nor a file.
 pub(crate) fn only_looks(command: &Command) -> bool {
     let does_something = matches!(
         command,
@@ -252,8 +252,8 @@ pub(crate) fn only_looks(command: &Command) -> bool {
     Task::of(command).is_read() && !does_something && !writes_a_file
 }
 
-/// The caller's role, as the certificate says, or the name `ROLE-NAME` of an identity that
-/// cannot be read.
+/// Returns the caller's role from the certificate. If that cannot be read, the role is taken from
+/// the identity's name, `ROLE-NAME`.
 pub(crate) fn role(global: &Global) -> Option<String> {
     let (_, caller) = global.connection.caller().ok()?;
     let holder = caller.identity().ok().and_then(|identity| identity.holder().ok());

@@ -1,4 +1,4 @@
-//! Pieces of sentences and commands that people read.
+//! Formats times and numbers for use in sentences.
 
 use registry_client::sample::BEIJING;
 use time::OffsetDateTime;
@@ -6,10 +6,10 @@ use time::macros::format_description;
 
 use crate::output;
 
-/// Below what has moments in it.
-pub(crate) const BEIJING_TIME: &str = "times are Beijing's";
+/// The note that follows output with times in it.
+pub(crate) const BEIJING_TIME: &str = "times are Beijing time";
 
-/// A moment of the ledger in Beijing time, to the second.
+/// Formats a ledger time in Beijing time, to the second.
 pub(crate) fn moment(unix_ms: i64) -> String {
     let form = format_description!("[year]-[month]-[day] [hour]:[minute]:[second]");
     let time = OffsetDateTime::from_unix_timestamp(unix_ms.div_euclid(1_000)).ok();
@@ -17,7 +17,7 @@ pub(crate) fn moment(unix_ms: i64) -> String {
     time.unwrap_or_else(|| unix_ms.to_string())
 }
 
-/// A number with its thousands apart: `1,234,567.89`.
+/// Formats a number with thousands separators: `1,234,567.89`.
 pub(crate) fn grouped(number: impl ToString) -> String {
     output::grouped(&number.to_string())
 }

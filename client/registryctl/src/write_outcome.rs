@@ -1,5 +1,5 @@
-//! Words what became of a command's writes when the command fails or is interrupted. A person who
-//! believes that a write was not applied types it again under a new request id and books it twice.
+//! Describes the outcome of a command's writes when the command fails or is interrupted. A user who
+//! believes that a write was not applied repeats it under a new request id and books it twice.
 
 use std::fmt;
 
@@ -22,8 +22,8 @@ pub(crate) struct Interrupted {
     text: String,
 }
 
-/// What is known about a request id, where the error alone would suggest that nothing happened.
-/// It is the context of an error and is printed on a line of its own.
+/// Error context with the known outcome of a request id, for errors that alone would suggest that
+/// nothing happened. It is printed on its own line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestOutcome {
     pub(crate) request_id: String,

@@ -1,8 +1,8 @@
-//! Examples of every command, from `examples.txt`.
+//! The examples in each command's help, read from `examples.txt`.
 //!
-//! A line there that names a command begins its examples: each is `# what it is for` and the
-//! command. Behind `>` stand the commands that people want most often of a group: its help
-//! has their first example.
+//! In that file, a line that names a command starts its examples. Each example is a `# purpose`
+//! line followed by the command. A line `GROUP > a, b` lists the group's most used commands, and
+//! the group's help shows the first example of each.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -13,28 +13,28 @@ use crate::language::say;
 
 const FILE: &str = include_str!("examples.txt");
 const PROGRAM: &str = "registryctl";
-/// A line that is longer goes on in the next one, as shells take it.
+/// The maximum width of an example. A longer command is continued with a backslash.
 const LINE: usize = 78;
 const GOES_ON: &str = " \\";
 const INDENT: &str = "      ";
 
-/// A command as somebody would type it.
+/// An example command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Example {
-    /// What it is for.
+    /// The comment that is shown above the command.
     pub(super) purpose: &'static str,
     pub(super) command: &'static str,
 }
 
-/// What the file has about a command or a group.
+/// The file's entry for a command or a group.
 #[derive(Debug, Default)]
 pub(super) struct Section {
-    /// Commands of a group that are wanted most often.
+    /// The most used commands of a group.
     pub(super) wanted: Vec<&'static str>,
     pub(super) examples: Vec<Example>,
 }
 
-/// By the command without the program's name.
+/// The sections, keyed by the command's path without the program name.
 pub(super) static SECTIONS: LazyLock<BTreeMap<&str, Section>> = LazyLock::new(|| read(FILE));
 
 fn read(file: &'static str) -> BTreeMap<&'static str, Section> {
@@ -56,14 +56,15 @@ fn read(file: &'static str) -> BTreeMap<&'static str, Section> {
     sections
 }
 
-/// The examples of a command, or of a group the first one of each command that is wanted.
+/// Returns a command's examples. For a group, returns the first example of each of its most used
+/// commands.
 pub(super) fn of(command: &str) -> Vec<Example> {
     let Some(section) = SECTIONS.get(command) else { return Vec::new() };
     let wanted = section.wanted.iter().filter_map(|wanted| SECTIONS.get(wanted)?.examples.first());
     wanted.chain(&section.examples).copied().collect()
 }
 
-/// What stands below the help of a command.
+/// Formats the examples that follow a command's help.
 pub(super) fn shown(path: &[&str], styles: &Styles) -> Option<StyledStr> {
     let examples = of(&path.join(" "));
     let heading = styles.get_header();
@@ -74,13 +75,13 @@ pub(super) fn shown(path: &[&str], styles: &Styles) -> Option<StyledStr> {
     (!lines.is_empty()).then(|| format!("{heading}{}{heading:#}{lines}", say("Examples:")).into())
 }
 
-/// Breaks a long command before a flag, so that it can be copied as it stands.
+/// Breaks a long command before a flag, so that it can be pasted into a shell.
 fn in_lines(command: &str) -> String {
     let mut shown = String::new();
     let mut column = 0;
     let flags = command.split(" --").enumerate().flat_map(|(place, part)| {
         let part = if place == 0 { part.to_owned() } else { format!("--{part}") };
-        // A key's digits need a line of their own.
+        // A long value, such as a key in hex, needs its own line.
         let fits = place == 0 || INDENT.len() + part.chars().count() <= LINE;
         part.splitn(if fits { 1 } else { 2 }, ' ').map(str::to_owned).collect::<Vec<_>>()
     });

@@ -1,16 +1,16 @@
-//! How far a command line leads into the tree of commands.
+//! Finds the deepest command that a command line reaches.
 
 use std::ffi::OsString;
 
 use clap::{Arg, Command};
 
-/// A command line that could not be meant, as far as it can.
+/// An invalid command line, parsed as far as possible.
 pub(super) struct Line<'a> {
-    /// The last command that is one.
+    /// The last valid command on the line.
     pub(super) command: &'a Command,
-    /// Its name without the program's: `account get`.
+    /// The command's path without the program name, such as `account get`.
     pub(super) path: String,
-    /// What stands behind it, without flags and their values.
+    /// The words after the command, without flags and their values.
     pub(super) words: Vec<String>,
 }
 
@@ -41,7 +41,7 @@ impl<'a> Line<'a> {
         self.command = inner;
     }
 
-    /// Whether a flag's value is the next word.
+    /// Returns whether the next word is this flag's value.
     fn takes_next(&self, tree: &Command, flag: &str) -> bool {
         let Some(name) = flag.strip_prefix("--") else { return false };
         let is_meant = |argument: &&Arg| {
@@ -52,7 +52,7 @@ impl<'a> Line<'a> {
         found.is_some_and(|argument| argument.get_action().takes_values())
     }
 
-    /// As it is typed: `registryctl account get`.
+    /// Returns the full command name, such as `registryctl account get`.
     pub(super) fn name(&self) -> String {
         format!("registryctl {}", self.path).trim_end().to_owned()
     }

@@ -1,7 +1,7 @@
-//! What a word that is no command, or no flag, was meant to be.
+//! Suggests commands and flags for an unknown word.
 //!
-//! People bring words of their own language and habits of other programs: `said.txt` has them.
-//! Everything else is found by the names of the commands themselves.
+//! `said.txt` lists Chinese words and the usual terms of other programs. All other suggestions come
+//! from similarity to the command names.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -11,11 +11,11 @@ use clap::Command;
 use super::line::Line;
 
 const FILE: &str = include_str!("said.txt");
-/// More to choose from is no help.
+/// The maximum number of suggestions.
 const MOST: usize = 3;
-/// From here on two words are taken for one with a slip, 1 being the same.
+/// The minimum similarity at which a word counts as a typo of a name. Identical words score 1.
 const LIKE: f64 = 0.7;
-/// What people say for a kind of command, and how such commands are called here.
+/// Verbs that users try for a kind of command, and the names that such commands have here.
 const SHOW: (&[&str], &[&str]) = (
     &[
         "get", "show", "describe", "view", "info", "detail", "details", "status", "state", "find",
@@ -30,7 +30,7 @@ const MAKE: (&[&str], &[&str]) = (
     &["open", "propose", "register", "create", "init"],
 );
 
-/// What people say, and what each of them means.
+/// The words in `said.txt`, each with the commands or flags that it may mean.
 static SAID: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
     let lines = FILE.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let entries = lines.filter_map(|line| line.split_once(": "));
@@ -40,7 +40,7 @@ static SAID: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
     each.collect()
 });
 
-/// The commands that the words behind a command or a group may mean, the likeliest first.
+/// Returns the commands that the line's unknown words may mean, most likely first.
 pub(super) fn commands(tree: &Command, line: &Line<'_>) -> Vec<String> {
     let words: Vec<String> = line.words.iter().map(|word| word.to_lowercase()).collect();
     let Some(first) = words.first() else { return Vec::new() };
@@ -53,7 +53,7 @@ pub(super) fn commands(tree: &Command, line: &Line<'_>) -> Vec<String> {
 
 fn at_the_root(tree: &Command, words: &[String], first: &str) -> Vec<String> {
     let phrase = words.get(..2).map(|phrase| phrase.join(" ")).unwrap_or_default();
-    // `get account`, `release pledge`: elsewhere the verb stands first.
+    // Other programs put the verb first: `get account`, `release pledge`.
     let turned = words.get(1).map(|noun| turned(tree, first, noun)).unwrap_or_default();
     if is_verb(first) {
         return first_of([said(&phrase), turned, said(first)]);
@@ -88,17 +88,17 @@ fn said(words: &str) -> Vec<String> {
     meant.iter().map(|meant| (*meant).to_owned()).collect()
 }
 
-/// Chinese has no spaces: the longest word that is part of what was typed.
+/// Looks up the longest known Chinese word within the input, because Chinese has no spaces.
 fn within(typed: &str) -> Vec<String> {
     let parts = SAID.keys().filter(|said| !said.is_ascii() && typed.contains(**said));
     parts.max_by_key(|said| said.chars().count()).map(|part| said(part)).unwrap_or_default()
 }
 
-/// `VERB NOUN`, where the command is `NOUN VERB`.
+/// Returns suggestions for `VERB NOUN` when the command is `NOUN VERB`.
 fn turned(tree: &Command, verb: &str, noun: &str) -> Vec<String> {
     let singular = noun.strip_suffix('s').unwrap_or(noun);
     let group = [noun, singular].into_iter().find_map(|name| tree.find_subcommand(name));
-    // Several of a kind are listed.
+    // A plural noun suggests `list`.
     let verb = if noun != singular && shows(verb) { "list" } else { verb };
     let turned = group.map(|group| match group.find_subcommand(verb) {
         Some(inner) => vec![format!("{} {}", group.get_name(), inner.get_name())],
@@ -119,7 +119,7 @@ fn is_verb(word: &str) -> bool {
     shows(word) || MAKE.0.contains(&word)
 }
 
-/// The commands of a group that do what a verb says in other programs.
+/// Returns the group's commands that correspond to a verb from other programs.
 fn kindred(command: &Command, group: &str, verb: &str) -> Vec<String> {
     let kind = [LIST, SHOW, MAKE].into_iter().find(|(said, _)| said.contains(&verb));
     let names = kind.map(|(_, names)| names).unwrap_or_default();
@@ -127,12 +127,12 @@ fn kindred(command: &Command, group: &str, verb: &str) -> Vec<String> {
     there.map(|name| format!("{group} {name}")).collect()
 }
 
-/// Commands of this name in any group.
+/// Returns the commands with this name in any group.
 fn named(tree: &Command, name: &str) -> Vec<String> {
     all(tree).filter(|path| last(path) == name).collect()
 }
 
-/// Those commands whose names are nearest to this one, if they are near.
+/// Returns the commands with the most similar name, if they are similar enough.
 fn nearest(name: &str, paths: impl Iterator<Item = String>) -> Vec<String> {
     let likely = paths.map(|path| (likeness(name, last(&path)), path));
     let likely: Vec<(f64, String)> = likely.filter(|(likeness, _)| *likeness >= LIKE).collect();
@@ -140,7 +140,7 @@ fn nearest(name: &str, paths: impl Iterator<Item = String>) -> Vec<String> {
     likely.into_iter().filter(|(likeness, _)| *likeness >= best).map(|(_, path)| path).collect()
 }
 
-/// Every command and group below the root.
+/// Returns the path of every command and group.
 fn all(tree: &Command) -> impl Iterator<Item = String> {
     let mut paths = Vec::new();
     below(tree, "", &mut paths);
@@ -159,14 +159,14 @@ fn last(path: &str) -> &str {
     path.rsplit(' ').next().unwrap_or(path)
 }
 
-/// 1 for the same word, less with each slip; its beginning is like a word as well.
+/// Returns a similarity from 0 to 1. A prefix of three or more letters scores at least `LIKE`.
 fn likeness(typed: &str, name: &str) -> f64 {
     let likeness = strsim::normalized_damerau_levenshtein(typed, name);
     let is_beginning = typed.chars().count() > 2 && name.starts_with(typed);
     if is_beginning { likeness.max(LIKE) } else { likeness }
 }
 
-/// The flags of a command that an unknown one may mean, the likeliest first.
+/// Returns the command's flags that an unknown flag may mean, most likely first.
 pub(super) fn flags(tree: &Command, command: &Command, typed: &str) -> Vec<String> {
     let shared = tree.get_arguments().filter(|argument| argument.is_global_set());
     let known: Vec<String> = command

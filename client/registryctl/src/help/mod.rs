@@ -1,5 +1,5 @@
-//! The tree of commands as people meet it: with examples in every command's help, and with
-//! an answer of its own to a line that cannot be meant.
+//! Builds the command tree with examples in each command's help, and explains invalid command
+//! lines.
 
 mod examples;
 mod line;
@@ -21,10 +21,10 @@ use crate::language::{self, Language};
 
 pub(crate) use refusal::Refusal;
 
-/// Columns that help takes at most, however wide the terminal is.
+/// The maximum width of help in columns, even on a wider terminal.
 const WIDTH: usize = 100;
 
-/// The groups as help lists them: what people own and trade, then what the registry rests on.
+/// The order of the groups in help: business commands first, then infrastructure.
 const ORDER: [&str; 31] = [
     "console",
     "account",
@@ -59,10 +59,10 @@ const ORDER: [&str; 31] = [
     "drill",
 ];
 
-/// Whoever names these groups without a command asks how they stand.
+/// The groups that run `show` when no subcommand is given.
 const SHOW_ALONE: [&str; 2] = ["day", "price"];
 
-/// All commands. Whoever parses, prints or describes them begins here.
+/// Returns the command tree. All parsing, help, completions and manual pages start from it.
 pub(crate) fn command() -> Command {
     command_in(language::chosen())
 }
@@ -75,19 +75,19 @@ fn command_in(language: Language) -> Command {
     with_help(command.max_term_width(WIDTH), &[], language)
 }
 
-/// What each example is for, and the command that it is of.
+/// Returns the purpose of each example, with its command.
 #[cfg(test)]
 pub(crate) fn purposes() -> impl Iterator<Item = (&'static str, &'static str)> {
     let sections = examples::SECTIONS.iter();
     sections.flat_map(|(of, section)| section.examples.iter().map(|example| (example.purpose, *of)))
 }
 
-/// What a command line asks for.
+/// Parses a command line.
 pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Result<Cli, Refusal> {
     let line: Vec<OsString> = line.into_iter().map(Into::into).collect();
     let parsed = read(command(), &line).or_else(|error| match error.kind() {
-        // Whoever names a group alone gets its help, but clap takes what stands in the
-        // environment for typed.
+        // A group without a subcommand should print its help, but clap counts environment variables
+        // as arguments. Parse again without them.
         ErrorKind::MissingSubcommand => {
             read(command().mut_args(|argument| argument.env(Resettable::Reset)), &line)
         }
@@ -100,7 +100,7 @@ pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Res
     parsed.map_err(|error| Refusal::of(error, &line))
 }
 
-/// The line with `show` behind a group that stands for it.
+/// Parses the line again with `show` inserted, if its group defaults to `show`.
 fn as_shown(typed: &[OsString]) -> Option<Cli> {
     let tree = command();
     let group = line::Line::new(&tree, typed).path;
@@ -114,7 +114,8 @@ fn read(command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {
     Cli::from_arg_matches(&command.try_get_matches_from(line)?)
 }
 
-/// A command and all below it; `path` leads to it from the root.
+/// Adds usage, examples and translations to a command and its subcommands. `path` leads from the
+/// root to the command.
 fn with_help(command: Command, path: &[&str], language: Language) -> Command {
     let command = usage::in_short_lines(with_own_version(command.mut_args(shown)), path);
     let command = match examples::shown(path, command.get_styles()) {
@@ -131,8 +132,8 @@ fn with_help(command: Command, path: &[&str], language: Language) -> Command {
     })
 }
 
-/// Pledges have versions: their commands have a flag where clap puts one that prints the
-/// program's. What is left of that is `-V`.
+/// Leaves only `-V` for the program's version on commands that have their own `--version`, such as
+/// pledge commands.
 fn with_own_version(command: Command) -> Command {
     if !command.get_arguments().any(|argument| argument.get_id() == "version") {
         return command;
@@ -142,11 +143,12 @@ fn with_own_version(command: Command) -> Command {
     command.arg(program.help("Print version"))
 }
 
-/// Of every command `-h` shows what is its own, `--help` also what all have in common.
+/// Configures a flag's help. `-h` shows only a command's own flags, and `--help` adds the global
+/// flags.
 fn shown(argument: Arg) -> Arg {
     let says_nothing = argument.get_default_values().iter().any(|value| value.is_empty());
     let is_hidden = says_nothing || argument.is_hide_default_value_set();
     let is_shared = argument.is_global_set();
-    // The value of a variable may be long, and is nothing that help explains.
+    // An environment variable's value can be long and does not belong in help.
     argument.hide_env_values(true).hide_default_value(is_hidden).hide_short_help(is_shared)
 }

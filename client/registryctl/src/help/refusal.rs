@@ -1,4 +1,4 @@
-//! What is told when a command line is not carried out.
+//! The output for a command line that is not executed.
 
 use std::error::Error as _;
 use std::ffi::OsString;
@@ -19,12 +19,12 @@ use crate::exit::{self, Advice, Malformed, Usage};
 use crate::output::Format;
 use crate::task::Task;
 
-/// Why nothing is done.
+/// The reason why a command line is not executed.
 #[derive(Debug)]
 pub(crate) enum Refusal {
-    /// Help or the version, as asked for or because no command was named.
+    /// Help or the version was requested, or no command was given.
     Shown(clap::Error),
-    /// The line cannot be meant.
+    /// The command line is invalid.
     Usage { error: anyhow::Error, format: Format },
 }
 
@@ -49,13 +49,13 @@ impl Refusal {
         Self::Usage { error: error.context(Advice(advice)), format }
     }
 
-    /// Tells it, and gives the exit code.
+    /// Prints the help or the error, and returns the exit code.
     pub(crate) fn report(&self) -> ExitCode {
         match self {
             Self::Shown(shown) => {
                 let code = u8::try_from(shown.exit_code()).unwrap_or(exit::OTHER);
                 match told::print(shown) {
-                    // Whoever has closed the output does not want to read it.
+                    // A closed pipe is not an error: the reader has seen enough.
                     Err(error) if error.kind() != io::ErrorKind::BrokenPipe => exit::OTHER.into(),
                     _ => code.into(),
                 }
@@ -68,7 +68,7 @@ impl Refusal {
     }
 }
 
-/// The form in which the line wants its answer, also if nothing else of it can be read.
+/// Returns the output format that the line requests, even if the rest of the line is invalid.
 fn format(typed: &[OsString]) -> Format {
     let words: Vec<&str> = typed.iter().filter_map(|word| word.to_str()).collect();
     let asked = words.iter().enumerate().rev().find_map(|(place, word)| match *word {
@@ -79,7 +79,7 @@ fn format(typed: &[OsString]) -> Format {
     format.unwrap_or(Format::Table)
 }
 
-/// A line that was refused, and the command that it reached.
+/// An invalid command line, and the command that it reached.
 struct Refused<'a> {
     error: &'a clap::Error,
     tree: &'a Command,
@@ -87,7 +87,7 @@ struct Refused<'a> {
 }
 
 impl Refused<'_> {
-    /// What is wrong, and what to do.
+    /// Returns the error message and the advice.
     fn told(&self) -> (String, String) {
         let name = self.line.name();
         let flag = self.flag();
@@ -96,7 +96,7 @@ impl Refused<'_> {
             ErrorKind::InvalidSubcommand => self.no_command(&name),
             ErrorKind::UnknownArgument if flag.starts_with('-') => self.no_flag(&name, &flag),
             ErrorKind::UnknownArgument => {
-                let message = format!("`{name}` cannot tell what {flag:?} is: values need a flag");
+                let message = format!("`{name}` got the unexpected argument {flag:?}: values need a flag");
                 (message, self.example())
             }
             ErrorKind::MissingRequiredArgument => {
@@ -108,7 +108,7 @@ impl Refused<'_> {
                 (format!("`{name}` also needs {}", missing.join(", ")), advice)
             }
             ErrorKind::MissingSubcommand | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-                (format!("`{name}` needs a command behind it"), self.most_wanted(&name))
+                (format!("`{name}` needs a subcommand"), self.most_wanted(&name))
             }
             ErrorKind::InvalidValue if value.is_empty() => {
                 (format!("{flag} needs a value"), self.meaning(&flag))
@@ -116,7 +116,7 @@ impl Refused<'_> {
             ErrorKind::InvalidValue => self.no_such_value(&flag, &value),
             ErrorKind::ValueValidation => (self.unfit(&flag, &value), self.meaning(&flag)),
             ErrorKind::TooManyValues => {
-                (format!("{flag} takes no value, and {value:?} is one"), self.meaning(&flag))
+                (format!("{flag} takes no value, but got {value:?}"), self.meaning(&flag))
             }
             ErrorKind::ArgumentConflict => {
                 let other = self.texts(ContextKind::PriorArg).join(", ");
@@ -131,7 +131,8 @@ impl Refused<'_> {
         }
     }
 
-    /// As a node refuses a value that it is sent: scripts go by that.
+    /// Builds the rejection that a node would return for this value, because scripts rely on that
+    /// form.
     fn by_a_node(&self, malformed: &Malformed, message: String) -> ClientError {
         ClientError::Rejected(Box::new(RejectedError {
             reason: malformed.reason.to_owned(),
@@ -168,7 +169,7 @@ impl Refused<'_> {
 
     fn no_such_value(&self, flag: &str, value: &str) -> (String, String) {
         let values = self.texts(ContextKind::ValidValue).join(", ");
-        let message = format!("{flag} cannot be {value:?}: it is one of {values}");
+        let message = format!("{flag} cannot be {value:?}: it must be one of {values}");
         let name = self.line.name();
         let advice = match self.text(ContextKind::SuggestedValue) {
             meant if meant.is_empty() => format!("`{name} --help` says what each of them means"),
@@ -177,7 +178,7 @@ impl Refused<'_> {
         (message, advice)
     }
 
-    /// Why a value cannot be read.
+    /// Explains why a value cannot be parsed.
     fn unfit(&self, flag: &str, value: &str) -> String {
         let source = self.error.source();
         let number = source.and_then(|source| source.downcast_ref::<ParseIntError>());
@@ -191,7 +192,7 @@ impl Refused<'_> {
         }
     }
 
-    /// What help says of a flag: its unit, its bounds, and where its value comes from.
+    /// Returns a flag's help text, which gives its unit, its limits and the source of its value.
     fn meaning(&self, flag: &str) -> String {
         let mut command = self.line.command.clone();
         command.build();
@@ -204,7 +205,7 @@ impl Refused<'_> {
         help.map_or_else(|| self.example(), |help| format!("{flag}: {help}"))
     }
 
-    /// The command as it is typed right.
+    /// Returns advice with a correct example of the command.
     fn example(&self) -> String {
         let name = self.line.name();
         match example_of(&self.line.path) {
@@ -224,7 +225,7 @@ impl Refused<'_> {
         }
     }
 
-    /// The flag or the value that is wrong, without what clap writes behind a flag.
+    /// Returns the offending flag or value, without clap's value placeholder.
     fn flag(&self) -> String {
         without_value(&self.text(ContextKind::InvalidArg)).to_owned()
     }
@@ -244,7 +245,7 @@ impl Refused<'_> {
         }
     }
 
-    /// As clap tells it.
+    /// Returns the first line of clap's own message.
     fn first_line(&self) -> String {
         let told = self.error.to_string();
         let first = told.lines().next().unwrap_or_default();
@@ -252,7 +253,7 @@ impl Refused<'_> {
     }
 }
 
-/// `--account` of `--account <ACCOUNT>`.
+/// Strips the placeholder: `--account <ACCOUNT>` becomes `--account`.
 fn without_value(flag: &str) -> &str {
     match flag.starts_with("--") {
         true => flag.split([' ', '=']).next().unwrap_or_default(),
@@ -265,13 +266,14 @@ fn quoted<T: AsRef<str>>(commands: &[T]) -> String {
     quoted.collect::<Vec<String>>().join(", ")
 }
 
-/// An example that may be pasted unread: it changes nothing, neither there nor here.
+/// Returns the command's first example if it is safe to paste, meaning that it changes neither the
+/// registry nor a file.
 fn example_of(command: &str) -> Option<&'static str> {
     let example = examples::of(command).first()?.command;
     let line: Vec<OsString> = example.split(' ').map(OsString::from).collect();
     let asked = super::read(super::command(), &line).ok()?;
     let changes_nothing = match &asked.command {
-        // They send no request id, and yet move leaders and wipe nodes.
+        // These commands send no request id, but they move leaders and wipe nodes.
         args::Command::Failover(_) | args::Command::Cluster(ClusterCommand::Bootstrap(_)) => {
             example.ends_with("--dry-run")
         }

@@ -1,5 +1,5 @@
-//! Help in Chinese. What the commands say comes from the catalogue; what clap says by itself is
-//! put in other places, or exchanged where it is printed.
+//! Chinese help. The commands' texts come from the catalogue. The texts that clap adds are
+//! overridden, or replaced when the help is printed.
 
 use std::io::{self, Write as _};
 
@@ -8,10 +8,10 @@ use clap::{Arg, Command};
 
 use crate::language::{self, Language};
 
-/// As clap's own, with another word before the usage.
+/// The default help template of clap, with a Chinese label for the usage.
 const TEMPLATE: &str = "{before-help}{about-with-newline}\n用法：{usage}\n\n{all-args}{after-help}";
 
-/// What clap writes wherever there are such flags.
+/// The fixed texts that clap prints, with their Chinese.
 const CLAPS: [(&str, &str); 8] = [
     ("Options:\n", "选项:\n"),
     ("Arguments:\n", "参数:\n"),
@@ -44,7 +44,8 @@ fn told(text: Option<&StyledStr>) -> Option<String> {
     text.map(|text| Language::Zh.say(&text.to_string()).into_owned())
 }
 
-/// Default, variable and values stand in its own text: clap would tell them in English.
+/// Translates a flag's help. The default, environment variable and possible values are appended
+/// here, because clap would label them in English.
 fn argument(argument: Arg) -> Arg {
     let heading = argument.get_help_heading().map(|_| "连接");
     let mut notes = Vec::new();
@@ -98,7 +99,7 @@ pub(super) fn print(shown: &clap::Error) -> io::Result<()> {
     for (en, zh) in CLAPS {
         text = text.replace(en, zh);
     }
-    // Blanks behind these are there for clap, which breaks lines at nothing else.
+    // The catalogue has spaces after these marks only because clap wraps lines at spaces.
     for sign in ['，', '。', '：', '；', '？', '）'] {
         text = text.replace(&format!("{sign} "), &sign.to_string());
     }

@@ -1,11 +1,11 @@
-//! The usage of commands that need many flags, on several lines: clap writes it on one,
-//! however long it is.
+//! Wraps the usage of commands with many required flags. Otherwise clap prints it on one line of
+//! any length.
 
 use clap::{Arg, Command};
 
 use super::WIDTH;
 
-/// What clap writes before the usage.
+/// The label that clap prints before the usage.
 const HEADING: &str = "Usage: ";
 
 pub(super) fn in_short_lines(command: Command, path: &[&str]) -> Command {
@@ -18,7 +18,7 @@ pub(super) fn in_short_lines(command: Command, path: &[&str]) -> Command {
     }
 }
 
-/// What must be given: flags with their values, and choices between some.
+/// Returns the required flags with their values, and the required choices between flags.
 fn needed(command: &Command) -> Vec<String> {
     let choices = command.get_groups().filter(|group| group.is_required_set());
     let choices = choices.map(|group| {

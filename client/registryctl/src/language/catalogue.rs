@@ -1,4 +1,4 @@
-//! The Chinese catalogue, as gettext's tools write it.
+//! The Chinese catalogue, in gettext's format.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -9,8 +9,9 @@ use polib::po_file::{self, POParseError, POParseOptions};
 use super::system;
 use super::template::{ENDS, Template};
 
-/// Sentences: what clap shows, what this program says, the client library, the nodes,
-/// and the help and messages of `bank import`.
+/// The catalogues of sentences: help, this program, the client library, the nodes, `bank import`
+/// and the exceptions report.
+///
 /// The last file has the sentences that only nodes of older releases send. It is edited by hand.
 pub(super) const SENTENCES: [(&str, &str); 7] = [
     ("help.po", include_str!("../../zh/help.po")),
@@ -21,12 +22,12 @@ pub(super) const SENTENCES: [(&str, &str); 7] = [
     ("exceptions.po", include_str!("../../zh/exceptions.po")),
     ("older-nodes.po", include_str!("../../zh/older-nodes.po")),
 ];
-/// Titles of fields by their keys, and enumerated values by their names on the wire.
+/// The titles of fields by key, and the names of enum values by wire name.
 pub(super) const FIELDS: &str = include_str!("../../zh/fields.po");
 /// Sentences of the console's pages, which fill in their arguments themselves.
 pub(super) const PAGES: &str = include_str!("../../zh/console.po");
 
-/// An argument that is a text may have such arguments itself.
+/// The maximum nesting depth of translated arguments.
 const DEPTH: usize = 6;
 
 static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::load);
@@ -34,20 +35,20 @@ static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::load);
 #[derive(Default)]
 struct Catalogue {
     whole: HashMap<String, String>,
-    /// The surest first.
+    /// Pairs of English and Chinese templates, with the most specific first.
     templates: Vec<(Template, Template)>,
     fields: HashMap<String, String>,
 }
 
-/// Comments say where a text stands, which only translators need.
+/// Parses a catalogue. It skips the source comments, which only translators need.
 pub(super) fn read(text: &str) -> Result<Catalog, POParseError> {
     let options = POParseOptions { message_body_only: true, ..POParseOptions::new() };
     po_file::parse_from_reader_with_option(text.as_bytes(), &options)
 }
 
-/// English and Chinese of each translated text.
+/// Returns the English and Chinese of each translated entry.
 pub(super) fn entries(text: &str) -> Vec<(String, String)> {
-    // They are part of this program: a test would see that one cannot be read.
+    // The catalogues are embedded, and a test fails if one cannot be parsed.
     let Ok(catalog) = read(text) else { return Vec::new() };
     let translated = catalog.messages().filter(|message| message.is_translated());
     let texts = translated.filter_map(|message| {
@@ -72,13 +73,13 @@ impl Catalogue {
         all
     }
 
-    /// Each sentence by itself, where somebody put several together.
+    /// Splits a composed text at a separator and translates each part.
     fn parts(&self, text: &str, depth: usize) -> Option<String> {
         let depth = depth.checked_sub(1)?;
         let end = ENDS.into_iter().find(|end| text.contains(end))?;
         let (mut parts, mut is_known, mut rest) = (Vec::new(), false, Some(text));
         while let Some(text) = rest {
-            // What follows a label may be one sentence with such an end in it.
+            // The rest may be a single sentence that itself contains the separator.
             let whole = (!parts.is_empty()).then(|| self.one(text, depth)).flatten();
             let split = text.split_once(end).filter(|_| whole.is_none());
             let part = split.map_or(text, |(part, _)| part);
@@ -94,7 +95,7 @@ impl Catalogue {
         self.one(text, depth).or_else(|| self.parts(text, depth))
     }
 
-    /// A text that is one of the catalogue as a whole.
+    /// Translates a text that matches a single catalogue entry.
     fn one(&self, text: &str, depth: usize) -> Option<String> {
         if let Some(zh) = self.whole.get(text) {
             return Some(zh.clone());
@@ -116,7 +117,7 @@ impl Catalogue {
     }
 }
 
-/// A sentence behind its reason code, and maybe the field at fault in brackets.
+/// Splits a message into its prefix, `REASON: ` or `REASON (field): `, and its sentence.
 fn after_reason(text: &str) -> Option<(&str, &str)> {
     let (reason, _) = text.split_once(": ")?;
     let code = reason.split_once(" (").map_or(reason, |(code, _)| code);
@@ -124,7 +125,7 @@ fn after_reason(text: &str) -> Option<(&str, &str)> {
     is_code.then(|| text.split_at(reason.len() + 2))
 }
 
-/// Text without arguments still has its braces doubled.
+/// Undoes the doubling of braces, which also applies to texts without arguments.
 fn unescaped(text: &str) -> String {
     text.replace("{{", "{").replace("}}", "}")
 }

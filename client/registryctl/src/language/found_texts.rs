@@ -1,4 +1,4 @@
-//! The texts that stand in the sources and may be told to a person.
+//! Extracts the user-facing texts from the sources.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -6,7 +6,7 @@ use std::path::Path;
 
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 
-/// What these macros are given is for developers or for logs.
+/// The macros whose texts are for developers or logs, and are not translated.
 const NOT_TOLD: [&str; 21] = [
     "assert",
     "assert_eq",
@@ -31,7 +31,7 @@ const NOT_TOLD: [&str; 21] = [
     "event",
 ];
 
-/// Calls that take a key first.
+/// The calls whose first argument is a field key.
 const GIVEN_KEYS: [&str; 10] = [
     ".with(",
     ".with_wide(",
@@ -45,10 +45,10 @@ const GIVEN_KEYS: [&str; 10] = [
     "titled(",
 ];
 
-/// English text, and the file that has it first.
+/// Each English text, with the first file that contains it.
 pub(super) type Found = BTreeMap<String, String>;
 
-/// Sentences of a folder, without its tests.
+/// Collects the sentences in a folder's Rust sources, excluding tests.
 pub(super) fn in_folder(root: &Path, folder: &str, found: &mut Found) {
     each_source(root, folder, ".rs", &mut |path, source| {
         for text in in_source(source) {
@@ -57,7 +57,7 @@ pub(super) fn in_folder(root: &Path, folder: &str, found: &mut Found) {
     });
 }
 
-/// Keys that records are given in a folder.
+/// Collects the field keys that a folder's sources add to records.
 pub(super) fn keys_in_folder(root: &Path, folder: &str, found: &mut Found) {
     each_source(root, folder, ".rs", &mut |path, source| {
         for call in GIVEN_KEYS {
@@ -72,7 +72,7 @@ pub(super) fn keys_in_folder(root: &Path, folder: &str, found: &mut Found) {
     });
 }
 
-/// What the console's pages give to their `t`, always a literal in single quotes.
+/// Collects the texts that the console's pages pass to `t`. Each is a literal in single quotes.
 pub(super) fn in_pages(root: &Path, folder: &str, found: &mut Found) {
     const APOSTROPHE: &str = "\0";
     each_source(root, folder, ".js", &mut |path, source| {
@@ -101,7 +101,7 @@ fn each_source(root: &Path, folder: &str, ending: &str, work: &mut impl FnMut(&s
             }
         } else if name.ends_with(ending) && !name.ends_with("tests.rs") {
             let source = fs::read_to_string(root.join(&path)).expect("UTF-8");
-            // Lines of their own would be attributes of nothing.
+            // Remove comments, because the tokenizer turns doc comments into attributes.
             let source: String = source
                 .lines()
                 .filter(|line| !line.trim_start().starts_with("//"))
@@ -119,13 +119,14 @@ fn in_source(source: &str) -> Vec<String> {
     texts
 }
 
-/// `is_said`: whatever `say` is given is told, be it one word.
+/// Collects the texts in `tokens`. `is_said` is set inside `say` and `worded`, where even a single
+/// word counts.
 fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
     let mut name = String::new();
     let (mut is_macro, mut is_attribute) = (false, false);
-    // An item that only tests have: up to its end.
+    // Set from `#[cfg(test)]` to the end of that item.
     let mut is_test = false;
-    // The name of a check, where it is a constant.
+    // Set after `const WHAT`, which holds the name of a check.
     let mut is_what = false;
     for token in tokens {
         match token {
@@ -150,7 +151,7 @@ fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
                 let is_silent = is_macro && NOT_TOLD.contains(&name.as_str());
                 let is_told = !is_silent && name != "expect" && !is_test;
                 if is_told {
-                    // What is checked before a step is named first, often by one word.
+                    // The first argument of `check` names the check, often with a single word.
                     let first = group.stream().into_iter().next().filter(|_| name == "check");
                     let what = first.and_then(|first| text_of(&first.to_string()));
                     texts.extend(what.filter(|what| !is_sentence(what)));
@@ -169,7 +170,7 @@ fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
     }
 }
 
-/// `#[error("…")]` is what an error says.
+/// Collects the message of an `#[error("…")]` attribute.
 fn collect_attribute(group: &Group, texts: &mut Vec<String>) {
     let mut tokens = group.stream().into_iter();
     let is_error = matches!(tokens.next(), Some(TokenTree::Ident(name)) if name == "error");
@@ -178,8 +179,8 @@ fn collect_attribute(group: &Group, texts: &mut Vec<String>) {
     }
 }
 
-/// What a string literal stands for; none of bytes, numbers and characters, nor of a raw one,
-/// which is for machines.
+/// Returns the value of a string literal. Returns `None` for other literals, including raw strings,
+/// which are not meant for users.
 fn text_of(literal: &str) -> Option<String> {
     let inside = literal.strip_prefix('"')?.strip_suffix('"')?;
     let (mut text, mut rest) = (String::new(), inside.chars().peekable());
@@ -209,7 +210,8 @@ fn text_of(literal: &str) -> Option<String> {
     Some(text)
 }
 
-/// Two words one after the other, and no command line, path or key.
+/// Returns whether a text looks like a sentence: it has two words, or one word and an argument.
+/// Paths and keys do not count as words.
 pub(super) fn is_sentence(text: &str) -> bool {
     let mut without = String::new();
     let mut depth = 0_i32;

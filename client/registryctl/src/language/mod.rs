@@ -1,10 +1,9 @@
-//! The language that people read: English as the code has it, or Chinese by the catalogue.
+//! Selects the user's language, and translates English texts into Chinese.
 //!
-//! Whatever is told to a person is English until it is printed. There the catalogue in
-//! `zh/*.po` is asked: it has the English text as it stands in the code, with its
-//! arguments in braces, and the Chinese one. So the node's sentences and those of the
-//! client library are read in Chinese too, whichever release said them, and a text that
-//! the catalogue does not have is shown in English. Programs get English always.
+//! All messages are English until they are printed. They are then looked up in the catalogue in
+//! `zh/*.po`, which maps each English text, with its arguments in braces, to the Chinese. This also
+//! translates messages from the client library and from nodes of any release. A text that is not in
+//! the catalogue is shown in English. JSON output is always English.
 
 mod catalogue;
 #[cfg(test)]
@@ -24,7 +23,7 @@ use std::sync::OnceLock;
 
 use crate::context;
 
-/// What a person reads.
+/// The language of messages and tables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Language {
@@ -37,7 +36,7 @@ pub(crate) enum Language {
 
 static CHOSEN: OnceLock<Language> = OnceLock::new();
 
-/// Chooses for the whole process; the first choice holds.
+/// Sets the language for the whole process. Only the first call has an effect.
 pub(crate) fn choose(language: Language) {
     let _ = CHOSEN.set(language);
 }
@@ -50,7 +49,7 @@ pub(crate) fn chosen() -> Language {
     READ_HERE.get().or(CHOSEN.get().copied()).unwrap_or_default()
 }
 
-/// Does something on this thread for a reader with a language of their own: a page of the console.
+/// Runs `work` with a different language on this thread, for example for a console request.
 pub(crate) fn reading<T>(language: Language, work: impl FnOnce() -> T) -> T {
     let before = READ_HERE.replace(Some(language));
     let done = work();
@@ -58,7 +57,8 @@ pub(crate) fn reading<T>(language: Language, work: impl FnOnce() -> T) -> T {
     done
 }
 
-/// What the console's pages look up themselves: their sentences; titles of fields and states.
+/// Returns the two catalogues that the console's pages use: their sentences, and the titles of
+/// fields and states.
 pub(crate) fn for_pages() -> [BTreeMap<String, String>; 2] {
     [catalogue::PAGES, catalogue::FIELDS].map(|file| catalogue::entries(file).into_iter().collect())
 }
@@ -71,13 +71,13 @@ impl Language {
         }
     }
 
-    /// Of a locale as `LANG` has it: `zh_CN.UTF-8`.
+    /// Returns the language of a locale such as `zh_CN.UTF-8`.
     pub(crate) fn of_locale(locale: &str) -> Self {
         let language = locale.split(['_', '-', '.', '@']).next().unwrap_or_default();
         if language.eq_ignore_ascii_case("zh") { Self::Zh } else { Self::En }
     }
 
-    /// Of a command line as it was typed. Programs read English, whoever runs them.
+    /// Returns the language for an unparsed command line. `--output json` always selects English.
     pub(crate) fn of_arguments(typed: impl Iterator<Item = OsString>) -> Self {
         let typed: Vec<String> = typed.filter_map(|word| word.into_string().ok()).collect();
         let given = |flag: &str| {
@@ -93,7 +93,8 @@ impl Language {
         }
     }
 
-    /// As the system says: the first of these that is set decides, as for other programs.
+    /// Returns the system's language. The first locale variable that is set decides, as in other
+    /// programs.
     pub(crate) fn of_system() -> Self {
         let variables = ["LC_ALL", "LC_MESSAGES", "LANG"];
         let set = variables.iter().filter_map(|name| std::env::var(name).ok());
@@ -103,7 +104,7 @@ impl Language {
             .unwrap_or_default()
     }
 
-    /// A sentence as it is told to a person.
+    /// Translates a sentence into this language.
     pub(crate) fn say(self, text: &str) -> Cow<'_, str> {
         match self {
             Self::En => Cow::Borrowed(text),
@@ -111,7 +112,7 @@ impl Language {
         }
     }
 
-    /// A field's title by its key, or an enumerated value by its whole name on the wire.
+    /// Returns the translated title for a field key or for the full wire name of an enum value.
     pub(crate) fn field(self, name: &str) -> Option<&'static str> {
         match self {
             Self::En => None,
@@ -120,19 +121,19 @@ impl Language {
     }
 }
 
-/// A sentence in the chosen language.
+/// Translates a sentence into the selected language.
 pub(crate) fn say(text: &str) -> Cow<'_, str> {
     chosen().say(text)
 }
 
-/// A single word that is translated when it is printed. The test for missing texts knows
-/// sentences by themselves, and a word by this.
+/// Marks a single word for translation when it is printed. The test for missing translations finds
+/// sentences automatically, but needs this marker for a word.
 pub(crate) fn worded(word: &'static str) -> String {
     word.to_owned()
 }
 
-/// A key that reaches its record by way of a variable: the test for missing titles knows it by
-/// this.
+/// Marks a key that reaches its record through a variable, so that the test for missing titles
+/// finds it.
 pub(crate) const fn titled(key: &'static str) -> &'static str {
     key
 }

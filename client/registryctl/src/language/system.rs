@@ -1,6 +1,6 @@
-//! What the operating system says, which stands in no source of ours.
+//! Translates operating system errors, whose texts are not in our sources.
 
-/// As Linux words them.
+/// The error texts of Linux, with their Chinese.
 const ERRORS: [(&str, &str); 20] = [
     ("No such file or directory", "没有该文件或目录"),
     ("Permission denied", "没有权限"),
@@ -24,7 +24,7 @@ const ERRORS: [(&str, &str); 20] = [
     ("No route to host", "无法到达该主机"),
 ];
 
-/// An error as `std::io::Error` shows it, with its number.
+/// Translates the text of a `std::io::Error` that ends with an OS error number.
 pub(super) fn error(text: &str) -> Option<String> {
     let (said, number) = text.strip_suffix(')')?.split_once(" (os error ")?;
     let number: u32 = number.parse().ok()?;

@@ -1,14 +1,15 @@
-//! A text with arguments in braces, as `format!` takes it: found again in what it made.
+//! Matches a formatted text against its `format!` template, to recover the arguments.
 
-/// Texts beyond this are shown as they are: no sentence is that long.
+/// The maximum length of a text to match, in bytes. No real sentence is longer.
 const LONGEST: usize = 16 << 10;
 
-/// A template with no more bytes of its own stands in many sentences of others.
+/// A template with at most this many literal bytes could match unrelated sentences, so its
+/// arguments are checked more strictly.
 const WEAK: usize = 12;
-/// Letters of a word that only joins two values: `or`, `to`, `and`.
+/// The maximum length of a word that only joins two values, such as `or`, `to` or `and`.
 const JOINING: usize = 3;
 
-/// What sentences are put together with, the loosest first.
+/// The separators that join sentences, in the order in which a text is split.
 pub(super) const ENDS: [&str; 2] = ["; ", ": "];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,7 +21,8 @@ enum Part {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Argument {
     name: String,
-    /// `{cause!}`: itself a text that is translated. All else stays as it was written.
+    /// Whether the argument is itself translated, written `{cause!}`. Other arguments are copied
+    /// unchanged.
     is_text: bool,
 }
 
@@ -28,7 +30,7 @@ struct Argument {
 pub(super) struct Template(Vec<Part>);
 
 impl Template {
-    /// Reads `{name}`, `{name:?}`, `{}`, `{0}` and `{{`; none if braces are left open.
+    /// Parses `{name}`, `{name:?}`, `{}`, `{0}` and `{{`. Returns `None` for unbalanced braces.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (mut parts, mut literal, mut unnamed) = (Vec::new(), String::new(), 0);
         let mut rest = text;
@@ -61,7 +63,7 @@ impl Template {
         Some(Self(parts))
     }
 
-    /// Names of all arguments, sorted.
+    /// Returns the sorted names of all arguments.
     #[cfg(test)]
     pub(super) fn arguments(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.0.iter().filter_map(Part::name).collect();
@@ -70,7 +72,8 @@ impl Template {
         names
     }
 
-    /// How many bytes of a text are the template's own: the more, the surer it is meant.
+    /// Returns the number of literal bytes. A match is more reliable for a template with more of
+    /// them.
     pub(super) fn own_bytes(&self) -> usize {
         let literals = self.0.iter().map(|part| match part {
             Part::Literal(literal) => literal.len(),
@@ -83,15 +86,16 @@ impl Template {
         self.0.iter().any(|part| part.name().is_some())
     }
 
-    /// The arguments with which the template makes this text.
+    /// Returns the arguments with which this template produces `text`, if it can.
     pub(super) fn matched<'t>(&self, text: &'t str) -> Option<Vec<(&str, &'t str)>> {
         let mut found = Vec::new();
         let is_short = text.len() <= LONGEST;
         (is_short && matched(&self.0, text, &mut found)).then_some(found)
     }
 
-    /// Whether these can be the arguments of the template and its translation. `is_known` is
-    /// asked for texts that only the catalogue can tell from the words of others.
+    /// Returns whether these arguments are plausible for this template and its translation.
+    /// `is_known` says whether the catalogue has a text, which distinguishes our sentences from
+    /// foreign prose.
     pub(super) fn admits(
         &self,
         zh: &Self,
@@ -103,7 +107,7 @@ impl Template {
                 |part: &Part| matches!(part, Part::Argument(of) if of.name == name && of.is_text);
             zh.0.iter().any(is_it)
         };
-        // What is no text itself has no end of a sentence in it.
+        // Only a translated argument may contain a sentence separator.
         let ends = |value: &str| ENDS.iter().any(|end| value.contains(end));
         if arguments.iter().any(|(name, value)| ends(value) && !is_text(name)) {
             return false;
@@ -119,7 +123,8 @@ impl Template {
         arguments.iter().all(|(name, value)| is_value(value) || (is_text(name) && is_known(value)))
     }
 
-    /// A label, `next: …`, or a number between words of its own, `line 6 of …`.
+    /// Returns whether the text starts distinctively: with a label (`next: …`), or with a number
+    /// between literal words (`line 6 of …`).
     fn has_sure_beginning(&self, arguments: &[(&str, &str)]) -> bool {
         let is_number = |value: &str| value.parse::<u64>().is_ok();
         match &self.0[..] {
@@ -131,13 +136,13 @@ impl Template {
         }
     }
 
-    /// `{giver} or {receiver}`.
+    /// Returns whether the template only joins two arguments, as in `{giver} or {receiver}`.
     fn only_joins(&self) -> bool {
         matches!(&self.0[..], [Part::Argument(_), Part::Literal(word), Part::Argument(_)]
             if word.trim().len() <= JOINING)
     }
 
-    /// The text with these arguments; `translate` is asked for those that are texts.
+    /// Fills in the arguments, calling `translate` for those marked with `!`.
     pub(super) fn filled(
         &self,
         arguments: &[(&str, &str)],
@@ -175,7 +180,7 @@ fn is_word(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|letter| letter.is_ascii_lowercase())
 }
 
-/// Two English words one after the other: no number, name or path.
+/// Returns whether the text has two consecutive English words, unlike a number, name or path.
 fn is_prose(text: &str) -> bool {
     let words = text.split(' ').map(|word| is_word(word.trim_end_matches([',', ':', ';'])));
     words.clone().zip(words.skip(1)).any(|(one, next)| one && next)
@@ -191,7 +196,7 @@ fn matched<'p, 't>(parts: &'p [Part], text: &'t str, found: &mut Vec<(&'p str, &
         Part::Argument(argument) => argument,
     };
     let begun = found.len();
-    // Nobody can tell where one ends without a word between them: the first one has it all.
+    // Adjacent arguments cannot be separated, so the first one gets the whole text.
     let beside = rest.iter().map_while(Part::name);
     let beside: Vec<(&str, &str)> = beside.map(|name| (name, "")).collect();
     let rest = &rest[beside.len()..];

@@ -1,5 +1,5 @@
-//! The end of a command: its answer is printed, and what the command did decides how it ends,
-//! whoever can read the answer.
+//! Prints a command's result. The exit code reflects the command's effect, even if the result
+//! cannot be printed.
 
 use anyhow::Result;
 
@@ -12,8 +12,8 @@ use crate::exit::Coded;
 use crate::language::say;
 use crate::task;
 
-/// Prints the answer of a command that came to its end. An error is an alarm, or an answer that
-/// was asked for and is lost.
+/// Prints the result of a completed command. Fails if the result has an alarm, or if the result of
+/// a read-only command cannot be written.
 pub(crate) fn answer(page: Page, cli: &Cli) -> Result<()> {
     let (alarm, beside) = (page.alarm(), beside(&page, cli.global.output));
     let text = text(page, cli)?;
@@ -30,9 +30,10 @@ pub(crate) fn answer(page: Page, cli: &Cli) -> Result<()> {
     }
 }
 
-/// What was done is done: a command that fails now would be repeated.
+/// Prints the result to standard error instead. The command must not fail at this point, because
+/// the user would repeat a write that was applied.
 fn hand_over(lost: &Coded, text: &str) {
-    notes::note(&format!("the command was carried out; {lost}. It is:"));
+    notes::note(&format!("the command was executed; {lost}. The result is:"));
     notes::tell(text.trim_end());
 }
 
@@ -48,7 +49,8 @@ fn text(page: Page, cli: &Cli) -> Result<String> {
     }
 }
 
-/// What a list alone does not say.
+/// Returns the notes that a CSV list cannot carry: the headline, the notice, stamp warnings and the
+/// next page.
 fn beside(page: &Page, format: Format) -> Vec<String> {
     if format != Format::Csv {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! Which columns of a list there is room for, and how wide they are.
+//! Chooses which columns of a list fit the terminal, and their widths.
 
 use std::cmp::Ordering;
 
@@ -7,9 +7,9 @@ use super::look::Look;
 use super::record::{Key, Record};
 use super::words::{is_moment, short, title};
 
-/// Text is not squeezed into less.
+/// The minimum width to which text is wrapped.
 const LEAST_TEXT: usize = 12;
-/// Nor Chinese titles into less.
+/// The minimum width to which a Chinese title is wrapped.
 const LEAST_TITLE: usize = 8;
 
 /// A column with a cell for every record.
@@ -39,7 +39,7 @@ impl Column {
         }
     }
 
-    /// A column that says nothing of any record only widens the table.
+    /// Returns whether any cell has content. An empty column would only widen the table.
     fn says_something(&self) -> bool {
         self.cells.iter().any(|cell| !cell.is_empty())
     }
@@ -48,25 +48,25 @@ impl Column {
         self.cells.iter().map(|cell| of(cell)).max().unwrap_or(0)
     }
 
-    /// So much it needs.
+    /// Returns the column's minimum width.
     fn least(&self) -> usize {
         let cells = match self.is_moment {
-            // A date and its time are read together.
+            // Keep a date and its time on one line.
             true => self.content(),
             false => self.widest(grid::longest_piece).max(self.content().min(LEAST_TEXT)),
         };
-        // A Chinese title may break anywhere, and is not read letter by letter.
+        // A Chinese title can break anywhere, but is unreadable with one character per line.
         let least = if self.title.is_ascii() { 0 } else { LEAST_TITLE };
         let title = grid::longest_piece(&self.title).max(grid::width(&self.title).min(least));
         cells.max(title)
     }
 
-    /// In so much every cell has one line.
+    /// Returns the width at which every cell fits on one line.
     fn content(&self) -> usize {
         self.widest(grid::width)
     }
 
-    /// And in so much the title too.
+    /// Returns the width at which every cell and the title fit on one line.
     fn whole(&self) -> usize {
         self.content().max(grid::width(&self.title))
     }
@@ -76,7 +76,7 @@ fn total(widths: impl Iterator<Item = usize>) -> usize {
     widths.map(|width| width + GAP).sum::<usize>().saturating_sub(GAP)
 }
 
-/// Leaves out what there is no room for, the least important first; answers how many.
+/// Removes columns until the rest fit, least important first. Returns the number removed.
 fn leave_out(columns: &mut Vec<Column>, room: usize) -> usize {
     let before = columns.len();
     while columns.len() > 1 && total(columns.iter().map(Column::least)) > room {
@@ -86,7 +86,8 @@ fn leave_out(columns: &mut Vec<Column>, room: usize) -> usize {
     before - columns.len()
 }
 
-/// Room that is left goes to the cells, then to the titles, in equal parts.
+/// Returns the column widths. Spare width is shared equally, first for the cells and then for the
+/// titles.
 fn widths(columns: &[Column], room: usize) -> Vec<usize> {
     let mut widths: Vec<usize> = columns.iter().map(Column::least).collect();
     let mut spare = room.saturating_sub(total(widths.iter().copied()));
@@ -108,10 +109,10 @@ fn widths(columns: &[Column], room: usize) -> Vec<usize> {
     widths
 }
 
-/// A list as people get it.
+/// A list rendered as a text table.
 pub(super) struct Table {
     pub(super) text: String,
-    /// Columns that had no room.
+    /// The number of columns that did not fit.
     pub(super) left_out: usize,
     pub(super) has_moments: bool,
 }

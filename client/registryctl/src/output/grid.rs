@@ -1,30 +1,29 @@
-//! Cells beside each other, in as many lines as they take.
+//! Lays out cells side by side, wrapping their text.
 
 use console::{Alignment, measure_text_width, pad_str};
 
-/// Blanks between columns.
+/// The number of spaces between columns.
 pub(super) const GAP: usize = 2;
 
-/// One cell of a row, and the room that it has.
+/// One cell of a row, with its width.
 pub(super) struct Placed {
     pub(super) text: String,
     pub(super) width: usize,
     pub(super) is_number: bool,
 }
 
-/// Columns that a text takes: a Chinese character has two.
+/// Returns the display width of a text. A Chinese character takes two columns.
 pub(super) fn width(text: &str) -> usize {
     measure_text_width(text)
 }
 
-/// No line begins with these.
+/// Punctuation that must not start a line.
 const CLOSING: &str = "，。：；？！）》”、";
-/// No line ends with these.
+/// Punctuation that must not end a line.
 const OPENING: &str = "（《“";
 
-/// Where a line may end: behind a blank, and behind every wide character, since Chinese has no
-/// blanks. What people copy, such as a hash or a path, stays whole, and so does a unit in
-/// brackets.
+/// Splits a text at its possible line breaks: after a space, and after every wide character,
+/// because Chinese has no spaces. Hashes, paths and units in brackets are not split.
 fn pieces(text: &str) -> Vec<&str> {
     let is_wide = |letter: char| !letter.is_ascii() && width(letter.encode_utf8(&mut [0; 4])) > 1;
     let (mut pieces, mut begun) = (Vec::new(), 0);
@@ -41,17 +40,18 @@ fn pieces(text: &str) -> Vec<&str> {
     pieces
 }
 
-/// The least room in which a text is not torn.
+/// Returns the width of the longest piece that cannot be broken.
 pub(super) fn longest_piece(text: &str) -> usize {
     pieces(text).into_iter().map(|piece| width(piece.trim_end())).max().unwrap_or(0)
 }
 
-/// A text in lines of at most so many columns, if its pieces allow it.
+/// Wraps a text to `room` columns, as far as its pieces allow.
 fn wrapped(text: &str, room: usize) -> Vec<String> {
     filled(pieces(text), room, room)
 }
 
-/// Pieces in lines, of which the first has room of its own.
+/// Fills lines with pieces. The first line has the width `room`, and later lines the width
+/// `further`.
 fn filled(pieces: Vec<&str>, mut room: usize, further: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut taken = 0;
@@ -68,7 +68,8 @@ fn filled(pieces: Vec<&str>, mut room: usize, further: usize) -> Vec<String> {
     lines
 }
 
-/// As [`pieces`], but a command is one: between backticks, or from the program's name to the end.
+/// Splits like [`pieces`], but keeps commands intact. A command is between backticks, or runs from
+/// the program's name to the end.
 fn pieces_with_commands(text: &str) -> Vec<&str> {
     let (mut all, mut begun, mut end, mut is_quoted) = (Vec::new(), 0, 0, false);
     for piece in pieces(text) {
@@ -86,7 +87,7 @@ fn pieces_with_commands(text: &str) -> Vec<&str> {
     all
 }
 
-/// A sentence outside of tables, so far to the right; its further lines stand a little more so.
+/// Wraps a sentence outside a table at `indent`. Continuation lines are indented slightly more.
 pub(super) fn paragraph(text: &str, indent: usize, room: usize) -> String {
     let room = room.saturating_sub(indent);
     let lines = filled(pieces_with_commands(text), room, room.saturating_sub(GAP));
@@ -96,8 +97,8 @@ pub(super) fn paragraph(text: &str, indent: usize, room: usize) -> String {
     lines.collect::<Vec<String>>().join("\n")
 }
 
-/// A row in all its lines. Style is put on text that has its place already, so that it takes
-/// none.
+/// Renders a row on as many lines as it needs. Styles are applied after wrapping, so escape codes
+/// do not count towards the width.
 pub(super) fn row(cells: &[Placed], style: impl Fn(usize, &str) -> String) -> String {
     let columns: Vec<Vec<String>> =
         cells.iter().map(|cell| wrapped(&cell.text, cell.width)).collect();
@@ -109,7 +110,7 @@ pub(super) fn row(cells: &[Placed], style: impl Fn(usize, &str) -> String) -> St
             let text = lines.get(at).map_or("", |text| text.trim_end());
             let align = if cell.is_number { Alignment::Right } else { Alignment::Left };
             let text = if text.is_empty() { String::new() } else { style(place, text) };
-            // The last column may have any room, which is not to be filled.
+            // Do not pad the last column, whose width may be unlimited.
             match place + 1 == cells.len() && !cell.is_number {
                 true => line.push_str(&text),
                 false => line.push_str(&pad_str(&text, cell.width, align, None)),

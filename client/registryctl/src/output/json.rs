@@ -1,4 +1,4 @@
-//! Answers for programs.
+//! JSON output.
 
 use serde_json::{Map, Value};
 
@@ -7,13 +7,14 @@ use super::record::Record;
 use super::words;
 
 impl Page {
-    /// As programs get it.
+    /// Returns the page as JSON.
     #[cfg(test)]
     pub(crate) fn json(self) -> Value {
         self.into_json()
     }
 
-    /// For the console: with the sentences that people read of a list, each record's as `told`.
+    /// Returns the page as JSON for the console. Each record of a list of sentences also gets those
+    /// sentences under `told`.
     pub(crate) fn into_told(mut self) -> Value {
         for section in &mut self.sections {
             if let Section::Many(Many { records, is_told: true, .. }) = section {
@@ -57,18 +58,18 @@ impl Page {
     }
 }
 
-/// One object.
+/// Formats the page as one JSON object.
 pub(super) fn text(page: Page) -> String {
     harmless(&format!("{:#}\n", page.into_json()))
 }
 
-/// A record of a feed.
+/// Formats one record of a stream as a line of JSON.
 pub(super) fn line(record: Record) -> String {
     harmless(&format!("{}\n", Value::Object(record.into_json())))
 }
 
-/// JSON as text. Some terminals obey characters that JSON leaves as they are: their codes
-/// mean the same.
+/// Escapes the invisible and control characters that JSON allows but some terminals interpret. The
+/// JSON value is unchanged.
 fn harmless(json: &str) -> String {
     let mut text = String::with_capacity(json.len());
     for letter in json.chars() {

@@ -1,4 +1,4 @@
-//! A list without an end: a record a line.
+//! Streaming output, with one record per line.
 
 use std::mem::replace;
 use std::ops::ControlFlow;
@@ -12,10 +12,10 @@ use super::record::{Cell, Record};
 use super::{Format, grid, notes, row, sheet, stdout, words};
 use crate::language::say;
 
-/// What prints the records of a feed.
+/// Prints the records of a stream.
 pub(crate) struct Lines {
     format: Format,
-    /// A record of the feed, whatever its values.
+    /// A sample record that defines the columns. Its values are ignored.
     columns: Record,
     is_begun: bool,
 }
@@ -25,7 +25,7 @@ impl Lines {
         Self { format, columns, is_begun: false }
     }
 
-    /// Breaks when nobody reads on.
+    /// Prints one record. Returns `Break` when the reader has closed the output.
     pub(crate) fn print(&mut self, record: Record) -> Result<ControlFlow<()>> {
         let line = match self.format {
             Format::Json => super::json::line(record),
@@ -38,7 +38,7 @@ impl Lines {
         Ok(stdout::write(&(self.heading()? + &line))?)
     }
 
-    /// What stands above the first record.
+    /// Returns the header on the first call, and an empty string afterwards.
     fn heading(&mut self) -> Result<String> {
         if replace(&mut self.is_begun, true) {
             return Ok(String::new());
@@ -62,10 +62,11 @@ impl Lines {
         })
     }
 
-    /// Ends a part of the list; behind the event `goes_on` there is more.
+    /// Ends a page of the list. If more events exist, `goes_on` is the event after which they
+    /// start.
     pub(crate) fn end(&mut self, goes_on: Option<u64>) -> Result<()> {
         if self.format == Format::Csv {
-            // A list without an event has its columns still.
+            // An empty list still has its header.
             stdout::write(&self.heading()?).map(drop)?;
         }
         let Some(next) = goes_on.map(Next::after) else { return Ok(()) };
@@ -78,7 +79,7 @@ impl Lines {
     }
 }
 
-/// What does not fit goes on below, further to the right.
+/// Formats a record as text. A long line wraps with an indent.
 pub(super) fn for_people(record: &Record, room: usize) -> String {
     let shown = record.shown.iter().map(Cell::seen);
     let texts = record.texts.iter().map(|text| words::plain(text));
@@ -86,8 +87,8 @@ pub(super) fn for_people(record: &Record, room: usize) -> String {
     grid::paragraph(&parts.join("  "), 0, room) + "\n"
 }
 
-/// What stands behind the end of a list that one node made from its own state: told beside
-/// the data.
+/// Returns the note for standard error that follows a list read from one node's possibly stale
+/// state.
 pub(crate) fn stale_end(stamp: &Stamp, format: Format) -> String {
     let (node, log_index, age_ms) = (stamp.served_by_node, stamp.log_index, stamp.stale_ms);
     match (format, age_ms) {
@@ -96,12 +97,12 @@ pub(crate) fn stale_end(stamp: &Stamp, format: Format) -> String {
                 .to_string()
         }
         (_, ..0) => format!(
-            "as node {node} knows it up to log index {log_index}; nobody knows since when there \
-             may be more"
+            "this is the local state of node {node} up to log index {log_index}; it may be out \
+             of date by an unknown time"
         ),
         (_, ms) => format!(
-            "as node {node} knows it up to log index {log_index}; there may be more of the last \
-             {ms} ms"
+            "this is the local state of node {node} up to log index {log_index}; changes of the \
+             last {ms} ms may be missing"
         ),
     }
 }

@@ -1,4 +1,4 @@
-//! How much room there is, and whether there are colours.
+//! The terminal's width and colours.
 
 use std::cmp::Ordering;
 
@@ -6,14 +6,14 @@ use console::{Style, Term};
 
 use crate::args::Global;
 
-/// When to colour: red and green are prices that rose and fell, yellow is trouble.
+/// When to use colour. Red marks rising prices, green falling prices, and yellow warnings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Colour {
     /// On terminals, unless NO_COLOR is set.
     Auto,
-    /// Also into files and pipes.
+    /// Always, even in files and pipes.
     Always,
-    /// Nowhere.
+    /// Never.
     Never,
 }
 
@@ -27,19 +27,19 @@ impl Colour {
     }
 }
 
-/// Where nothing says how wide lines may be.
+/// The width to use when neither the terminal nor `COLUMNS` gives one.
 const USUAL_WIDTH: usize = 80;
 
-/// How tables are drawn.
+/// The width and colour settings for tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Look {
-    /// Columns of a line.
+    /// The line width in columns.
     pub(super) room: usize,
     pub(super) coloured: bool,
 }
 
 impl Look {
-    /// As standard output and the flags want it.
+    /// Returns the settings for standard output and the given flags.
     pub(super) fn of(global: &Global) -> Self {
         let terminal = Term::stdout();
         let room = match global.wide {
@@ -49,7 +49,7 @@ impl Look {
         Self { room, coloured: global.color.is_for(&terminal) }
     }
 
-    /// Up is red and down is green, as everywhere in China.
+    /// Colours a price by the Chinese convention: red for a rise and green for a fall.
     pub(super) fn price(self, text: &str, trend: Option<Ordering>) -> String {
         match trend {
             Some(Ordering::Greater) => self.styled(text, Style::new().red()),
@@ -58,7 +58,7 @@ impl Look {
         }
     }
 
-    /// What needs a person.
+    /// Highlights a text that needs attention.
     pub(super) fn trouble(self, text: &str) -> String {
         self.styled(text, Style::new().yellow().bold())
     }

@@ -1,8 +1,8 @@
-//! Answers for people, programs and spreadsheets, and what is told beside them.
+//! Prints results as tables, JSON or CSV, and notes on standard error.
 //!
-//! One record feeds all three, so that they cannot disagree. JSON keys are
-//! snake_case and amounts are strings; so are tonnes, which may exceed what
-//! JSON readers take for an integer.
+//! All three formats come from the same record, so they cannot disagree. JSON keys are snake_case.
+//! Amounts are strings, and so are quantities in tonnes, which may exceed the integer range of JSON
+//! parsers.
 
 mod answer;
 mod columns;
@@ -35,14 +35,14 @@ pub(crate) use shell::word;
 pub(crate) use words::{HELD_FOR, is_told_in_words};
 pub(crate) use words::{grouped, line, lines, moment, plain, title, visible_lines};
 
-/// How to print.
+/// The output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Format {
-    /// For people.
+    /// Tables for people to read.
     Table,
-    /// For programs: one object; of a feed one a line.
+    /// One JSON object, or one object per line for a stream.
     Json,
-    /// For spreadsheets: one list with a header, its columns and values as in JSON. Only for
+    /// One list with a header for spreadsheets, with the same columns and values as JSON. Only for
     /// commands that change nothing.
     Csv,
 }

@@ -1,5 +1,5 @@
-//! How a list goes on: a cell whose key begins with `next_after`, `next_before` or `next_from`
-//! has where.
+//! Pagination. A cell whose key begins with `next_after`, `next_before` or `next_from` holds the
+//! start of the next page.
 
 use std::ffi::OsString;
 
@@ -9,14 +9,14 @@ use super::record::Cell;
 use super::shell;
 use crate::language;
 
-/// The flag for the following page, and what to give it.
+/// The flag and value that select the next page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Next {
     flag: &'static str,
     from: String,
 }
 
-/// The flag that a cell is for, if it says where a list goes on.
+/// Returns the pagination flag for a cell, or `None` for an ordinary cell.
 fn flag(cell: &Cell) -> Option<&'static str> {
     match &*cell.key {
         key if key.starts_with("next_after") => Some("--after"),
@@ -31,7 +31,7 @@ pub(super) fn is_about_pages(cell: &Cell) -> bool {
 }
 
 impl Next {
-    /// None at the end of the list.
+    /// Returns the next page that a cell names, or `None` at the end of the list.
     pub(super) fn of(cell: &Cell) -> Option<Self> {
         let from = match &cell.value {
             Value::String(from) if !from.is_empty() => from.clone(),
@@ -45,12 +45,13 @@ impl Next {
         Self { flag: "--after", from: last.to_string() }
     }
 
-    /// What programs add to the command, in place of the same flag.
+    /// Returns the flag and value that a script passes for the next page, replacing any earlier
+    /// value.
     pub(super) fn argument(&self) -> String {
         format!("{} {}", self.flag, self.from)
     }
 
-    /// What people type.
+    /// Returns the line that shows the user the command for the next page.
     pub(super) fn told(&self) -> String {
         let next = match self.command(std::env::args_os()) {
             Some(command) => format!("next: {command}"),
@@ -59,7 +60,7 @@ impl Next {
         language::say(&next).into_owned()
     }
 
-    /// The command as it was typed, with another beginning.
+    /// Returns the typed command with the pagination flag replaced.
     fn command(&self, typed: impl Iterator<Item = OsString>) -> Option<String> {
         let typed: Vec<String> = typed.map(OsString::into_string).collect::<Result<_, _>>().ok()?;
         let (mut words, mut is_value) = (Vec::new(), false);

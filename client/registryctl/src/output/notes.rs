@@ -1,6 +1,5 @@
-//! What is told beside an answer, on standard error. Nobody may be there to read it, or its disk
-//! may be full: that changes nothing of what a command does and returns. `eprintln!` would end
-//! it halfway.
+//! Notes on standard error. Write errors are ignored, because a closed pipe or a full disk must not
+//! affect a command or its exit code. `eprintln!` would panic in that case.
 
 use std::io::{self, Write as _};
 use std::sync::OnceLock;
@@ -12,13 +11,13 @@ use super::{Format, Look, words};
 use crate::args::Global;
 use crate::language::say;
 
-/// There is one standard error, so how it is read is said once.
+/// The format of standard error and whether it uses colour, set once per process.
 static READER: OnceLock<(Format, bool)> = OnceLock::new();
 
-/// Columns of standard output, for feeds, which print before their command ends.
+/// The width of standard output, for streams that print before their command ends.
 static ROOM: OnceLock<usize> = OnceLock::new();
 
-/// Who reads what is told from here on.
+/// Sets the format, colours and width for all later output.
 pub(crate) fn begin(global: &Global) {
     let coloured = global.color.is_for(&Term::stderr());
     READER.get_or_init(|| (global.output, coloured));
@@ -29,7 +28,8 @@ pub(super) fn room_of_answers() -> usize {
     ROOM.get().copied().unwrap_or(usize::MAX)
 }
 
-/// Lines on standard error are left to the terminal, so that commands in them can be copied.
+/// Returns the settings for standard error. Lines are not wrapped, so that commands in them can be
+/// copied.
 pub(super) fn look() -> Look {
     Look { room: usize::MAX, coloured: may_colour_notes() }
 }
@@ -38,12 +38,12 @@ pub(crate) fn may_colour_notes() -> bool {
     READER.get().is_some_and(|(_, coloured)| *coloured)
 }
 
-/// Writes lines as they are.
+/// Writes lines unchanged.
 pub(crate) fn tell(lines: &str) {
     write(&format!("{lines}\n"));
 }
 
-/// The beginning of a line that a person goes on with.
+/// Writes a prompt without a line break.
 pub(crate) fn ask(question: &str) {
     write(question);
 }
@@ -53,7 +53,7 @@ fn write(text: &str) {
     let _ = out.write_all(text.as_bytes()).and_then(|()| out.flush());
 }
 
-/// A remark: a line for people, an object of its own for programs.
+/// Writes a note: a translated line, or a JSON object with `--output json`.
 pub(crate) fn note(text: &str) {
     match READER.get() {
         Some((Format::Json, _)) => tell(&json!({ "note": text }).to_string()),
@@ -61,7 +61,7 @@ pub(crate) fn note(text: &str) {
     }
 }
 
-/// Words that a person must not miss.
+/// Highlights a text that the user must not miss.
 pub(crate) fn trouble(text: &str) -> String {
     look().trouble(text)
 }

@@ -1,4 +1,4 @@
-//! One answer: values, lists, and where and when it holds.
+//! A command's result: values, lists, and the stamp that gives its ledger position and freshness.
 
 use serde_json::Value;
 
@@ -6,13 +6,13 @@ use super::next::{self, Next};
 use super::record::Record;
 use crate::exit::Alarm;
 
-/// One answer.
+/// A command's result, independent of the output format.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Page {
     pub(super) sections: Vec<Section>,
     pub(super) headline: Option<String>,
     pub(super) alarms: Vec<Alarm>,
-    /// What people get instead of tables.
+    /// Text that is printed instead of tables.
     pub(super) verbatim: Option<String>,
     pub(super) notice: Option<&'static str>,
 }
@@ -21,51 +21,52 @@ pub(crate) struct Page {
 pub(super) enum Section {
     One(Record),
     Many(Many),
-    /// For people only.
+    /// A sentence that appears only in table output.
     Note(String),
     Stamp(Record),
 }
 
-/// A list.
+/// A named list of records.
 #[derive(Clone, Debug)]
 pub(super) struct Many {
     pub(super) name: &'static str,
     pub(super) records: Vec<Record>,
-    /// Its columns where they are known without a record.
+    /// A sample record that supplies the columns of an empty list.
     pub(super) columns: Record,
-    /// People read the texts of its records, and no table.
+    /// Whether table output prints the records' sentences instead of a table.
     pub(super) is_told: bool,
 }
 
 impl Page {
-    /// Values at the top of the object.
+    /// Adds values at the top level of the result.
     pub(crate) fn one(mut self, record: Record) -> Self {
         self.sections.push(Section::One(record));
         self
     }
 
-    /// A list under its name.
+    /// Adds a named list.
     pub(crate) fn many(self, name: &'static str, records: Vec<Record>) -> Self {
         self.with_list(Many { name, records, columns: Record::default(), is_told: false })
     }
 
-    /// A list under its name, which people read as sentences: the texts of its records.
+    /// Adds a named list that table output prints as sentences, taken from the records' texts.
     pub(crate) fn told(self, name: &'static str, records: Vec<Record>) -> Self {
         self.with_list(Many { name, records, columns: Record::default(), is_told: true })
     }
 
-    /// A sentence for people, which programs find in other fields.
+    /// Adds a sentence for table output only. JSON must carry the same facts in other fields.
     pub(crate) fn note(mut self, text: String) -> Self {
         self.sections.push(Section::Note(text));
         self
     }
 
-    /// A sentence for people, which programs find under the key `warning`.
+    /// Adds a sentence that JSON carries under the key `warning`.
     pub(crate) fn with_warning(self, text: String) -> Self {
         self.one(Record::default().with_detail("warning", text.as_str())).note(text)
     }
 
-    /// What nobody may get the answer without, in whichever format; it stands before the stamp.
+    /// Adds a notice that must accompany the result in every format. It is printed before the
+    /// stamp.
     pub(crate) fn with_notice(mut self, notice: &'static str) -> Self {
         if self.notice.replace(notice).is_none() {
             let stamp = self.sections.iter().position(|of| matches!(of, Section::Stamp(_)));
@@ -75,7 +76,7 @@ impl Page {
         self
     }
 
-    /// A list of messages: it has its columns even if it is empty.
+    /// Adds a list of protobuf messages. The list has its columns even if it is empty.
     pub(crate) fn list<M: Default>(
         self,
         name: &'static str,
@@ -92,43 +93,43 @@ impl Page {
         self
     }
 
-    /// Where and when the answer holds.
+    /// Adds the stamp, which gives the result's ledger position and freshness.
     pub(crate) fn stamp(mut self, record: Record) -> Self {
         self.sections.push(Section::Stamp(record));
         self
     }
 
-    /// A text as it stands, such as a script: people get it alone, programs under its name.
+    /// Sets a text, such as a script, that replaces the table output. JSON carries it under `name`.
     pub(crate) fn verbatim(mut self, name: &'static str, text: String) -> Self {
         self.verbatim = Some(text.clone());
         self.one(Record::default().with_detail(name, text))
     }
 
-    /// The verdict: a table's first line.
+    /// Sets the verdict, which is the first line of table output.
     pub(crate) fn with_headline(mut self, headline: String) -> Self {
         self.headline = Some(headline);
         self
     }
 
-    /// Something that needs a person: printed, and the exit code says so.
+    /// Adds an alarm, which is printed and determines the exit code.
     pub(crate) fn with_alarm(mut self, alarm: Alarm) -> Self {
         self.alarms.push(alarm);
         self
     }
 
-    /// All alarms as one.
+    /// Returns all alarms combined into one.
     pub(crate) fn alarm(&self) -> Option<Alarm> {
         let first = self.alarms.first()?.clone();
         let texts: Vec<&str> = self.alarms.iter().map(|alarm| alarm.text.as_str()).collect();
         Some(Alarm { text: texts.join("; "), ..first })
     }
 
-    /// Of a command that has printed all it had to say line by line.
+    /// Returns whether there is nothing to print, as after a command that streamed its output.
     pub(super) fn is_empty(&self) -> bool {
         self.sections.is_empty() && self.headline.is_none() && self.alarms.is_empty()
     }
 
-    /// Whether one node answered from its own state: it may not have heard of everything.
+    /// Returns whether the result comes from one node's local state, which may be out of date.
     pub(super) fn is_stale(&self) -> bool {
         let stale = self.stamped().and_then(|stamp| stamp.get("stale"));
         stale.is_some_and(|cell| cell.value == Value::Bool(true))
@@ -148,7 +149,8 @@ impl Page {
         })
     }
 
-    /// Of a list that comes in pages: where it goes on, if it does.
+    /// Returns the next page of a paginated list. The outer `None` means that the result is not
+    /// paginated, and the inner `None` that this is the last page.
     pub(super) fn next(&self) -> Option<Option<Next>> {
         let mut cells = self.records().flat_map(|record| &record.shown);
         cells.find(|cell| next::is_about_pages(cell)).map(Next::of)

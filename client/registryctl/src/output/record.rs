@@ -1,4 +1,4 @@
-//! Named values in the order in which people get them.
+//! Records: named values in display order.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use super::words;
 use crate::language;
 
-/// As the protos name fields.
+/// A field name, in the style of the protos.
 pub(super) type Key = Cow<'static, str>;
 
 /// One value of a record.
@@ -17,18 +17,18 @@ pub(super) type Key = Cow<'static, str>;
 pub(super) struct Cell {
     pub(super) key: Key,
     pub(super) value: Value,
-    /// What people get instead of the value.
+    /// The text that tables show instead of the value.
     text: Option<String>,
-    /// The first to be left out where a list has no room.
+    /// Whether the column is among the first to be dropped when a list is too wide.
     pub(super) wide: bool,
-    /// How a price stands to the one that it is compared with.
+    /// Whether a price is above or below its reference price.
     pub(super) trend: Option<Ordering>,
-    /// Spreadsheets get it behind the details.
+    /// Whether the column follows the details in CSV.
     is_last: bool,
 }
 
 impl Cell {
-    /// What people get to see of it.
+    /// Returns the cell's text for tables.
     pub(super) fn seen(&self) -> String {
         match &self.text {
             Some(text) => words::plain(&language::say(text)),
@@ -36,7 +36,7 @@ impl Cell {
         }
     }
 
-    /// Numbers stand below each other by their last digits.
+    /// Returns whether the cell is a number, which is right-aligned.
     pub(super) fn is_number(&self) -> bool {
         let is_figure = |text| words::is_figure(&self.key) && words::is_number(text);
         self.value.is_number() || self.value.as_str().is_some_and(is_figure)
@@ -51,9 +51,9 @@ impl Cell {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Record {
     pub(super) shown: Vec<Cell>,
-    /// In JSON only: too long for a line.
+    /// Values that appear only in JSON and CSV.
     pub(super) details: Vec<(Key, Value)>,
-    /// In lines for people only: what programs get as details, shorter.
+    /// Short texts that represent the details in table output.
     pub(super) texts: Vec<String>,
 }
 
@@ -62,12 +62,12 @@ impl Record {
         self.cell(key.into(), value.into(), None, false)
     }
 
-    /// A value that lists leave out first where they have no room.
+    /// Adds a value that is among the first to be dropped when a list is too wide.
     pub(crate) fn with_wide(self, key: &'static str, value: impl Into<Value>) -> Self {
         self.cell(key.into(), value.into(), None, true)
     }
 
-    /// A value for programs, and what people get instead.
+    /// Adds a value for JSON and CSV, with different text for tables.
     pub(crate) fn with_words(
         self,
         key: impl Into<Key>,
@@ -77,14 +77,14 @@ impl Record {
         self.cell(key.into(), value.into(), Some(words), false)
     }
 
-    /// An enumerated value, by its name on the wire: people read it in their language.
+    /// Adds an enum value by its wire name. Tables show it in the user's language.
     pub(crate) fn with_state(self, key: &'static str, name: &str, prefix: &str) -> Self {
         let word = name.strip_prefix(prefix).unwrap_or(name);
         let told = language::chosen().field(name).unwrap_or(word).to_owned();
         self.with_words(key, word, told)
     }
 
-    /// A value for programs that says nothing: it is not the caller's to see, or not known.
+    /// Adds a value that tables leave blank, because it is unknown or hidden from the caller.
     pub(crate) fn with_nothing(self, key: impl Into<Key>, value: impl Into<Value>) -> Self {
         self.with_words(key, value, String::new())
     }
@@ -94,12 +94,12 @@ impl Record {
         self
     }
 
-    /// What people get to see of a value.
+    /// Returns the text that tables show for a key.
     pub(crate) fn words(&self, key: &str) -> String {
         self.get(key).map(Cell::seen).unwrap_or_default()
     }
 
-    /// Titles and values as people get to see them.
+    /// Returns the titles and values as tables show them.
     pub(crate) fn titled_words(&self) -> Vec<(String, String)> {
         self.shown.iter().map(|cell| (words::title(&cell.key), cell.seen())).collect()
     }
@@ -108,7 +108,7 @@ impl Record {
         self.shown.iter().find(|cell| cell.key == key)
     }
 
-    /// The same with all values wide but those of these keys.
+    /// Marks all values except `keys` as the first to be dropped when a list is too wide.
     pub(crate) fn narrowed_to(mut self, keys: &[&str]) -> Self {
         for cell in &mut self.shown {
             cell.wide = !keys.contains(&&*cell.key);
@@ -116,8 +116,8 @@ impl Record {
         self
     }
 
-    /// The same without the values of these keys, which are not the caller's to see: nobody gets
-    /// a nought for them.
+    /// Sets the values of `keys` to null, because the caller may not see them. A zero would be
+    /// misleading.
     pub(crate) fn hiding(mut self, keys: &[&str]) -> Self {
         for cell in self.shown.iter_mut().filter(|cell| keys.contains(&&*cell.key)) {
             (cell.value, cell.text) = (Value::Null, None);
@@ -125,7 +125,7 @@ impl Record {
         self
     }
 
-    /// Says of prices whether they are above or below another one of the record.
+    /// Marks each of `prices` as above or below the price under the key `base`.
     pub(crate) fn compared_with(mut self, base: &str, prices: &[&str]) -> Self {
         let Some(base) = self.get(base).and_then(Cell::price) else { return self };
         for cell in self.shown.iter_mut().filter(|cell| prices.contains(&&*cell.key)) {
@@ -134,19 +134,19 @@ impl Record {
         self
     }
 
-    /// A value for programs, which tables leave out.
+    /// Adds a value that appears only in JSON and CSV.
     pub(crate) fn with_detail(mut self, key: &'static str, value: impl Into<Value>) -> Self {
         self.details.push((key.into(), value.into()));
         self
     }
 
-    /// What a line for people ends with.
+    /// Adds a text that follows the values in line output, or a sentence of a list of sentences.
     pub(crate) fn with_text(mut self, text: String) -> Self {
         self.texts.push(text);
         self
     }
 
-    /// The sentences of a record that is told.
+    /// Returns the record's sentences.
     #[cfg(test)]
     pub(crate) fn sentences(&self) -> &[String] {
         &self.texts
@@ -159,8 +159,8 @@ impl Record {
         self
     }
 
-    /// With values that came after a release: its columns in spreadsheets, which end with the
-    /// details, keep their places.
+    /// Appends values that were added after a release. They come last in CSV, after the details, so
+    /// that existing columns keep their positions.
     pub(crate) fn followed_by(self, mut later: Self) -> Self {
         for cell in &mut later.shown {
             cell.is_last = true;
@@ -168,7 +168,7 @@ impl Record {
         self.and(later)
     }
 
-    /// In the order of the record, which JSON does not keep.
+    /// Returns the keys and values in column order, which JSON does not preserve.
     pub(super) fn into_pairs(self) -> impl Iterator<Item = (String, Value)> {
         let (last, first): (Vec<Cell>, _) = self.shown.into_iter().partition(|cell| cell.is_last);
         let pairs = |cells: Vec<Cell>| cells.into_iter().map(|cell| (cell.key, cell.value));

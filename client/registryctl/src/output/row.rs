@@ -1,4 +1,4 @@
-//! A row for spreadsheets, in which every text stays what it is.
+//! Writes CSV rows so that a spreadsheet does not alter their text.
 
 use std::io;
 
@@ -6,11 +6,11 @@ use serde_json::Value;
 
 use super::words::{is_figure, is_number};
 
-/// Spreadsheets keep so many digits of a number.
+/// The number of significant digits that spreadsheets keep.
 const DIGITS: usize = 15;
 
-/// A row. What a spreadsheet would compute or rewrite begins with an apostrophe; so does what
-/// has one already.
+/// Formats a row. A cell that a spreadsheet would evaluate or rewrite gets a leading apostrophe, as
+/// does a cell that already starts with one.
 pub(super) fn of<'a>(cells: impl Iterator<Item = (&'a str, &'a Value)>) -> io::Result<String> {
     let mut row = csv::Writer::from_writer(Vec::new());
     row.write_record(cells.map(|(key, value)| cell(key, value)))?;
@@ -32,8 +32,8 @@ fn cell(key: &str, value: &Value) -> String {
     }
 }
 
-/// Whether a spreadsheet would make something else of a text: a formula, a rounded number or one
-/// without its zeros, a date.
+/// Returns whether a spreadsheet would alter the text: evaluate it as a formula, round it, drop its
+/// leading zeros, or read it as a date.
 fn is_changed(text: &str) -> bool {
     let is_digits = |part: &str| part.bytes().all(|b| b.is_ascii_digit());
     let is_date = |separator: char| {

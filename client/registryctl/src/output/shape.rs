@@ -1,4 +1,4 @@
-//! Whether a command has what `--output` asks for: said before anything is sent.
+//! Checks that a command supports the requested `--output`, before anything is sent.
 
 use super::Format;
 use crate::args::Cli;
@@ -8,12 +8,11 @@ use crate::task;
 pub(crate) fn check(cli: &Cli) -> Result<(), Usage> {
     match (cli.global.output, &cli.global.list) {
         (Format::Csv, _) if !task::only_looks(&cli.command) => Err(Usage(
-            "--output csv is for commands that only look; this one does something: take \
-             --output json"
+            "--output csv is only for commands that change nothing: use --output json"
                 .to_owned(),
         )),
         (Format::Table | Format::Json, Some(_)) => Err(Usage(
-            "--list chooses a list for --output csv; tables and JSON have all of them".to_owned(),
+            "--list needs --output csv; tables and JSON include all lists".to_owned(),
         )),
         _ => Ok(()),
     }

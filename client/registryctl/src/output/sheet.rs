@@ -1,4 +1,4 @@
-//! The one list of an answer that goes into a spreadsheet.
+//! CSV output, which holds one list of a result.
 
 use std::io;
 
@@ -9,14 +9,16 @@ use super::record::Record;
 use super::row;
 use crate::exit::Usage;
 
-/// By this Excel and WPS know that the file is UTF-8.
+/// The byte order mark, by which Excel and WPS recognise UTF-8.
 pub(super) const MARK: char = '\u{feff}';
 
-/// Lists that stand beside the one that was asked for, and only when something is wrong.
+/// Secondary lists that accompany the main list only when something is wrong. They are never the
+/// default list.
 const ASIDE: [&str; 2] = ["effects", "node_alarms"];
 
 impl Page {
-    /// The only list, the one of this name, or without any list the values as one row.
+    /// Returns the list named `chosen`, or the only list. A result without lists gives its values
+    /// as one row.
     fn into_list(self, chosen: Option<&str>) -> Result<Many, Usage> {
         let (mut lists, mut values) = (Vec::new(), Record::default());
         for section in self.sections {
@@ -36,14 +38,14 @@ impl Page {
         match (meant.next(), meant.next(), chosen) {
             (Some(list), None, _) => Ok(list),
             (Some(_), Some(_), _) => Err(Usage(format!(
-                "the answer has several lists, and CSV has room for one: choose with --list from \
-                 {names}"
+                "the result has several lists, and CSV can hold only one: choose with --list \
+                 from {names}"
             ))),
             (None, _, Some(name)) if names.is_empty() => {
-                Err(Usage(format!("--list {name}: the answer has no list; leave --list out")))
+                Err(Usage(format!("--list {name}: the result has no list; remove --list")))
             }
             (None, _, Some(name)) => {
-                Err(Usage(format!("--list {name}: the answer has no such list, it has {names}")))
+                Err(Usage(format!("--list {name}: the result has no such list, only {names}")))
             }
             (None, _, None) => Ok(Many {
                 name: "",
@@ -54,7 +56,7 @@ impl Page {
         }
     }
 
-    /// As spreadsheets get it.
+    /// Formats the chosen list as CSV.
     pub(crate) fn into_sheet(self, chosen: Option<&str>) -> anyhow::Result<String> {
         let Many { records, columns, .. } = self.into_list(chosen)?;
         let rows: Vec<Vec<(String, Value)>> =
@@ -83,13 +85,13 @@ impl Page {
     }
 }
 
-/// The first row.
+/// Formats the header row.
 pub(super) fn header(keys: &[&str]) -> io::Result<String> {
     let titles: Vec<Value> = keys.iter().map(|key| Value::from(*key)).collect();
     row::of(titles.iter().map(|title| ("", title)))
 }
 
-/// A file for people: rows of keys and values, under titles in their language.
+/// Formats a CSV file for people to read, with translated titles instead of keys in its header.
 pub(crate) fn under_titles(titles: &[&str], rows: &[Vec<(&str, Value)>]) -> io::Result<String> {
     let mut sheet = format!("{MARK}{}", header(titles)?);
     for cells in rows {

@@ -1,8 +1,9 @@
-//! Commands that people copy from what they are told.
+//! Quotes commands that users copy from the output.
 
 use super::words;
 
-/// Words as one command line; none if a shell would not get what is shown.
+/// Joins words into a quoted command line. Returns `None` if a word has invisible characters,
+/// because a shell would receive something other than the displayed text.
 pub(super) fn command<'a>(words: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let words: Vec<&str> = words.into_iter().collect();
     match words.iter().any(|word| word.contains(words::is_unseen)) {
@@ -11,7 +12,7 @@ pub(super) fn command<'a>(words: impl IntoIterator<Item = &'a str>) -> Option<St
     }
 }
 
-/// One word of a command, such as a path.
+/// Quotes one word of a command, such as a path.
 pub(crate) fn word(text: &str) -> String {
     command([text]).unwrap_or_else(|| words::plain(text))
 }

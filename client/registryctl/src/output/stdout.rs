@@ -1,12 +1,12 @@
-//! Standard output, which may end before an answer does.
+//! Writes to standard output, which can close or fill up before the result is complete.
 
 use std::io::{self, Write as _};
 use std::ops::ControlFlow;
 
 use crate::exit::Coded;
 
-/// Writes all of it. Whoever reads no further has read enough: `registryctl ... | head` is no
-/// fault, but there is no use in going on.
+/// Writes the whole text. A closed pipe, as with `registryctl ... | head`, is not an error, but
+/// returns `Break` so that the caller stops.
 pub(super) fn write(text: &str) -> Result<ControlFlow<()>, Coded> {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
@@ -14,8 +14,9 @@ pub(super) fn write(text: &str) -> Result<ControlFlow<()>, Coded> {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(ControlFlow::Break(())),
         Err(error) => Err(Coded {
             reason: "FILE",
-            text: format!("the answer cannot be written to standard output: {error}"),
-            hint: "make room there, or send the output elsewhere, and ask again: nothing was changed",
+            text: format!("the result cannot be written to standard output: {error}"),
+            hint: "free some disk space or send the output elsewhere, and run the command again: \
+                 nothing was changed",
         }),
     }
 }

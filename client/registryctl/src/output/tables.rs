@@ -1,4 +1,4 @@
-//! An answer for people.
+//! Table output.
 
 use super::columns::Table;
 use super::grid::{self, GAP, Placed};
@@ -9,17 +9,17 @@ use super::record::{Cell, Record};
 use super::{columns, words};
 use crate::language::say;
 
-/// What stands together; a blank line parts it from the rest.
+/// The kind of a block of output. A blank line separates blocks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Values,
     List,
-    /// A line each for lists that are empty.
+    /// Empty lists, one line each.
     Nothing,
     Stamp,
 }
 
-/// The whole answer.
+/// Formats the whole result.
 pub(super) fn text(page: &Page, look: Look) -> String {
     if let Some(text) = &page.verbatim {
         return text.clone();
@@ -52,7 +52,7 @@ pub(super) fn text(page: &Page, look: Look) -> String {
             Section::Many(Many { name, records, .. }) if records.is_empty() => {
                 let name = words::title(name);
                 let nothing = match is_stale {
-                    true => format!("this node has heard of no {name}"),
+                    true => format!("this node knows of no {name}"),
                     false => format!("no {name}"),
                 };
                 told.add(Kind::Nothing, &format!("{}\n", say(&nothing)));
@@ -66,7 +66,7 @@ pub(super) fn text(page: &Page, look: Look) -> String {
         }
     }
     told.add_values(&mut values, look);
-    // The stamp says it where there is one.
+    // A stamp already names the time zone.
     if page.stamped().is_none() && told.has_moments {
         told.add(Kind::Stamp, &format!("{}\n", say("times are Beijing time")));
     }
@@ -103,7 +103,7 @@ impl Told {
     }
 }
 
-/// A line for each value.
+/// Formats one line for each value.
 fn one(values: &[&Cell], look: Look) -> String {
     let titles: Vec<String> = values.iter().map(|cell| words::title(&cell.key)).collect();
     let width = titles.iter().map(|title| grid::width(title)).max().unwrap_or(0);
@@ -119,12 +119,12 @@ fn one(values: &[&Cell], look: Look) -> String {
     titles.into_iter().zip(values).map(line).collect()
 }
 
-/// A sentence in the reader's language, and in as many lines as it takes.
+/// Translates and wraps a sentence.
 fn paragraph(text: &str, indent: usize, look: Look) -> String {
     grid::paragraph(&words::plain(&say(text)), indent, look.room)
 }
 
-/// What belongs to a record stands behind its first sentence, a little to the right.
+/// Formats each record's sentences. All but the first are indented.
 fn sentences(records: &[Record], look: Look) -> String {
     let mut lines = String::new();
     for record in records {
@@ -136,7 +136,7 @@ fn sentences(records: &[Record], look: Look) -> String {
     lines
 }
 
-/// A list under its name.
+/// Formats a list under its title.
 fn many(name: &str, table: &Table) -> String {
     let (name, rows) = (words::title(name), &table.text);
     let heading = match table.left_out {
@@ -146,14 +146,16 @@ fn many(name: &str, table: &Table) -> String {
     format!("{heading}\n{rows}")
 }
 
-/// Where and when the answer holds, and what is wrong with that.
+/// Formats a stamp: the ledger position, and warnings if the result is stale or durable in only one
+/// city.
 pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
     let [time, log_index, term, node] =
         ["ledger_time_ms", "log_index", "term", "served_by_node"].map(|key| stamp.words(key));
     let position = match (&*time, &*log_index) {
         ("", "0" | "") => String::new(),
         ("", _) => format!("log index {log_index}, term {term}, answered by node {node}"),
-        // Ledger time stands still while nothing is written: it is not the answer's age.
+        // Ledger time does not advance while nothing is written, so it is not the age of the
+        // result.
         _ => format!(
             "last entry {time} Beijing time, log index {log_index}, term {term}, node {node}"
         ),
@@ -169,10 +171,12 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
     if is_stale {
         warn(match stamp.get("stale_ms").and_then(|age| age.value.as_u64()) {
             Some(ms) => {
-                format!("node {node} answered by itself: there may be more of the last {ms} ms")
+                format!("node {node} answered from its local state: changes of the last {ms} ms may \
+                     be missing")
             }
             None => {
-                format!("node {node} answered by itself: nobody knows since when there may be more")
+                format!("node {node} answered from its local state: it may be out of date by an \
+                     unknown time")
             }
         });
     }

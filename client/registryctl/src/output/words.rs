@@ -1,4 +1,4 @@
-//! Keys and values in the words of people.
+//! Formats keys and values for display.
 
 use registry_client::sample::BEIJING;
 use serde_json::Value;
@@ -7,8 +7,8 @@ use time::macros::format_description;
 
 use crate::language;
 
-/// Ends of keys whose numbers are counted or weighed. Only these are grouped: numbers that
-/// name something are typed into other commands.
+/// The key suffixes of counts and quantities. Only these get thousands separators, because ids are
+/// pasted into other commands.
 const FIGURES: [&str; 20] = [
     "_yuan",
     "_tco2e",
@@ -32,19 +32,19 @@ const FIGURES: [&str; 20] = [
     "delivered",
 ];
 
-/// Ends of keys whose numbers name something. They are counted from 1: 0 is none, or one that
-/// is not the caller's to know.
+/// The key suffixes of ids. Ids start at 1, so 0 means absent or hidden from the caller.
 const NAMES: [&str; 7] =
     ["_id", "_account", "_bank", "_number", "sequence", "province", "activated_log_index"];
 
-/// Values in which the program or a node says something: no user writes there.
+/// The keys whose values are sentences from this program or a node, and never user input.
 const SAID: [&str; 9] =
     ["alarm", "alarms", "check", "cities", "effect", "found", "node_alarms", "one_city", "risk"];
 
-/// Values that are one of a few words.
+/// The keys whose values are state words.
 const STATES: [&str; 2] = ["raft_state", "standing"];
 
-/// Why a trade is held: people read it in words, beside the code that `explain` takes.
+/// The reasons for holding a trade. Chinese tables show a description next to the code, which
+/// `explain` accepts.
 pub(crate) const HELD_FOR: [&str; 3] = ["CASH_SHORT", "GOODS_SHORT", "ACCOUNT_FROZEN"];
 
 const HOUR_MS: i64 = 3_600_000;
@@ -57,8 +57,7 @@ pub(super) fn is_figure(key: &str) -> bool {
     has_end(key, &FIGURES)
 }
 
-/// Whether the value is a moment: JSON has the ledger's milliseconds, people get
-/// Beijing time.
+/// Returns whether the key holds a timestamp. JSON has milliseconds, and tables show Beijing time.
 pub(super) fn is_moment(key: &str) -> bool {
     has_end(key, &["_at_ms", "deadline_ms", "_time_ms"])
 }
@@ -67,12 +66,12 @@ fn is_period(key: &str) -> bool {
     key.ends_with("_period_ms")
 }
 
-/// Whether people get something else than the milliseconds that programs get.
+/// Returns whether tables show a time or a duration where JSON has milliseconds.
 pub(crate) fn is_told_in_words(key: &str) -> bool {
     is_moment(key) || is_period(key)
 }
 
-/// What people call a value or a list.
+/// Returns the display title of a value or a list.
 pub(crate) fn title(key: &str) -> String {
     if let Some(title) = language::chosen().field(key) {
         return title.to_owned();
@@ -84,7 +83,7 @@ pub(crate) fn title(key: &str) -> String {
     key.replace('_', " ")
 }
 
-/// A name and its value as an error tells them.
+/// Formats a key and its value for an error's metadata.
 pub(crate) fn line(key: &str, value: &str) -> String {
     let title = title(key);
     let moment = value.parse().ok().filter(|_| is_moment(key)).and_then(beijing);
@@ -98,7 +97,7 @@ pub(crate) fn line(key: &str, value: &str) -> String {
     }
 }
 
-/// A value as people get it; nothing where nothing is known.
+/// Formats a value for a table. An unknown value gives an empty string.
 pub(super) fn seen(key: &str, value: &Value) -> String {
     match (value.as_i64(), moment(key, value)) {
         (Some(0), _) if is_moment(key) || has_end(key, &NAMES) => String::new(),
@@ -118,7 +117,7 @@ pub(super) fn seen(key: &str, value: &Value) -> String {
     }
 }
 
-/// The value in Beijing time, if it is a moment.
+/// Formats the value in Beijing time, if the key holds a timestamp.
 pub(crate) fn moment(key: &str, value: &Value) -> Option<String> {
     beijing(value.as_i64().filter(|_| is_moment(key))?)
 }
@@ -157,7 +156,7 @@ fn beijing(unix_ms: i64) -> Option<String> {
     time.checked_to_offset(BEIJING)?.format(form).ok()
 }
 
-/// Sign, whole part, and decimals with their point.
+/// Splits a number into its sign, its integer part, and its decimals with the point.
 fn parts(number: &str) -> Option<(&str, &str, &str)> {
     let (sign, digits) = number.split_at(usize::from(number.starts_with('-')));
     let (whole, decimals) = digits.split_at(digits.find('.').unwrap_or(digits.len()));
@@ -170,7 +169,7 @@ pub(super) fn is_number(text: &str) -> bool {
     parts(text).is_some()
 }
 
-/// A number with its digits in groups of three; any other text as it is.
+/// Adds thousands separators to a number. Any other text is returned unchanged.
 pub(crate) fn grouped(number: &str) -> String {
     let Some((sign, whole, decimals)) = parts(number) else { return number.to_owned() };
     let mut told = sign.to_owned();
@@ -183,9 +182,10 @@ pub(crate) fn grouped(number: &str) -> String {
     told + decimals
 }
 
-/// Text of others as a part of one line, which it cannot leave: characters that move the
-/// cursor, colour, or turn the direction of reading are shown as their codes. Several blanks
-/// would look like the beginning of the next column, so they are shown as one.
+/// Makes untrusted text safe to print within one line.
+///
+/// Characters that move the cursor, set colours or change the text direction are escaped.
+/// Consecutive spaces are collapsed, because they would look like the start of the next column.
 pub(crate) fn plain(text: &str) -> String {
     let mut told = String::with_capacity(text.len());
     for letter in visible(text).chars() {
@@ -209,17 +209,18 @@ fn visible(text: &str) -> String {
     told
 }
 
-/// Text in lines of its own, of which only the first looks like one of ours.
+/// Escapes a multi-line text and prefixes its continuation lines, so that they cannot pass for this
+/// program's own output.
 pub(crate) fn lines(text: &str) -> String {
     text.lines().map(visible).collect::<Vec<String>>().join("\n  | ")
 }
 
-/// Lines that stay lines, in which nothing is hidden.
+/// Escapes invisible characters but keeps line breaks.
 pub(crate) fn visible_lines(text: &str) -> String {
     text.split('\n').map(visible).collect::<Vec<String>>().join("\n")
 }
 
-/// Whether a terminal takes the character for an instruction, or shows nothing of it.
+/// Returns whether a terminal interprets the character as a control code or does not display it.
 pub(super) fn is_unseen(letter: char) -> bool {
     letter.is_control()
         || matches!(letter,
@@ -234,7 +235,7 @@ pub(super) fn is_unseen(letter: char) -> bool {
             | '\u{e0000}'..='\u{e007f}')
 }
 
-/// Hashes are compared by their first digits in a list; JSON has them whole.
+/// Shortens a hash to its first 16 digits for a list. JSON has the full hash.
 pub(super) fn short(text: String) -> String {
     if text.len() == 64 && text.bytes().all(|b| b.is_ascii_hexdigit()) {
         format!("{}…", &text[..16])

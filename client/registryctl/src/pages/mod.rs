@@ -1,4 +1,5 @@
-//! The manual's pages that the program carries: whoever installed it alone has them too.
+//! The documentation pages that are embedded in the program, so that they are available without the
+//! repository.
 
 mod plain;
 
@@ -8,12 +9,12 @@ use crate::language::{self, Language};
 /// A page of the manual.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Page {
-    /// What is typed behind `registryctl runbook`.
+    /// The argument of `registryctl runbook` that selects the page.
     pub(crate) name: &'static str,
-    /// Where it is in the repository.
+    /// The page's path in the repository.
     path: &'static str,
     markdown: &'static str,
-    /// Of the runbooks.
+    /// The Chinese text, which only runbooks have.
     chinese: Option<&'static str>,
 }
 
@@ -39,7 +40,7 @@ macro_rules! runbooks {
     };
 }
 
-/// What to do, the most urgent first, as `docs/runbooks/README.md` has it.
+/// The runbooks, most urgent first, in the order of `docs/runbooks/README.md`.
 pub(crate) const RUNBOOKS: &[Page] = runbooks! {
     "commits-stall"
     "city-lost"
@@ -67,7 +68,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
     "sealed-override"
 };
 
-/// What the runbooks lean on.
+/// The background pages that the runbooks refer to.
 pub(crate) const BACKGROUND: &[Page] = pages! {
     "operation" "docs/operation/two-cities.md"
     "configuration" "docs/reference/configuration.md"
@@ -81,7 +82,8 @@ pub(crate) const BACKGROUND: &[Page] = pages! {
 };
 
 impl Page {
-    /// By name, by path as alarms and rules of monitoring have it, or by an alarm's code.
+    /// Finds a page by its name, by its path as given in alarms and monitoring rules, or by an
+    /// alarm code.
     pub(crate) fn find(asked: &str) -> Option<Self> {
         let name = asked.rsplit('/').next().unwrap_or(asked);
         let name = name.strip_suffix(".md").unwrap_or(name).to_lowercase();
@@ -92,7 +94,7 @@ impl Page {
             .or_else(|| of_alarm(asked))
     }
 
-    /// In the language that is read, if there is one.
+    /// Returns the Markdown in the user's language, or in English if there is no translation.
     fn told(self) -> &'static str {
         match language::chosen() {
             Language::En => self.markdown,
@@ -100,21 +102,21 @@ impl Page {
         }
     }
 
-    /// Its first heading.
+    /// Returns the page's first heading.
     pub(crate) fn title(self) -> &'static str {
         self.told().lines().next().unwrap_or_default().trim_start_matches('#').trim()
     }
 
-    /// The page with links that lead to something here.
+    /// Returns the page's text, with links replaced by the commands that print their targets.
     pub(crate) fn text(self) -> String {
         let text = plain(self.told());
-        // What it was made from is for whoever keeps both up to date.
+        // HTML comments record the source of a translation, which only maintainers need.
         let lines = text.lines().filter(|line| !line.starts_with("<!--"));
         lines.flat_map(|line| [line, "\n"]).collect()
     }
 }
 
-/// The runbook of an alarm, as the table of alarms has it.
+/// Returns the runbook that the table of alarms links for an alarm code.
 fn of_alarm(code: &str) -> Option<Page> {
     let operation = BACKGROUND.iter().find(|page| page.name == "operation")?;
     let row = format!("| `{}` | ", code.to_uppercase());
@@ -124,7 +126,7 @@ fn of_alarm(code: &str) -> Option<Page> {
     RUNBOOKS.iter().find(|page| page.name == name).copied()
 }
 
-/// The roles that may make a call, as the table of access has them.
+/// Returns the roles that the access table allows to make a call.
 pub(crate) fn roles_of(rpc: &str) -> Option<Vec<&'static str>> {
     let table = Page::find("access")?.markdown;
     let cells = |begin: &str| {
@@ -137,7 +139,7 @@ pub(crate) fn roles_of(rpc: &str) -> Option<Vec<&'static str>> {
     )
 }
 
-/// The text of a cell or sentence without its marks of a link.
+/// Returns the text of a table cell or a sentence without Markdown links.
 pub(crate) fn sentence(markdown: &str) -> String {
     plain(markdown)
 }

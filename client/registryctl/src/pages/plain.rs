@@ -1,9 +1,9 @@
-//! Markdown as somebody reads it in a terminal: only links need another form.
+//! Adapts Markdown for a terminal. Only links need to change.
 
 use super::{BACKGROUND, RUNBOOKS};
 
-/// The text with the command that prints a page in the place of each link to it. A link to
-/// what is not carried leaves its words.
+/// Replaces each link to an embedded page with the command that prints it. Any other link is
+/// replaced by its text.
 pub(super) fn plain(markdown: &str) -> String {
     let (mut told, mut rest) = (String::with_capacity(markdown.len()), markdown);
     while let Some(at) = rest.find("](") {
@@ -29,7 +29,7 @@ fn linked(words: &str, target: &str) -> String {
     }
 }
 
-/// What prints the page of a link.
+/// Returns the command that prints a link's target.
 fn command(target: &str) -> Option<String> {
     let path = target.split('#').next().unwrap_or_default();
     let page = path.strip_suffix(".md")?;

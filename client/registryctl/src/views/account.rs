@@ -12,14 +12,14 @@ pub(crate) fn account(account: &Account) -> Record {
     columns(account, &["account_id", "uscc", "name", "kind"])
 }
 
-/// For lists: what the account holds in one line.
+/// Returns a list row with the account's holdings and cash.
 pub(crate) fn account_line(line: &Account) -> Record {
     let held = line.holdings.iter().map(|held| (held.instrument.clone(), held.total_tco2e));
     let (holdings, words) = pairs("instrument", "total_tco2e", held);
     account(line).with_words("holdings_tco2e", holdings, words).and(money(line))
 }
 
-/// The same for a bank, which sees nobody's tonnes.
+/// Returns a list row for a bank, which may not see holdings.
 pub(crate) fn customer_line(line: &Account) -> Record {
     account(line).and(money(line))
 }
@@ -30,7 +30,7 @@ fn money(line: &Account) -> Record {
     Record::default().with_words("cash_yuan", cash, words)
 }
 
-/// A list of objects for programs, and of `key:value` for people.
+/// Returns the pairs as a JSON list of objects, and as `key:value` text for tables.
 pub(crate) fn pairs<K: Clone + Display + Into<Value>, V: Display>(
     key: &str,
     value: &str,

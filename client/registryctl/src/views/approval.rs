@@ -1,4 +1,4 @@
-//! The answer to an approval.
+//! The result of an approval.
 
 use registry_client::proto::{ApproveReply, approve_reply};
 
@@ -8,7 +8,7 @@ use super::{
 };
 use crate::output::{Page, Record};
 
-/// What an approval did.
+/// Adds the result of the approved operation to the page.
 pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
     let page = match &reply.result {
         Some(approve_reply::Result::Holding(holding)) => page.one(account::holding(holding)),

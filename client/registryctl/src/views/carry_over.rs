@@ -1,4 +1,4 @@
-//! Limits of carry-over, and applications.
+//! Carry-over limits and applications.
 
 use registry_client::proto::{
     CarryOverApplication, CarryOverFigures, CarryOverLimit, GetCarryOverLimitReply,
@@ -29,10 +29,11 @@ pub(crate) fn limit(limit: &CarryOverLimit) -> Record {
         ])
 }
 
-/// What the registry's records say of a firm, and what is left of a limit that is fixed.
+/// Returns a firm's figures from the registry's records, and the remainder of its limit if one is
+/// fixed.
 pub(crate) fn standing(reply: &GetCarryOverLimitReply) -> Record {
     let limit = reply.fixed.as_ref().map(|fixed| fixed.limit_tco2e);
-    // A limit may have been lowered below what is used.
+    // A limit may have been lowered below the quantity already used.
     let left = limit.map(|limit| limit.saturating_sub(reply.used_tco2e).max(0));
     Record::default()
         .with("limit_tco2e", limit.map(|tonnes| tonnes.to_string()))

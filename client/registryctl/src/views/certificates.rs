@@ -1,4 +1,4 @@
-//! What a node proves itself with, and whose certificates it takes.
+//! A node's TLS certificates, and the CAs that it trusts.
 
 use registry_client::hex;
 use registry_client::proto::{GetStatusReply, ServedCertificate};
@@ -6,10 +6,10 @@ use serde_json::{Value, json};
 
 use crate::output::Record;
 
-/// So much of a hash tells certificates apart.
+/// The number of hash digits that are shown to distinguish certificates.
 const SHORT: usize = 8;
 
-/// Of the certificates in use, which need not be those in the files.
+/// Returns the columns for the certificates in use, which can differ from the files on disk.
 pub(crate) fn served(status: &GetStatusReply) -> Record {
     let each = |tell: fn(&ServedCertificate) -> String| {
         let told = status.certificates.iter().map(|of| format!("{} {}", of.port, tell(of)));
@@ -39,7 +39,7 @@ fn as_json(of: &ServedCertificate) -> Value {
     })
 }
 
-/// The same columns for a node that does not answer.
+/// Returns the certificate columns, empty, for a node that does not respond.
 pub(crate) fn unknown() -> Record {
     Record::default()
         .with_wide("certificate_expires_at_ms", Value::Null)

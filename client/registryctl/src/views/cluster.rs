@@ -1,4 +1,4 @@
-//! The cluster as the ledger records it.
+//! The cluster topology that the ledger records.
 
 use registry_client::hex;
 use registry_client::proto::{CityRecord, NodeRecord, OneCity, Restoration, Topology, VoterSet};
@@ -10,8 +10,8 @@ pub(crate) fn topology(topology: &Topology) -> Record {
     topology_beside(topology, &[])
 }
 
-/// The same beside those of its voters that do not answer: a seat that is taken says nothing
-/// of that.
+/// Returns the topology, naming the voters in `silent` that do not respond. An occupied voter slot
+/// does not imply that its node is up.
 pub(crate) fn topology_beside(topology: &Topology, silent: &[&NodeRecord]) -> Record {
     let city = |of: &CityRecord| {
         let witness = if of.is_witness { ", third place" } else { "" };
@@ -48,7 +48,7 @@ pub(crate) fn topology_beside(topology: &Topology, silent: &[&NodeRecord]) -> Re
         .with("rules_version", topology.rules_version)
 }
 
-/// What a restored registry was made of.
+/// Returns the source cluster and position of a restored registry.
 pub(crate) fn restoration(of: &Restoration) -> Record {
     Record::default()
         .with("restored_from", of.source_cluster_id.as_str())
@@ -59,7 +59,7 @@ pub(crate) fn restoration(of: &Restoration) -> Record {
         .with("former_cluster_ids", of.former_cluster_ids.join(", "))
 }
 
-/// What everybody must see while a city is out; empty when none is.
+/// Returns the warning that is shown while a city is out of the quorum, or an empty string.
 pub(crate) fn one_city(topology: &Topology) -> String {
     let Some(OneCity { city_out, durable_city, document, .. }) = &topology.one_city else {
         return String::new();
@@ -79,41 +79,42 @@ pub(crate) fn one_city(topology: &Topology) -> String {
     }
 }
 
-/// What the operators do after they took a city out or brought it back; empty when
-/// nothing is left to do.
+/// Returns the operators' next step after a city leaves or rejoins the quorum, or an empty string
+/// if there is none.
 pub(crate) fn next_step(topology: &Topology) -> String {
     let Some(OneCity { city_out, .. }) = &topology.one_city else { return String::new() };
     match part(topology) {
         Part::Leaving => format!(
-            "decided, not done yet: stop no node of {city_out} before `cluster record` shows the \
-             voters in force as they are commanded"
+            "decided, not done yet: stop no node of {city_out} until `cluster record` shows \
+             `voters in force` equal to `voters commanded`"
         ),
         Part::Out => format!("{city_out} is out; its nodes may be stopped"),
         Part::Returning if topology.preferred_city.is_empty() => format!(
-            "{city_out} is on its way back; `cluster record` shows `one city` empty when it is. No \
-             city is preferred since it left: `failover prefer --city` says where the leader \
-             should stand"
+            "{city_out} is rejoining the quorum; it has rejoined when `cluster record` shows an \
+             empty `one city`. No city is preferred since it left: choose the leader's city \
+             with `failover prefer --city`"
         ),
         Part::Returning => format!(
-            "{city_out} is on its way back; `cluster record` shows `one city` empty when it is"
+            "{city_out} is rejoining the quorum; it has rejoined when `cluster record` shows an \
+             empty `one city`"
         ),
     }
 }
 
-/// That a place which was given away is not taken yet; empty when it is.
+/// Returns a warning while a membership change is in progress, or an empty string.
 pub(crate) fn changing(topology: &Topology) -> String {
     match topology.in_force == topology.commanded {
         true => String::new(),
-        false => "decided, not done yet: stop no other node of the city before `cluster record` \
-                  shows the voters in force as they are commanded"
+        false => "decided, not done yet: stop no other node of the city until `cluster record` shows \
+             `voters in force` equal to `voters commanded`"
             .to_owned(),
     }
 }
 
-/// What a city that is, or will be, out of the quorum does.
+/// The phase of a city that is leaving the quorum, is out of it, or is rejoining it.
 #[derive(Clone, Copy)]
 enum Part {
-    /// Its nodes may still be needed.
+    /// The city is leaving, and its nodes may still be needed.
     Leaving,
     Out,
     Returning,
@@ -128,7 +129,7 @@ fn part(topology: &Topology) -> Part {
     }
 }
 
-/// Every node that ever was.
+/// Returns a row for every node, including retired nodes.
 pub(crate) fn nodes(topology: &Topology) -> Vec<Record> {
     topology.nodes.iter().map(|of| node(of, topology)).collect()
 }
@@ -136,12 +137,12 @@ pub(crate) fn nodes(topology: &Topology) -> Vec<Record> {
 fn node(node: &NodeRecord, topology: &Topology) -> Record {
     let in_force = topology.in_force.iter().any(|set| set.node_ids.contains(&node.node_id));
     let of_city = topology.one_city.as_ref().is_some_and(|one| one.city_out == node.city);
-    // The seats of a city that is out are kept for it.
+    // A city that is out of the quorum keeps its voter slots.
     let shown = match part(topology) {
         _ if !of_city || node.standing != "voter" => node.standing.as_str(),
-        Part::Leaving => "voter, on its way out",
+        Part::Leaving => "voter, leaving",
         Part::Out => "out",
-        Part::Returning => "out, on its way back",
+        Part::Returning => "out, rejoining",
     };
     columns(node, &["node_id", "node_name", "city"])
         .with_words("standing", node.standing.as_str(), shown.to_owned())
@@ -206,7 +207,7 @@ mod tests {
         assert!(one_city(&leaving).contains("on its way out (change 7)"), "{}", one_city(&leaving));
         assert!(!one_city(&leaving).contains("wuhan only"), "{}", one_city(&leaving));
         assert!(next_step(&leaving).contains("stop no node of shanghai"));
-        assert_eq!(standings(&leaving), ["voter, on its way out", "voter"]);
+        assert_eq!(standings(&leaving), ["voter, leaving", "voter"]);
 
         let out = record(&WUHAN, &WUHAN, false);
         assert!(one_city(&out).contains("durable in wuhan only: shanghai is out (change 7)"));
@@ -218,9 +219,9 @@ mod tests {
         assert!(next_step(&back).contains("`failover prefer --city`"));
         back.preferred_city = "wuhan".to_owned();
         assert!(!next_step(&back).contains("failover prefer"));
-        assert_eq!(standings(&back), ["out, on its way back", "voter"]);
+        assert_eq!(standings(&back), ["out, rejoining", "voter"]);
 
-        // Taken back, however far it had come: as on the first way out.
+        // A cancelled return is shown like the original departure, however far it had progressed.
         let mut taken_back = leaving.clone();
         taken_back.one_city.as_mut().expect("out").document = "change 9".to_owned();
         let told = one_city(&taken_back);
@@ -231,7 +232,7 @@ mod tests {
         let cities = topology(&taken_back).words("cities");
         assert_eq!(cities, "shanghai (1 of 1 seats taken, on its way out)");
 
-        // A seat that is taken is not a voter that answers.
+        // An occupied voter slot does not imply that the voter responds.
         let mut dead = taken_back.nodes[0].clone();
         dead.node_name = "sh-1".to_owned();
         let beside = topology_beside(&taken_back, &[&dead]);

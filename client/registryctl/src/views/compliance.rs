@@ -53,10 +53,9 @@ pub(crate) fn emissions(entry: &Emissions) -> Record {
 }
 
 pub(crate) const APPLIED: &str =
-    "asked: nothing is surrendered before the province approves it, `compliance approve`";
+    "applied: nothing is surrendered until the province approves it with `compliance approve`";
 
-pub(crate) const CONFIRMING: &str = "approved: the obligation falls once the registry of CCER has \
-                                     cancelled the tonnes";
+pub(crate) const CONFIRMING: &str = "approved: the obligation is reduced once the CCER registry has cancelled the offsets";
 
 pub(crate) fn surrender(entry: &Surrender) -> Record {
     let record = columns(
@@ -75,7 +74,7 @@ pub(crate) fn surrender(entry: &Surrender) -> Record {
             "helper_account_id",
         ],
     );
-    // Few are entrusted: a column of "no" would only widen the list.
+    // Entrusted surrenders are rare, and a column of "no" would only widen the list.
     let record = match entry.entrusted {
         true => record.with("entrusted", true),
         false => record.with_nothing("entrusted", false),
@@ -175,7 +174,8 @@ pub(crate) fn obligation(line: &Obligation) -> Record {
     ])
 }
 
-/// By when and with what it is met. A node of an earlier release does not say.
+/// Returns an obligation's deadline, eligible vintages and offset limit. They are null if an older
+/// node does not send them.
 fn terms(line: &Obligation) -> Record {
     let keys = [
         "deadline_date",

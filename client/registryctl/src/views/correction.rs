@@ -1,4 +1,4 @@
-//! What a correction or an order of two officers would do, as the words after "it would".
+//! Describes corrections and officers' orders, as phrases that follow "it would".
 
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{

@@ -9,7 +9,8 @@ use super::message::columns;
 use super::stamp;
 use crate::output::{Page, Record};
 
-/// What a node leaves out, with the amount, for whoever may not see the market's figures.
+/// The fields that a node omits, together with the amount, for a caller that may not see market
+/// figures.
 const FIGURES: [&str; 8] = [
     "trade_count",
     "delivered_count",
@@ -51,7 +52,7 @@ pub(crate) fn day(day: &Day) -> Record {
     record
 }
 
-/// What a list of days shows without `--wide`.
+/// The columns that a list of days shows without `--wide`.
 const NARROW_DAY: [&str; 8] = [
     "date",
     "state",
@@ -63,7 +64,8 @@ const NARROW_DAY: [&str; 8] = [
     "topup_deadline_ms",
 ];
 
-/// For lists. Whoever may not see the market's figures gets none, and no noughts.
+/// Returns a list row. A caller that may not see market figures gets no such columns, rather than
+/// zeros.
 pub(crate) fn line(found: &Day) -> Record {
     match found.amount_yuan.is_empty() {
         true => columns(found, &["date", "state", "statements_issued"]),
@@ -71,7 +73,7 @@ pub(crate) fn line(found: &Day) -> Record {
     }
 }
 
-/// The usual answer to a command of the day.
+/// Returns the usual result of a `day` command.
 pub(crate) fn day_page(reply: &DayReply) -> Page {
     let page = Page::default();
     let page = match &reply.day {
@@ -92,7 +94,7 @@ pub(crate) fn bank(bank: &BankClearing) -> Record {
     columns(bank, &["bank_id", "receives_yuan", "pays_yuan", "net_yuan"])
 }
 
-/// What a list of trades keeps longest.
+/// The columns that a list of trades drops last.
 const NARROW: [&str; 8] = [
     "trade_number",
     "instrument",
@@ -142,11 +144,11 @@ pub(crate) fn held(held: &HeldTrade) -> Record {
     trade(&held.trade).with("reason", held.reason.as_str()).narrowed_to(&NARROW)
 }
 
-/// That some trades were not delivered, though all were tried.
+/// Returns the sentence that reports trades that were held during delivery.
 pub(crate) fn held_back(trades: usize, date: &str) -> String {
     format!(
-        "held, so that nothing of them has moved: {trades}. `day held --date {date}` says why; after \
-         a top-up `day retry-held` tries them again"
+        "trades held, with nothing moved: {trades}. `day held --date {date}` says why; after a \
+         top-up, retry them with `day retry-held`"
     )
 }
 
@@ -154,7 +156,7 @@ pub(crate) fn result(result: &TradeResult) -> Record {
     columns(result, &["trade_number", "status", "reason"])
 }
 
-/// What the names of a trade's states begin with.
+/// The prefix of the wire names of trade states.
 pub(super) const STATUS: &str = "TRADE_STATUS_";
 
 #[cfg(test)]

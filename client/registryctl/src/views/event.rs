@@ -7,10 +7,11 @@ use serde_json::{Map, Value, json};
 use super::message;
 use crate::output::{Record, moment};
 
-/// One event; its content and postings are for programs.
+/// Returns the record of one event. JSON has its full content and postings, and text output has a
+/// summary.
 pub(crate) fn event(event: &Event) -> Record {
     let (kind, content) = what(event);
-    // A party that is not the caller's to know has the number 0.
+    // A party that the caller may not see has the number 0.
     let known = content.iter().filter(|(key, value)| !(key.ends_with("_account") && **value == 0));
     let shown: Vec<String> = known.map(|(key, value)| one(key, value)).collect();
     let postings: Vec<Value> = event.postings.iter().map(posting).collect();
@@ -32,7 +33,7 @@ fn one(key: &str, value: &Value) -> String {
         return format!("{}={moment:?}", key.trim_end_matches("_ms"));
     }
     match value {
-        // What others wrote must not look like the next value.
+        // Quote user text, so that it cannot look like the next value.
         Value::String(text) if text.contains(|c: char| c.is_whitespace() || c == '"') => {
             format!("{key}={text:?}")
         }
@@ -43,7 +44,7 @@ fn one(key: &str, value: &Value) -> String {
     }
 }
 
-/// One posting of an account in few words, its amount in this form.
+/// Describes one posting briefly, formatting its amount with `amount`.
 pub(crate) fn posting_line(of: &Posting, amount: impl Fn(&str) -> String) -> String {
     let value = posting(of);
     let get = |key: &str| {
@@ -68,7 +69,7 @@ fn in_words(posting: &Value) -> String {
     fields.iter().map(|(key, value)| one(key, value)).collect::<Vec<String>>().join(" ")
 }
 
-/// One posting for programs.
+/// Returns one posting as JSON.
 pub(crate) fn posting(posting: &Posting) -> Value {
     match message::alternative(posting, "line") {
         Some((_, fields)) => Map::from_iter(fields).into(),
@@ -76,10 +77,10 @@ pub(crate) fn posting(posting: &Posting) -> Value {
     }
 }
 
-/// The kind as the wire names it, and its fields.
+/// Returns the wire name of the event's kind, and its fields.
 pub(crate) fn what(event: &Event) -> (String, Map<String, Value>) {
     let unknown = || ("unknown".to_owned(), Vec::new());
-    // Postings and canonical bytes are not converted for it.
+    // Leave out the postings and canonical bytes, to avoid converting them.
     let event = Event { what: event.what.clone(), ..Event::default() };
     let (kind, fields) = message::alternative(&event, "what").unwrap_or_else(unknown);
     (kind, Map::from_iter(fields))

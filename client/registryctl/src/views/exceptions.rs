@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::language::{self, say};
 use crate::output::{Page, Record, moment, title};
 
-/// The values that people read below a line's sentence, where the line has them.
+/// The values that are printed below an exception's sentence, if they are set.
 const FACTS: [&str; 9] = [
     "operation",
     "maker",

@@ -1,4 +1,4 @@
-//! An account's restrictions, limits and end, and the public register of mergers.
+//! An account's restrictions, limits and closure, and the public register of mergers.
 
 use registry_client::proto::{
     Account, AccountClosure, AccountLimits, AccountRestriction, Reorganisation, Restriction,
@@ -10,18 +10,19 @@ use super::message::columns;
 use crate::output::{Page, Record};
 use crate::words::grouped;
 
-/// The page with what binds an account.
+/// Adds an account's limits, restrictions and closure to the page.
 pub(crate) fn with_standing(page: Page, account: &Account) -> Page {
     let page = page.one(standing(account)).list("restrictions", &account.restrictions, restriction);
     match account.closure {
         Some(_) => {
-            page.with_headline("this account is closed: it takes nothing any more".to_owned())
+            page.with_headline("this account is closed and accepts no further operations".to_owned())
         }
         None => page,
     }
 }
 
-/// Limits and closure. Few accounts have them: programs get null, people no empty lines.
+/// Returns an account's limits and closure. Few accounts have them, so JSON has null and tables
+/// omit the lines.
 pub(super) fn standing(account: &Account) -> Record {
     let (limits, used) = (account.limits.as_ref(), account.used_today.as_ref());
     let closure = account.closure.as_ref();
@@ -70,7 +71,7 @@ pub(crate) fn reorganisation(entry: &Reorganisation) -> Record {
     .narrowed_to(&["cause", "from_account_id", "from_name", "to_account_id", "to_name"])
 }
 
-/// What a scope is about, for a sentence.
+/// Returns the phrase that describes a restriction's scope in a sentence.
 pub(crate) fn restricted(scope: RestrictionScope) -> &'static str {
     match scope {
         RestrictionScope::Trading => "its trading",

@@ -6,7 +6,8 @@ use super::message::columns;
 use crate::output::Record;
 
 pub(crate) const OFFERED: &str =
-    "offered: the tonnes are set aside, and locked once the house accepts, `lock accept`";
+    "offered: the allowances are set aside, and are locked once the clearing house accepts with \
+     `lock accept`";
 
 pub(crate) fn lock(lock: &Lock) -> Record {
     let kept = [

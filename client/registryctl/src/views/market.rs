@@ -1,4 +1,4 @@
-//! The price board, auctions, and what was traded before.
+//! The price board, auctions, and the totals of trades from before this registry.
 
 use registry_client::proto::{Auction, AuctionNotice, DailyPrice, EarlierTotals};
 
@@ -22,7 +22,7 @@ pub(crate) fn price(price: &DailyPrice) -> Record {
             "block_yuan",
         ],
     )
-    // The manifest agreed, so the close stands; of delivery it says nothing.
+    // The close is fixed once the manifest matches. This says nothing about delivery.
     .with("close_fixed", price.settled)
     .with_detail("settled", price.settled)
     .followed_by(columns(
@@ -51,7 +51,7 @@ pub(crate) fn price(price: &DailyPrice) -> Record {
     ])
 }
 
-/// Among the lines of one day, which differ by their instrument.
+/// Returns a row for a list of one day's prices, which shows the instrument instead of the date.
 pub(crate) fn price_of_a_day(line: &DailyPrice) -> Record {
     let kept = [
         "instrument",

@@ -1,5 +1,5 @@
-//! Fields of messages as values, by the protos' own description: a field is shown in one
-//! way, whatever the message and whoever asks for it.
+//! Converts message fields to JSON values using the proto descriptors, so that a field looks the
+//! same in every message and command.
 
 use std::sync::LazyLock;
 
@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 use crate::language;
 use crate::output::Record;
 
-/// Messages whose fields stand among those of the message that has them.
+/// The message types whose fields are flattened into the enclosing message.
 const AMONG_OTHERS: [&str; 8] = [
     "PledgeParties",
     "RepoTerms",
@@ -26,15 +26,16 @@ const AMONG_OTHERS: [&str; 8] = [
     "CarryOverFigures",
     "EarlierTotals",
 ];
-/// Numbers that may exceed what readers of JSON take for one.
+/// The suffixes of numbers that may exceed the integer range of JSON parsers, and are output as
+/// strings.
 const LARGE: [&str; 2] = ["_tco2e", "_grams"];
 
 static PROTOS: LazyLock<DescriptorPool> =
-    // They are part of this program: a test would see that they cannot be read.
+    // The descriptors are embedded, and a test fails if they cannot be decoded.
     LazyLock::new(|| DescriptorPool::decode(registry_proto::DESCRIPTORS).unwrap_or_default());
 
-/// These fields of a message, in this order. Of one that is not there, or not the caller's to
-/// see, people get nothing and programs no nought.
+/// Returns the named fields of a message, in this order. If the message is absent or hidden from
+/// the caller, tables show blanks and JSON has null instead of zero.
 pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
     let is_absent = is_absent(message);
     let Some(message) = described(message) else { return Record::default() };
@@ -52,13 +53,14 @@ pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
     columns.iter().fold(Record::default(), column)
 }
 
-/// Whether a message says nothing at all: each of ours has a number or a name that is never
-/// empty, so it was made in place of one that the node did not send.
+/// Returns whether a message is a default that stands in for one that the node did not send. Every
+/// real message has a non-empty id or name.
 pub(crate) fn is_absent(message: &impl Message) -> bool {
     message.encoded_len() == 0
 }
 
-/// The alternative that a message has: its name, and all fields of the message in it.
+/// Returns the name of the variant that is set in a `oneof`, and all fields of that variant's
+/// message.
 pub(crate) fn alternative(
     message: &impl Name,
     one_of: &str,
@@ -70,8 +72,8 @@ pub(crate) fn alternative(
     Some((field.name().to_owned(), value.as_message().map(fields).unwrap_or_default()))
 }
 
-/// The alternative that an encoded message has, by its name; its content is passed over. Of
-/// several that are there the last counts.
+/// Returns the name of the variant that is set in an encoded message, without decoding its content.
+/// If several are present, the last one counts.
 pub(crate) fn alternative_named<M: Name>(mut encoded: &[u8]) -> Option<String> {
     let descriptor = PROTOS.get_message_by_name(&M::full_name())?;
     let mut last = None;
@@ -97,7 +99,7 @@ fn fields(message: &DynamicMessage) -> Vec<(String, Value)> {
                 if message.has_field(&field) || kind.name() == "RepoTerms" {
                     all.extend(fields(inside));
                 } else if kind.name() == "DailyLimits" {
-                    // No limits are not limits of nought.
+                    // Absent limits are null, because zero would be a limit.
                     all.extend(kind.fields().map(|of| (of.name().to_owned(), Value::Null)));
                 }
             }
@@ -108,7 +110,7 @@ fn fields(message: &DynamicMessage) -> Vec<(String, Value)> {
 }
 
 fn shown(message: &DynamicMessage, field: &FieldDescriptor) -> Value {
-    // A message that is not there is not one whose fields are nought.
+    // An absent message is null, not a message of zeros.
     match field.supports_presence() && !message.has_field(field) {
         true => Value::Null,
         false => value(field, &message.get_field(field)),
@@ -134,17 +136,18 @@ fn value(field: &FieldDescriptor, of: &Field) -> Value {
     }
 }
 
-/// An enum's value as people read it, if that is not what programs get.
+/// Returns the translated name of an enum field's value, if there is one.
 fn word_told(message: &DynamicMessage, field: &FieldDescriptor) -> Option<&'static str> {
     let Kind::Enum(kind) = field.kind() else { return None };
     let value = kind.get_value(message.get_field(field).as_enum_number()?)?;
     language::chosen().field(value.name())
 }
 
-/// An enum's value without the enum's own name in front.
+/// Returns the name of an enum value without the enum's prefix.
 fn word(field: &FieldDescriptor, number: i32) -> String {
     let Kind::Enum(kind) = field.kind() else { return String::new() };
-    // All values begin as the one that stands for none, or for one of a later version.
+    // All values share the prefix of the default value, which also stands for values from a newer
+    // release.
     let none = kind.default_value().name().to_owned();
     let value = kind.get_value(number).unwrap_or_else(|| kind.default_value());
     let prefix = none.trim_end_matches("UNSPECIFIED");

@@ -1,4 +1,4 @@
-//! Messages as records: the same keys in tables and JSON.
+//! Converts protobuf messages to records, which have the same keys in tables and JSON.
 
 pub(crate) mod account;
 pub(crate) mod approval;
@@ -35,7 +35,7 @@ use registry_client::proto::Stamp;
 use crate::output::Record;
 use message::columns;
 
-/// Where and when an answer holds.
+/// Returns the record of a stamp, which gives a response's ledger position and freshness.
 pub(crate) fn stamp(stamp: Option<Stamp>) -> Record {
     let stamp = stamp.unwrap_or_default();
     let record =
@@ -55,12 +55,12 @@ pub(crate) fn stamp(stamp: Option<Stamp>) -> Record {
     }
 }
 
-/// Where the next page begins.
+/// Returns the record that holds the start of the next page.
 pub(crate) fn next(name: &'static str, after: u64) -> Record {
     Record::default().with(name, after)
 }
 
-/// An enum's name on the wire without its prefix.
+/// Returns an enum value's wire name without its prefix.
 pub(crate) fn word(name: &str, prefix: &str) -> String {
     name.strip_prefix(prefix).unwrap_or(name).to_owned()
 }

@@ -1,4 +1,4 @@
-//! Offsets, and what the other registry is told to do with them.
+//! Offsets, and the instructions about them that are sent to the CCER registry.
 
 use registry_client::proto::{Offset, OffsetInstruction, OffsetRefusal};
 use serde_json::Value;

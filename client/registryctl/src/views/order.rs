@@ -1,4 +1,4 @@
-//! A firm's order: what it would do, all of its content, and who acts once it is approved.
+//! A firm's order: its description, its content, and the step that follows its approval.
 
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
@@ -11,12 +11,12 @@ use crate::language;
 use crate::output::Record;
 use crate::words::grouped;
 
-/// What two officers may order on a firm's written request.
+/// Returns whether two officers may place this order on a firm's written request.
 pub(crate) fn is_open_to_officers(order: &Order) -> bool {
     matches!(order, Order::Surrender(_) | Order::Cancellation(_) | Order::Withdrawal(_))
 }
 
-/// The sentence, after "it would".
+/// Describes the order, as a phrase that follows "it would".
 pub(super) fn does(of: &FirmOrder) -> String {
     let account = of.account_id;
     let Some(order) = &of.order else {
@@ -102,8 +102,8 @@ fn selling(account: u64, terms: &RepoTerms) -> String {
     )
 }
 
-/// Every field, those of a contract among the others; none of an order that this version does not
-/// know.
+/// Returns all fields of the order, with nested terms flattened. Returns `None` for an order from a
+/// newer release.
 pub(super) fn content(of: &FirmOrder) -> Option<Record> {
     let (name, fields) = message::alternative(of, "order")?;
     let told = language::chosen().field(&name).unwrap_or(&name).to_owned();
@@ -119,7 +119,7 @@ pub(super) fn content(of: &FirmOrder) -> Option<Record> {
     Some(flat.filter(is_news).fold(record, |record, (key, value)| record.with(key, value)))
 }
 
-/// What others must still do once it is approved.
+/// Returns the step that another party must take after the order is approved, if any.
 pub(crate) fn waits_for(order: &Order) -> Option<String> {
     match order {
         Order::Surrender(_) | Order::Help(_) => Some(compliance::APPLIED.to_owned()),

@@ -1,4 +1,4 @@
-//! Dated parameters: what each is called and measured in, its rows, and a proposed change.
+//! Dated parameters: their descriptions and units, their rows, and proposed changes.
 
 use registry_client::proto::{Parameter, ParameterChange, ParameterName as Name};
 
@@ -7,7 +7,7 @@ use crate::language::say;
 use crate::output::Record;
 use crate::words::grouped;
 
-/// How a parameter's value is written.
+/// The format of a parameter's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
     Percent,
@@ -20,13 +20,13 @@ pub(crate) enum Form {
     Minutes,
     /// A number without a unit.
     Whole,
-    /// Words or weights with commas between them, or `none`.
+    /// Comma-separated words or weights, or `none`.
     List,
-    /// Of a later version.
+    /// A parameter from a newer release.
     Unknown,
 }
 
-/// Its form, and what sentences call it.
+/// Returns a parameter's format and its description.
 fn described(name: Name) -> (Form, &'static str) {
     match name {
         Name::ListedBand => (Form::Percent, "the price band of listed trades"),
@@ -83,12 +83,12 @@ pub(crate) fn meaning(name: Name) -> &'static str {
     described(name).1
 }
 
-/// As people type it: `listed-band`.
+/// Returns the parameter's name on the command line, such as `listed-band`.
 pub(crate) fn code(name: Name) -> String {
     word(name.as_str_name(), "PARAMETER_NAME_").to_ascii_lowercase().replace('_', "-")
 }
 
-/// A value with its unit, for a sentence.
+/// Formats a value with its unit, for use in a sentence.
 pub(crate) fn measured(name: Name, value: &str) -> String {
     match form(name) {
         Form::Percent => format!("{value}%"),
@@ -98,7 +98,7 @@ pub(crate) fn measured(name: Name, value: &str) -> String {
     }
 }
 
-/// The instrument or the year of a row; none if it is for all.
+/// Returns the instrument or year to which a row applies, or `None` if it applies to all.
 pub(crate) fn scope(instrument: &str, year: u32) -> Option<String> {
     match (instrument, year) {
         ("", 0) => None,
@@ -107,7 +107,7 @@ pub(crate) fn scope(instrument: &str, year: u32) -> Option<String> {
     }
 }
 
-/// A row, or a default.
+/// Returns the record of a parameter row or a default value.
 pub(crate) fn parameter(row: &Parameter) -> Record {
     setting(row.name(), &row.value, &row.instrument, row.year)
         .with("default", row.parameter_id == 0)
@@ -127,7 +127,7 @@ pub(crate) fn change(change: &ParameterChange) -> Record {
     record.with("document", change.document.as_str())
 }
 
-/// On which a row begins that names no day.
+/// Describes the start date of a change that gives no date.
 pub(super) const FIRST_FREE_DAY: &str = "the first day that is not decided";
 
 fn setting(name: Name, value: &str, instrument: &str, year: u32) -> Record {

@@ -14,14 +14,17 @@ use super::message::is_absent;
 use super::word;
 use crate::output::Record;
 
-/// What a pledge is in law. Nodes of earlier releases do not send it, and the same holds.
+/// The legal notice that accompanies every pledge. It applies even though older nodes do not send
+/// it.
 pub(crate) const NOTICE: &str =
-    "Lock and evidence of the registry; priority over other creditors is not assured.";
+    "This record shows only the registration of the pledge; priority over other creditors is \
+     not assured.";
 
 pub(crate) const OTHER_TONNES_OFFERED: &str =
-    "offered: other tonnes are pledged once the bank takes them with `pledge accept-substitution`";
+    "offered: the substitute collateral is pledged once the bank accepts it with `pledge \
+     accept-substitution`";
 
-/// Whether an answer about a proposed command needs the notice.
+/// Returns whether a proposed command concerns a pledge, and so needs the legal notice.
 pub(crate) fn is_about_one(command: &Command) -> bool {
     match command {
         Command::PledgeActivation(_) | Command::PledgeEnforcement(_) | Command::CourtRelease(_) => {
@@ -50,19 +53,20 @@ pub(crate) fn step(step: &PledgeStep) -> Record {
     columns(step, &["pledge_id", "status", "version", "quantity_tco2e"])
 }
 
-/// What a step waits for that others must do; none when it is all done.
+/// Returns the step that another party must take next for a pledge with this status, if any.
 pub(crate) fn waits_for(status: PledgeStatus) -> Option<&'static str> {
     match status {
         PledgeStatus::Proposed => Some(
-            "offered, and in force with nobody yet: the bank agrees with `pledge accept`, then two \
+            "offered, and not in force yet: the bank accepts with `pledge accept`, then two \
              registry officers activate it",
         ),
         PledgeStatus::Accepted => Some(
-            "agreed, and not in force yet: two registry officers activate it, `pledge activate`",
+            "agreed, and not in force yet: two registry officers activate it with `pledge \
+             activate`",
         ),
         PledgeStatus::Defaulted => Some(
-            "declared, and nothing may be sold yet: two registry officers allow it, `pledge \
-             enforce`",
+            "default declared, and nothing may be sold yet: two registry officers allow the \
+             sale with `pledge enforce`",
         ),
         PledgeStatus::Unspecified
         | PledgeStatus::Active
@@ -75,7 +79,7 @@ pub(crate) fn waits_for(status: PledgeStatus) -> Option<&'static str> {
     }
 }
 
-/// What a list of pledges keeps longest.
+/// The columns that a list of pledges drops last.
 const NARROW: [&str; 7] = [
     "pledge_id",
     "status",
@@ -89,7 +93,8 @@ const NARROW: [&str; 7] = [
 pub(crate) fn pledge(pledge: &Pledge, value: Option<&PledgeValue>) -> Record {
     let value = value.cloned().unwrap_or_default();
     let principal = pledge.terms.as_ref().map(|terms| terms.principal_yuan.clone());
-    // Of no tonnes there is no share, and none is shown of a loan that is not.
+    // There is no loan-to-value ratio without collateral, or when the loan is hidden from the
+    // caller.
     let has_share = pledge.quantity_tco2e > 0 && pledge.terms.is_some();
     let loan_to_value_bp = has_share.then_some(value.loan_to_value_bp);
     let offered = matches!(pledge.status(), PledgeStatus::Proposed | PledgeStatus::Accepted);
@@ -121,7 +126,7 @@ pub(crate) fn pledge(pledge: &Pledge, value: Option<&PledgeValue>) -> Record {
     .narrowed_to(&NARROW)
 }
 
-/// What one node says of a pledge; nothing where it did not answer.
+/// Returns one node's view of a pledge. The values are null if the node did not respond.
 pub(crate) fn at_node(endpoint: &str, found: &VerifyPledgeReply, error: String) -> Record {
     let said = found.pledge.as_ref();
     let status = said.map(|pledge| word(pledge.status().as_str_name(), "PLEDGE_STATUS_"));
@@ -136,7 +141,7 @@ pub(crate) fn at_node(endpoint: &str, found: &VerifyPledgeReply, error: String) 
         .with("error", error)
 }
 
-/// Until when an offer can be accepted; nothing once it is more, or less, than one.
+/// Returns the expiry time of an offer, or null once it is not an open offer.
 pub(crate) fn offer_end(offered: bool, expires_at_ms: i64) -> Value {
     offered.then_some(expires_at_ms).map_or(Value::Null, Value::from)
 }
@@ -148,14 +153,14 @@ pub(crate) fn terms(terms: &PledgeTerms) -> Record {
             .with("warning_price_yuan", terms.warning_price_yuan.as_str())
             .with("disposal_price_yuan", terms.disposal_price_yuan.as_str())
             .with("cure_period_ms", terms.cure_period_ms);
-    // The contract is shown to its parties.
+    // Only the parties receive the contract.
     match is_absent(terms) {
         true => record.hiding(&["contract_loan_to_value_bp", "cure_period_ms"]),
         false => record,
     }
 }
 
-/// Other tonnes on offer.
+/// Returns the record of an offer of substitute collateral.
 pub(crate) fn substitution(offer: &Substitution) -> Record {
     let terms = offer.terms.clone().unwrap_or_default();
     Record::default()
@@ -168,7 +173,8 @@ pub(crate) fn substitution(offer: &Substitution) -> Record {
         .with("offer_expires_at_ms", offer.expires_at_ms)
 }
 
-/// What a court froze: `account`, `tonnes` or `pledge`, and which.
+/// Returns the target of a court freeze: its kind (`account`, `tonnes`, `pledge` or `money`) and
+/// its ids.
 pub(crate) fn target(target: Option<&Target>) -> Record {
     match target {
         Some(Target::AccountId(id)) => {
@@ -202,7 +208,7 @@ pub(crate) fn freeze(freeze: &Freeze) -> Record {
     let record = columns(freeze, &["freeze_id", "account_id"]).with("what", what);
     let record = match what {
         "tonnes" => record.with("frozen_tco2e", frozen.to_string()),
-        // These hold no tonnes of their own, and that is not none.
+        // Other kinds of freeze have no quantity of their own, and a zero would be misleading.
         _ => record.with_nothing("frozen_tco2e", frozen.to_string()),
     };
     let given = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
@@ -240,7 +246,7 @@ mod tests {
         assert_eq!(shown(PledgeStatus::Proposed, 5), (7.into(), 5_000.into()));
         assert_eq!(shown(PledgeStatus::Active, 5), (Value::Null, 5_000.into()));
         assert_eq!(shown(PledgeStatus::Released, 0), (Value::Null, Value::Null));
-        // Of a loan that is not shown the share is not either.
+        // The ratio is hidden when the loan is hidden.
         assert_eq!(of_loan(None, PledgeStatus::Active, 5), (Value::Null, Value::Null));
     }
 

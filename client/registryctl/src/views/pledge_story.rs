@@ -1,4 +1,4 @@
-//! A pledge's life in sentences: who did what, and what it changed.
+//! The history of a pledge in sentences: the actor and the effect of each event.
 
 use registry_client::proto::event::What;
 use registry_client::proto::{Event, PledgeProposed, PledgeReleased, SubstitutionOffered};
@@ -9,8 +9,8 @@ use crate::language::say;
 use crate::output::Record;
 use crate::words::{grouped, moment};
 
-/// A line for an event. `maker` is who proposed what needed two officers, if it is known; the
-/// event itself has who approved it.
+/// Returns the line for one event. For a maker-checker operation, `maker` is the proposing officer,
+/// if known, and the event's actor is the checker.
 pub(crate) fn step(found: &Event, maker: Option<&str>) -> Record {
     let (kind, content) = event::what(found);
     let (time, actor) = (moment(found.ledger_time_ms), &found.actor);
@@ -38,14 +38,14 @@ fn sentence(what: &What) -> String {
     match what {
         What::PledgeProposed(offer) => offered(offer),
         What::PledgeAccepted(_) => "accepted by the bank; not in force yet".to_owned(),
-        What::PledgeDeclined(_) => "declined or taken back: the tonnes are free again".to_owned(),
+        What::PledgeDeclined(_) => "declined or withdrawn: the allowances are available again".to_owned(),
         What::PledgeExpired(_) => {
-            "expired, as nobody accepted it in time: the tonnes are free again".to_owned()
+            "expired, because it was not accepted in time: the allowances are available again".to_owned()
         }
         What::PledgeActivated(of) => {
-            format!("in force and recognised in both cities (filed as {})", of.filing_reference)
+            format!("in force in both cities (filing reference {})", of.filing_reference)
         }
-        What::PledgeCertified(_) => "a certificate of how it stood was made".to_owned(),
+        What::PledgeCertified(_) => "a proof certificate of its status was issued".to_owned(),
         What::PledgeCeilingSet(of) => {
             let yuan = grouped(&of.max_secured_yuan);
             format!("the maximum secured amount is {yuan} yuan")
@@ -53,21 +53,21 @@ fn sentence(what: &What) -> String {
         What::PledgeAdded(of) => format!("{} t more were pledged", grouped(of.quantity_tco2e)),
         What::PledgeReleased(of) => released(of),
         What::MarginCalled(of) => format!(
-            "margin call: the close of {} was {} yuan, below the warning line; more is to be pledged \
-             until {}",
+            "margin call: the close of {} was {} yuan, below the warning line; more collateral \
+             is due by {}",
             of.date,
             of.price_yuan,
             moment(of.cure_deadline_ms)
         ),
         What::MarginCured(of) => format!(
-            "the margin call is over: with the close of {}, {} yuan, the cover is enough",
+            "the margin call is over: at the close of {}, {} yuan, the collateral is sufficient",
             of.date, of.price_yuan
         ),
         What::PledgeDefaulted(of) => {
             format!("default declared: {} yuan are claimed", grouped(&of.claim_yuan))
         }
         What::PledgeEnforcing(of) => {
-            format!("the tonnes may be sold from now on ({})", of.document)
+            format!("the collateral may be sold from now on ({})", of.document)
         }
         What::PledgedSold(of) => format!(
             "{} t were sold in trade {} of {}; {} t are left",
@@ -78,8 +78,8 @@ fn sentence(what: &What) -> String {
         ),
         What::ProceedsPaid(of) => match of.disposed {
             true => format!(
-                "{} yuan went to the bank: the claim is met as far as the sale goes, and the pledge \
-                 has ended",
+                "{} yuan went to the bank: the proceeds were applied to the claim, and the \
+                 pledge has ended",
                 grouped(&of.amount_yuan)
             ),
             false => format!("{} yuan went to the bank", grouped(&of.amount_yuan)),
@@ -90,11 +90,11 @@ fn sentence(what: &What) -> String {
         }
         What::SubstitutionOffered(offer) => other_offered(offer),
         What::Substituted(of) => format!(
-            "the bank took the other tonnes; {} t of {} went back",
+            "the bank accepted the substitute collateral; {} t of {} were released",
             grouped(of.quantity_tco2e),
             of.instrument
         ),
-        What::SubstitutionEnded(_) => "the offer of other tonnes ended".to_owned(),
+        What::SubstitutionEnded(_) => "the offer of substitute collateral ended".to_owned(),
         What::Frozen(of) => format!(
             "frozen by {}: nothing is released or sold (freeze {}, {})",
             of.court, of.freeze_id, of.document
@@ -119,13 +119,13 @@ fn offered(offer: &PledgeProposed) -> String {
 fn released(of: &PledgeReleased) -> String {
     let (tonnes, left) = (grouped(of.quantity_tco2e), grouped(of.left_tco2e));
     match (of.left_tco2e, of.document.as_str()) {
-        (0, "") => format!("{tonnes} t were given back: the pledge has ended"),
-        (_, "") => format!("{tonnes} t were given back; {left} t are left"),
+        (0, "") => format!("{tonnes} t were released: the pledge has ended"),
+        (_, "") => format!("{tonnes} t were released; {left} t are left"),
         (0, document) => format!(
-            "{tonnes} t were given back by order of a court: the pledge has ended ({document})"
+            "{tonnes} t were released by order of a court: the pledge has ended ({document})"
         ),
         (_, document) => format!(
-            "{tonnes} t were given back by order of a court; {left} t are left ({document})"
+            "{tonnes} t were released by order of a court; {left} t are left ({document})"
         ),
     }
 }
@@ -133,7 +133,7 @@ fn released(of: &PledgeReleased) -> String {
 fn other_offered(offer: &SubstitutionOffered) -> String {
     let (tonnes, instrument) = (grouped(offer.quantity_tco2e), &offer.instrument);
     let until = moment(offer.expires_at_ms);
-    format!("offered {tonnes} t of {instrument} in place of what is pledged, until {until}")
+    format!("offered {tonnes} t of {instrument} as substitute collateral, until {until}")
 }
 
 #[cfg(test)]
@@ -160,8 +160,8 @@ mod tests {
         assert_eq!(
             told(What::PledgeActivated(activated), Some("registry/officer-1")),
             [
-                "2021-12-16 10:40:00  registry/officer-2  in force and recognised in both cities \
-                 (filed as 9)",
+                "2021-12-16 10:40:00  registry/officer-2  in force in both cities \
+                 (filing reference 9)",
                 "proposed by registry/officer-1, approved by registry/officer-2"
             ]
         );
@@ -169,11 +169,11 @@ mod tests {
             let of = PledgeReleased { quantity_tco2e: 1_050, left_tco2e, ..Default::default() };
             told(What::PledgeReleased(of), None).concat()
         };
-        assert!(released(0).ends_with("1,050 t were given back: the pledge has ended"));
-        assert!(released(2_000).ends_with("1,050 t were given back; 2,000 t are left"));
+        assert!(released(0).ends_with("1,050 t were released: the pledge has ended"));
+        assert!(released(2_000).ends_with("1,050 t were released; 2,000 t are left"));
     }
 
-    /// Whatever the journal keeps about a pledge is told: a kind without a sentence fails here.
+    /// Fails if a kind of event about a pledge has no sentence.
     #[test]
     fn every_event_about_a_pledge_has_a_sentence() {
         let protos = include_str!("../../../../proto/registry/v1/event.proto");

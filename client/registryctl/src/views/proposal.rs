@@ -1,4 +1,4 @@
-//! Proposals and what they would do.
+//! Proposals and their content.
 
 use anyhow::{Context as _, Result};
 use prost::Message as _;
@@ -12,7 +12,7 @@ use super::{compliance, correction, market, order, parameter, pledge, proposal_w
 use crate::output::Record;
 use crate::words::moment;
 
-/// Accounts of a book loading that are shown; their number and hash say the rest.
+/// The number of accounts shown for an import of books. The count and the hash cover the rest.
 const ACCOUNTS_SHOWN: usize = 20;
 
 pub(crate) fn line(proposal: &Proposal) -> Record {
@@ -25,12 +25,13 @@ pub(crate) fn line(proposal: &Proposal) -> Record {
         .with("maker", proposal.maker.as_str())
         .with("expires_at_ms", proposal.expires_at_ms)
         .with("expired", proposal.expired)
-        // Of the content as it arrived, not as the node says.
+        // Hash the content as received, instead of trusting the node's hash.
         .with("content_sha256", hex(&Sha256::digest(&proposal.content)))
         .narrowed_to(&["proposal_id", "command", "maker", "content_sha256"])
 }
 
-/// For whoever looks at what waits: what it would do, and what the caller can do about it.
+/// Returns the record of an open proposal, with its description and the command that the caller can
+/// run next.
 pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&str>) -> Record {
     let id = proposal.proposal_id;
     let command = command(proposal);
@@ -57,11 +58,11 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
         (true, _) => format!("proposal {id} of {maker} expired at {until}; it would {told}"),
         (false, true) if is_of_a_firm(maker) => format!(
             "proposal {id}, your own, waits for another representative until {until}; it would \
-             {told}; to take it back:"
+             {told}; to withdraw it:"
         ),
         (false, true) => format!(
-            "proposal {id}, your own, waits for another officer until {until}; it would {told}; to \
-             take it back:"
+            "proposal {id}, your own, waits for another officer until {until}; it would {told}; \
+             to withdraw it:"
         ),
         (false, false) => format!("proposal {id} of {maker} waits until {until}; it would {told}"),
     };
@@ -76,7 +77,7 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
     }
 }
 
-/// What is proposed, if this version knows it.
+/// Decodes the proposed command, or returns `None` if this release does not know it.
 pub(crate) fn command(proposal: &Proposal) -> Option<Command> {
     ControlledCommand::decode(&proposal.content[..]).ok()?.command
 }
@@ -85,7 +86,7 @@ fn is_of_a_firm(maker: &str) -> bool {
     maker.starts_with("firm/")
 }
 
-/// The role of those who may approve it; none where nobody may.
+/// Returns the role that may approve the command, or `None` if no role may.
 fn approver(command: &Command, maker: &str) -> Option<&'static str> {
     match command {
         Command::CityLeave(_)
@@ -100,10 +101,10 @@ fn approver(command: &Command, maker: &str) -> Option<&'static str> {
     }
 }
 
-/// Digits of a hash that an approval needs at least.
+/// The minimum number of hash digits that an approval needs.
 const SHOWN_DIGITS: usize = 16;
 
-/// Commands that people call otherwise than the protos do.
+/// The commands whose display name differs from their proto name.
 const CALLED: [(&str, &str); 12] = [
     ("carry_over", "carry-over"),
     ("carry_over_limits", "limits of carry-over"),
@@ -128,7 +129,7 @@ fn called(command: &str) -> String {
     }
 }
 
-/// Everything that an approval would carry out.
+/// Returns the content that an approval would execute.
 pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
     let decoded = ControlledCommand::decode(&proposal.content[..])
         .context("the content does not decode; do not approve it")?;
@@ -177,7 +178,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
             &["province", "account_id", "kind", "instrument", "quantity_tco2e", "document"],
         ),
         Command::AccountChange(change) => {
-            // What is not given stays.
+            // An empty field means that the value is unchanged.
             let given = |text: String| (!text.is_empty()).then_some(text);
             Record::default()
                 .with("account_id", change.account_id)
@@ -185,7 +186,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
                 .with("uscc", given(change.uscc))
                 .with("document", change.document)
         }
-        // Every other command is shown as it is.
+        // Every other command is shown with all of its fields.
         _ => {
             let fields = message::alternative(&decoded, "command").unwrap_or_default().1;
             let with = |record: Record, (name, value)| record.with(name, value);

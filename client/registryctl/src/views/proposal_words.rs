@@ -1,4 +1,4 @@
-//! What a proposed command would do, in one sentence for whoever is to approve it.
+//! Describes a proposed command in one sentence for the checker.
 
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
@@ -11,7 +11,7 @@ use super::{correction, holder, order, parameter};
 use crate::output::plain;
 use crate::words::grouped;
 
-/// The sentence, after "it would".
+/// Describes the command, as a phrase that follows "it would".
 pub(crate) fn does(command: &Command) -> String {
     plain(&match command {
         Command::Issuance(of) => {
@@ -167,7 +167,7 @@ pub(crate) fn does(command: &Command) -> String {
     })
 }
 
-/// The same with the present name of the holder whom it changes, where that is known.
+/// Describes the command like `does`, and adds the affected holder's current name if it is known.
 pub(crate) fn does_to(command: &Command, present_name: Option<&str>) -> String {
     let does = does(command);
     match present_name.map(plain) {

@@ -1,5 +1,5 @@
-//! What is public. A spreadsheet gets the list alone, so its rows repeat what they cannot be
-//! read without.
+//! Public information. CSV output contains only the list, so each row repeats the context that it
+//! needs, such as the date.
 
 use registry_client::proto::{
     ComplianceGroup, CompositeIndex, GetComplianceSummaryReply, GetDailyReportReply,
@@ -12,9 +12,9 @@ use super::message::columns;
 use super::next;
 use crate::output::{Page, Record};
 
-/// In place of an instrument's code.
+/// The instrument code of the rows that total all instruments.
 const TOTAL: &str = "TOTAL";
-/// In place of a method.
+/// The method of the rows that total all trading methods.
 const ALL: &str = "ALL";
 
 pub(crate) fn report(reply: &GetDailyReportReply) -> Page {
@@ -23,14 +23,15 @@ pub(crate) fn report(reply: &GetDailyReportReply) -> Page {
     let page = Page::default()
         .one(columns(reply, &["date", "average_price_yuan", "counted_from_date"]))
         .many("lines", lines.flat_map(|(code, line)| methods(reply, code, line)).collect())
-        .note("the average price is all yuan by all tonnes; it is not the composite index".into());
+        .note("the average price is total turnover divided by total volume; it is not the \
+             composite index".into());
     match reply.counted_from_date.as_str() {
         "" => page,
-        first => page.note(format!("the sums since 2021 lack what was traded before {first}")),
+        first => page.note(format!("the totals since 2021 exclude trades before {first}")),
     }
 }
 
-/// A row for each method, and one for all.
+/// Returns a row for each trading method, and a row with their total.
 fn methods(reply: &GetDailyReportReply, code: &str, line: &ReportLine) -> Vec<Record> {
     let volumes = |of: &Option<Volumes>| -> [Volume; 4] {
         let Volumes { listed, block, auction, all } = of.clone().unwrap_or_default();
@@ -65,7 +66,8 @@ pub(crate) fn index(reply: &ListCompositeIndexReply) -> Page {
     Page::default()
         .list("days", &reply.days, day)
         .one(Record::default().with("next_from_date", reply.next_from_date.as_str()))
-        .note("the composite index weighs the closes; it is no average of trades".to_owned())
+        .note("the composite index is a weighted average of closing prices; it is not an average \
+             of trades".to_owned())
 }
 
 pub(crate) fn status(year: u32, reply: &ListSurrenderStatusReply) -> Page {
@@ -84,7 +86,7 @@ pub(crate) fn summary(year: u32, reply: &GetComplianceSummaryReply) -> Page {
             0 => Record::default().with_words("province", 0, "the other provinces".to_owned()),
             province => Record::default().with("province", province),
         };
-        // What is withheld is not nought.
+        // A withheld figure is null, not zero.
         let shortfall = match group.shortfall_withheld {
             true => Value::Null,
             false => group.shortfall_tco2e.to_string().into(),

@@ -14,7 +14,7 @@ use super::message::columns;
 use super::{account, compliance, event, pledge, repo, stamp, word};
 use crate::output::{Page, Record, grouped};
 
-/// What a list of valued holdings keeps longest.
+/// The columns that a list of valued holdings drops last.
 const NARROW_HOLDING: [&str; 7] = [
     "instrument",
     "total_tco2e",
@@ -95,19 +95,19 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Sees) -> Page {
     page.stamp(stamp(reply.stamp))
 }
 
-/// What the caller is shown of an account; the rest is left out, since an empty
-/// list would say that there is nothing.
+/// The parts of an account that the caller may see. Other parts are omitted, because an empty list
+/// would wrongly suggest that nothing exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Sees {
-    /// More than what concerns one bank.
+    /// Whether the caller sees the whole account, and not only one bank's part.
     account: bool,
-    /// What waits for a second officer.
+    /// Whether the caller sees the proposals that await a checker.
     proposals: bool,
 }
 
 impl Sees {
-    /// What the node shows this role, of all of an account or, with a bank that
-    /// is not 0, of what concerns that bank.
+    /// Returns the parts that a node shows to this role. A non-zero `bank` restricts the view to
+    /// that bank's part.
     pub(crate) fn of(role: &str, bank: u32) -> Self {
         Self {
             account: bank == 0 && role != "bank",

@@ -6,7 +6,7 @@ use super::message::columns;
 use super::pledge::offer_end;
 use crate::output::Record;
 
-/// What a list of repos keeps longest.
+/// The columns that a list of repos drops last.
 const NARROW: [&str; 9] = [
     "repo_id",
     "state",
@@ -20,7 +20,7 @@ const NARROW: [&str; 9] = [
 ];
 
 pub(crate) const OFFERED: &str =
-    "offered: nothing changes hands before the buyer accepts, `repo accept`";
+    "offered: nothing changes hands until the buyer accepts with `repo accept`";
 
 pub(crate) fn repo(repo: &Repo) -> Record {
     let offered = repo.state() == RepoState::Proposed;

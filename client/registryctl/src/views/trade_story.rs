@@ -1,4 +1,4 @@
-//! One trade's life in sentences: what happened, and what it moved.
+//! The history of a trade in sentences: each step, and the allowances and cash that it moved.
 
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{Trade, TradeRecord, TradeStatus, TradeStep};
@@ -8,7 +8,7 @@ use crate::language::say;
 use crate::output::Record;
 use crate::words::{grouped, moment};
 
-/// A line for each step, oldest first.
+/// Returns a line for each step, oldest first.
 pub(crate) fn steps(steps: &[TradeStep]) -> Vec<Record> {
     let mut before: Option<TradeStatus> = None;
     let line = |step: &TradeStep| {
@@ -32,16 +32,16 @@ fn sentence(record: &TradeRecord, before: Option<TradeStatus>) -> String {
         (TradeStatus::ReserveCovered, _) => covered(&trade),
         (TradeStatus::Held, _) => held(&trade, &record.reason, again),
         (TradeStatus::Failed, _) => {
-            "ended: it was not topped up in time, and nothing moved".to_owned()
+            "failed: it was not topped up in time, and nothing moved".to_owned()
         }
-        (TradeStatus::Voided, _) => "taken out of the day: it counts no more".to_owned(),
+        (TradeStatus::Voided, _) => "voided: it was removed from the day".to_owned(),
         (TradeStatus::Unspecified, _) => {
             "changed in a way that this version does not know".to_owned()
         }
     }
 }
 
-/// What the buyer pays; empty when the figures do not fit.
+/// Returns the amount that the buyer pays, or an empty string if it cannot be computed.
 fn amount(trade: &Trade) -> String {
     let fen = parse_fen(&trade.price_yuan).ok();
     let fen = fen.and_then(|price| price.checked_mul(trade.quantity_tco2e));
@@ -52,8 +52,8 @@ fn taken(trade: &Trade, sequence: u64) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, price, yuan) = (grouped(trade.quantity_tco2e), &trade.price_yuan, amount(trade));
     format!(
-        "taken as number {sequence} of the day: account {buyer} buys {tonnes} t of {instrument} from \
-         account {seller} at {price} yuan, {yuan} yuan in all"
+        "accepted as number {sequence} of the day: account {buyer} buys {tonnes} t of \
+         {instrument} from account {seller} at {price} yuan, {yuan} yuan in all"
     )
 }
 
@@ -71,8 +71,8 @@ fn settled(trade: &Trade) -> String {
     let (tonnes, yuan) = (grouped(trade.quantity_tco2e), amount(trade));
     let (from, to) = (trade.buyer_bank, trade.seller_bank);
     format!(
-        "settled at once: {tonnes} t of {instrument} went from account {seller} to account {buyer}, \
-         {yuan} yuan from bank {from} to bank {to}"
+        "settled immediately: {tonnes} t of {instrument} went from account {seller} to account \
+         {buyer}, {yuan} yuan from bank {from} to bank {to}"
     )
 }
 
@@ -96,8 +96,9 @@ fn covered(trade: &Trade) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, yuan) = (grouped(trade.quantity_tco2e), amount(trade));
     format!(
-        "delivered with money of the reserve: {tonnes} t of {instrument} went from account {seller} to \
-         account {buyer} for {yuan} yuan; the buyer owes the reserve what it lacked"
+        "delivered with money from the reserve: {tonnes} t of {instrument} went from account \
+         {seller} to account {buyer} for {yuan} yuan; the buyer owes the shortfall to the \
+         reserve"
     )
 }
 
@@ -119,16 +120,19 @@ fn held(trade: &Trade, reason: &str, again: bool) -> String {
             "tried again and still held: account {buyer} had less than {yuan} yuan at bank {bank}"
         ),
         ("PLEDGED", false) => format!(
-            "held, nothing moved: account {seller} has pledged what it sold of {instrument}"
+            "held, nothing moved: account {seller} has pledged the {instrument} that it sold"
         ),
         ("PLEDGED", true) => format!(
-            "tried again and still held: account {seller} has pledged what it sold of {instrument}"
+            "tried again and still held: account {seller} has pledged the {instrument} that it \
+             sold"
         ),
         ("ACCOUNT_FROZEN", false) => {
-            format!("held, nothing moved: a court froze account {seller} or {buyer}, or its tonnes")
+            format!("held, nothing moved: a court froze account {seller} or {buyer}, or its \
+                 allowances")
         }
         ("ACCOUNT_FROZEN", true) => format!(
-            "tried again and still held: a court froze account {seller} or {buyer}, or its tonnes"
+            "tried again and still held: a court froze account {seller} or {buyer}, or its \
+             allowances"
         ),
         (reason, false) => format!("held, nothing moved: {reason}"),
         (reason, true) => format!("tried again and still held: {reason}"),
