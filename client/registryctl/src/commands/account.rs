@@ -24,75 +24,81 @@ use crate::views::{self, account, holder, stamp};
 /// Holding accounts.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccountCommand {
-    /// Open the account of a company or an institution (registry).
+    /// Open an account for a company or an institution (registry).
     ///
-    /// The answer has the number that every other command calls the account by. The account is
-    /// empty: `instrument issue` and purchases bring tonnes, `cash deposit` brings money.
+    /// The response contains the account number, which all other commands use. A new account is
+    /// empty. It receives allowances through `instrument issue` and purchases, and money through
+    /// `cash deposit`.
     Open(Open),
-    /// Open many accounts with what each holds, from a file (two registry officers).
+    /// Import accounts and their opening balances from a file (two registry officers).
     ///
-    /// For books that were kept elsewhere before. Commands with --checker-identity act for both
-    /// officers at once.
+    /// Use this command to migrate accounts from another system. With --checker-identity, it acts
+    /// for both the maker and the checker.
     ///
-    /// Allowances count as issued, money as deposited; banks and instruments must be known before.
-    /// Accounts are opened in the file's order. Tonnes are whole, and an empty quantity is 0.
+    /// Imported allowances count as issued, and imported money as deposited. The banks and
+    /// instruments must already be registered. Accounts are opened in the order of the file.
+    /// Quantities are whole tonnes, and an empty quantity is 0.
     Load(books::Load),
-    /// Propose another name or credit code of an account's holder (registry).
+    /// Propose to change an account holder's name or credit code (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Change(Change),
-    /// Propose to keep an account from something (registry, exchange).
+    /// Propose to restrict the use of an account (registry, exchange).
     ///
-    /// What comes in, surrender and trades made before go on (限制使用).
+    /// A restriction (限制使用) does not affect incoming allowances and money, surrenders or earlier
+    /// trades.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Restrict(life::Restrict),
-    /// Propose to end a restriction (registry, the exchange its own).
+    /// Propose to lift a restriction (registry, or the exchange that imposed it).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Lift(life::Lift),
-    /// Propose what one person may commit of an account in a day (registry).
+    /// Propose an account's daily limits for operations by one person (registry).
     ///
-    /// The limits are for all who act alone together. Beyond them a surrender, cancellation, help,
-    /// pledge, repo, withdrawal or payment needs --propose and a second person.
+    /// All representatives who act alone share the limits. A surrender, cancellation, help with a
+    /// surrender, pledge, repo, withdrawal or payment that exceeds the limits needs --propose and a
+    /// second person's approval.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Limits(life::Limits),
-    /// Propose to end an account that has and owes nothing (registry).
+    /// Propose to close an account that has no assets or obligations (registry).
     ///
-    /// It is never opened again, and its credit code gets no other account.
+    /// A closed account cannot be reopened, and its credit code cannot be used for another account.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Close(life::Close),
     /// Propose to record an emitter's sectors (registry).
     ///
-    /// The pre-allocation share and the carry-over base depend on them.
+    /// The pre-allocation share and the carry-over base depend on the sectors.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Sectors(correction::Sectors),
     /// List mergers, divisions and successions (everybody).
     Reorganisations(life::Reorganisations),
-    /// Find an account by a part of its holder's name, or by a credit code.
+    /// Find an account by part of its holder's name or by its credit code.
     ///
-    /// Registry and auditors find all, a bank its customers, a firm itself, a province its firms.
+    /// The registry and auditors can find all accounts. A bank can find its customers, a province
+    /// its firms, and a firm only itself.
     Find(find::Find),
-    /// Show one account: its holder, tonnes and money (registry, auditor, firm).
+    /// Show an account's holder, holdings and money (registry, auditor, firm).
     ///
-    /// Of its tonnes `registered` and `trading` are free. `pending in` was bought today and is free
-    /// when the next day opens; `pledged`, `frozen` and `pending out` cannot be used.
+    /// Allowances in `registered` and `trading` are available. Allowances in `pending in` were
+    /// bought today and become available when the next day opens. Allowances in `pledged`, `frozen`
+    /// and `pending out` cannot be used.
     Get(Get),
-    /// List accounts with their numbers, holders, tonnes and money (registry, auditor).
+    /// List accounts with their holders, holdings and money (registry, auditor).
     List(List),
-    /// Move tonnes between the registered and the trading position (registry, firm).
+    /// Move allowances between the registered and trading positions (registry, firm).
     ///
-    /// Sales on the exchange are delivered from `trading`; surrenders, cancellations and
-    /// carry-overs take tonnes from `registered`. The tonnes move at once.
+    /// Sales on the exchange are delivered from `trading`. Surrenders, cancellations and
+    /// carry-overs use `registered`. The move takes effect immediately.
     Move(Move),
 }
 
@@ -106,7 +112,7 @@ pub(crate) struct Open {
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     name: String,
-    /// What the holder is.
+    /// Type of account holder.
     #[arg(long, value_enum, default_value_t = Kind::Emitter)]
     kind: Kind,
 }
@@ -119,22 +125,23 @@ enum Kind {
     Institution,
     /// Province that allocates allowances to its firms.
     Province,
-    /// Person, if `parameter list` admits them; --uscc is a number that the registry gives.
+    /// Individual, if `parameter list` shows that individuals are admitted; --uscc is then a number
+    /// that the registry assigns.
     Person,
 }
 
-/// What is not given stays as it is.
+/// Arguments of `account change`. Omitted values stay unchanged.
 #[derive(Debug, Args)]
 pub(crate) struct Change {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
     account: AccountArg,
-    /// New legal name; left out, the name stays as it is.
+    /// New legal name. Default: unchanged.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long, required_unless_present = "uscc", value_parser = NonEmptyStringValueParser::new())]
     name: Option<String>,
-    /// New unified social credit code, 18 characters; left out, it stays as it is.
+    /// New unified social credit code, 18 characters. Default: unchanged.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     uscc: Option<String>,
     /// Reference of the new business licence, kept for auditors.
@@ -146,14 +153,14 @@ pub(crate) struct Change {
 
 #[derive(Debug, Args)]
 pub(crate) struct Get {
-    /// Number of the account, as `account list` shows it; left out, a firm's own.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Accounts per page, 1 to 1000.
@@ -169,20 +176,20 @@ pub(crate) struct Move {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Position that gives the tonnes; the other one receives them.
+    /// Position to move the allowances from. They go to the other position.
     #[arg(long, value_enum)]
     from: From,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
 }
 
-/// One of the two free positions.
+/// One of the two positions whose allowances are available for use.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub(crate) enum From {
-    /// Free, and not for sale on the exchange (登记可用).
+    /// Available, but not for sale on the exchange (登记可用).
     Registered,
-    /// Free, and for sale on the exchange (交易可用).
+    /// Available, including for sale on the exchange (交易可用).
     Trading,
 }
 

@@ -21,12 +21,13 @@ use crate::views::{market, stamp};
 /// One-way auctions (单向竞价).
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuctionCommand {
-    /// Enter an auction's notice, before its trades (exchange, province).
+    /// Register an auction notice before its trades (exchange, province).
     ///
-    /// Its trades come with the day's others, of the kind auction. The same reference, day and
-    /// account replace a notice that has no trade.
+    /// The auction's trades are submitted with the day's other trades, with the kind `auction`. A
+    /// notice with the same reference, day and account replaces an earlier notice that has no
+    /// trades yet.
     Announce(Announce),
-    /// List a day's notices and what was traded under them (registry, exchange, auditor).
+    /// List a day's notices and their traded quantities (registry, exchange, auditor).
     List(List),
 }
 
@@ -43,13 +44,13 @@ pub(crate) struct Announce {
     side: Side,
     #[command(flatten)]
     tonnes: Tonnes,
-    /// Lowest price of its trades, in yuan per tonne.
+    /// Lowest permitted price, in yuan per tonne.
     #[arg(long, allow_hyphen_values = true)]
     lowest_price: String,
-    /// Highest price of its trades, in yuan per tonne; left out, there is none.
+    /// Highest permitted price, in yuan per tonne. Default: no limit.
     #[arg(long, allow_hyphen_values = true)]
     highest_price: Option<String>,
-    /// Hours of its trades in Beijing, such as 10:00-11:00; left out, the whole day.
+    /// Trading hours in Beijing time, such as 10:00-11:00. Default: the whole day.
     #[arg(long)]
     hours: Option<String>,
     /// Reference of the published notice.
@@ -59,17 +60,17 @@ pub(crate) struct Announce {
     reference: String,
     /// Code of the province that sells from its own account, such as 42.
     ///
-    /// The notice is then only proposed, and an officer of the registry approves it. What the
-    /// account's trading position lacks is moved there.
+    /// The notice is then a proposal, which a registry officer must approve. If the account's
+    /// trading position is too small, the difference is moved there automatically.
     #[arg(long)]
     province: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Side {
-    /// It sells to those who bid.
+    /// The applicant sells to the bidders.
     Sell,
-    /// It buys from those who bid.
+    /// The applicant buys from the bidders.
     Buy,
 }
 

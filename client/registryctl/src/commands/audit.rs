@@ -1,4 +1,4 @@
-//! `audit`: everything the registry ever did, added up again.
+//! `audit`: recomputes the books from the journal and compares them with the registry's state.
 
 use std::path::{Path, PathBuf};
 
@@ -20,35 +20,36 @@ use crate::views::stamp;
 
 #[derive(Debug, Args)]
 pub(crate) struct Audit {
-    /// File that `journal export` wrote, to be audited in place of the registry; no node is asked.
+    /// Audit this file from `journal export` instead of the running registry. No node is contacted.
     ///
-    /// The file must be whole (else exit code 1), pass every check of events, and have the root
-    /// that the node said at the export. One that was changed together with its hash is found by
-    /// its events.
+    /// The file must be intact (otherwise the exit code is 1), and its events must pass all checks.
+    /// Its root hash must match the root that the node reported at the export. The event checks
+    /// also detect a file that was altered together with its hash.
     #[arg(long)]
     file: Option<PathBuf>,
-    /// Checkpoint that `journal show` or an audit told earlier: the journal must go on from it.
+    /// Checkpoint from an earlier `journal show` or audit. The journal must be consistent with it.
     ///
-    /// Without one, all events from some day on could be replaced by others that add up. With one
-    /// that is found, however much later (`ROOT_DIFFERS`).
+    /// Without a checkpoint, an audit cannot detect that all events after some day were replaced by
+    /// other events that also balance. With a checkpoint, any later audit detects this
+    /// (`ROOT_DIFFERS`).
     #[arg(long, value_name = "EVENTS:ROOT")]
     checkpoint: Option<Checkpoint>,
-    /// File in which the audited books are kept: the next audit with it reads only what has
-    /// happened since.
+    /// File that stores the audited books, so that the next audit reads only newer events.
     ///
-    /// All that the registry holds is compared again. Keep the file as you keep a checkpoint:
-    /// whoever can write to it can have later audits begin with other books. A --checkpoint beside
-    /// it must lie behind the state, or be one that the state was compared with. A file of another
-    /// version may be refused: move it away and audit all events once.
+    /// Every audit still compares the registry's complete state. Protect the file as you protect a
+    /// checkpoint: anyone who can write to it can make later audits start from false books. A
+    /// --checkpoint must be later than the stored state, or must already have been compared with
+    /// it. A file from another version may be rejected. In that case, move the file away and run
+    /// one full audit.
     #[arg(long, value_name = "FILE", conflicts_with = "file")]
     state: Option<PathBuf>,
 }
 
-/// What a copy of a data folder calls its part in the consensus.
+/// The `raft_state` reported by a node that serves a copy of a data folder.
 const COPY: &str = "copy";
 const RIGHT: &str = "the books are right";
 
-/// 32 bytes as hexadecimal digits.
+/// A SHA-256 hash, parsed from 64 hexadecimal digits.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sha256(pub(super) [u8; 32]);
 
@@ -77,7 +78,7 @@ impl Audit {
         Ok(page(&report.counts, record))
     }
 
-    /// The registry, or with `--stale-ok` one node or copy as it stands.
+    /// Audits the running registry or, with `--stale-ok`, the local state of one node or copy.
     async fn of_node(&self, global: &Global) -> Result<Page> {
         let reads = global.reads()?;
         let before = self.before()?;
@@ -125,7 +126,8 @@ impl Audit {
 }
 
 impl Audit {
-    /// Where the audit goes on: behind no event without a state.
+    /// Returns the state from which the audit resumes. Without a state file, the audit starts at
+    /// the first event.
     fn before(&self) -> Result<AuditState> {
         let kept = self.state.as_deref().filter(|path| path.exists());
         let state = match kept {
@@ -153,7 +155,7 @@ fn refused(error: StateError, path: &Path) -> anyhow::Error {
     }
 }
 
-/// The file is whole at any moment: the one before, or this one.
+/// Saves the audit state atomically, so the file always holds the complete old or new state.
 fn keep(state: &AuditState, path: &Path) -> Result<()> {
     let written = OutputFile::create(path, Audience::Owner).and_then(|mut file| {
         state.write(&mut file)?;
@@ -162,7 +164,8 @@ fn keep(state: &AuditState, path: &Path) -> Result<()> {
     written.with_context(|| format!("the books are right; cannot write {}", path.display()))
 }
 
-/// The status of a copy of a data folder; none of the nodes of a cluster.
+/// Returns the endpoint's status if it serves a copy of a data folder, and `None` for a node of a
+/// cluster.
 async fn as_it_stands(global: &Global) -> Result<Option<GetStatusReply>> {
     if !global.stale_ok {
         return Ok(None);
@@ -173,13 +176,14 @@ async fn as_it_stands(global: &Global) -> Result<Option<GetStatusReply>> {
     Ok((status.raft_state == COPY).then_some(status))
 }
 
-/// What of the copy's log is not in the books that were audited.
+/// Adds the copy's log indexes to `record`. Also returns a note if the copy has unapplied log
+/// entries, which the audit did not cover.
 fn of_copy(record: Record, copy: &GetStatusReply, log_index: u64) -> (Record, Option<String>) {
     let last = copy.last_log_index;
     let record = record.with("copy_log_index", log_index).with("copy_last_log_index", last);
     let left_out = (last > log_index).then(|| {
         format!(
-            "log entries {} to {last} of the copy are not applied and not in them",
+            "log entries {} to {last} of the copy are not applied and were not audited",
             log_index + 1
         )
     });

@@ -1,4 +1,4 @@
-//! Waiting for what a command brings about, `--timeout` at most: a success means that it
+//! Waits up to `--timeout` for a command's effect, so that success means that the effect has
 //! happened.
 
 use std::time::{Duration, Instant};
@@ -8,14 +8,15 @@ use crate::output::{self, Format};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Looks until it happened; answers what is missing when the time is over.
+/// Polls `look` until it succeeds. On timeout, returns its last description of the unmet condition.
 pub(crate) async fn awaited<T>(
     global: &Global,
     what: &str,
     mut look: impl AsyncFnMut() -> Result<T, String>,
 ) -> Result<T, String> {
     let deadline = Instant::now() + Duration::from_secs(global.timeout);
-    // Programs read one object of JSON there, and only after a failure.
+    // With JSON output, programs expect only one JSON object on standard error, and only after a
+    // failure.
     let mut is_told = global.output == Format::Json;
     loop {
         let looked = look().await;

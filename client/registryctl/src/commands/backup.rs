@@ -1,4 +1,4 @@
-//! `backup`: copies of the whole registry, and the log behind them.
+//! `backup`: full backups of the registry, and archives of the Raft log that follows them.
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -21,22 +21,23 @@ use crate::exit::{Advice, Usage};
 use crate::language::titled;
 use crate::output::{Page, Record};
 
-/// Copies of the whole registry, and the log behind them.
+/// Full backups of the registry, and archives of the Raft log that follows them.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
-    /// Copy the whole registry from a running node into a new folder (operator).
+    /// Back up the whole registry from a running node into a new folder (operator).
     ///
-    /// Interrupted, the same command goes on where it stopped.
+    /// After an interruption, run the same command again to resume.
     Create(Create),
-    /// Check a backup, an archive of the log, or both together; asks no node.
+    /// Verify a backup, a log archive, or both together. No node is contacted.
     ///
-    /// Exit code 7 means: do not restore from this.
+    /// Exit code 7 means that the backup or archive must not be used for a restore.
     Verify(Verify),
-    /// Archive the log as it grows, until interrupted (operator).
+    /// Archive the Raft log continuously, until interrupted (operator).
     ///
-    /// What lies behind the archive's end is lost if both cities are. Let it run all the time.
+    /// If both cities are lost, all entries after the end of the archive are lost too. Keep this
+    /// command running at all times.
     Follow(Follow),
-    /// Make a node's data folder from a backup, for a new cluster; asks no node.
+    /// Restore a backup into a data folder for a new cluster. No node is contacted.
     ///
     /// Next: start every node of the new cluster, then send `cluster bootstrap` to the node that
     /// has the restored data.
@@ -45,14 +46,14 @@ pub(crate) enum BackupCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Create {
-    /// Folder to make. What was fetched before an interruption lies beside it, with `.partial`
-    /// behind its name.
+    /// Folder to create. An interrupted download is stored under the same name with the suffix
+    /// `.partial`.
     #[arg(long, value_name = "FOLDER")]
     out: PathBuf,
-    /// Name of the node to copy, such as sh-2; left out, a follower that has the newest state.
+    /// Name of the node to back up, such as sh-2. Default: the most up-to-date follower.
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
-    /// Megabytes per second at most, 1 to 100000.
+    /// Rate limit in megabytes per second, 1 to 100000.
     #[arg(
         long,
         value_name = "N",
@@ -60,7 +61,7 @@ pub(crate) struct Create {
         value_parser = clap::value_parser!(u64).range(1..=100_000)
     )]
     limit_mb_per_s: u64,
-    /// PEM file of the nodes' peer authority, to check the signature at once.
+    /// PEM file of the nodes' peer CA, to verify the signature immediately.
     #[arg(long, value_name = "FILE")]
     peer_ca: Option<PathBuf>,
 }
@@ -70,25 +71,25 @@ pub(crate) struct Verify {
     /// Folder that `backup create` made.
     #[arg(required_unless_present = "archive", requires = "peer_ca")]
     folder: Option<PathBuf>,
-    /// PEM file of the nodes' peer authority, `tls.peer_ca` in their configuration.
+    /// PEM file of the nodes' peer CA, `tls.peer_ca` in their configuration.
     #[arg(long, value_name = "FILE", requires = "folder")]
     peer_ca: Option<PathBuf>,
-    /// Folder that `backup follow` made; together with a backup, whether it goes on where that
-    /// ends.
+    /// Folder that `backup follow` made. If a backup is also given, the archive must continue it
+    /// without a gap.
     #[arg(long, value_name = "FOLDER")]
     archive: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Follow {
-    /// Folder of the archive; one that is there is gone on with.
+    /// Folder of the archive. An existing archive is continued.
     #[arg(long, value_name = "FOLDER")]
     out: PathBuf,
-    /// Folder of the backup that a new archive begins behind; left out, it begins with the first
-    /// entry of the log.
+    /// Folder of the backup after which a new archive starts. Default: start at the first log
+    /// entry.
     #[arg(long, value_name = "FOLDER")]
     from_backup: Option<PathBuf>,
-    /// End as soon as everything is archived that there was at the beginning.
+    /// Exit when all entries that existed at the start are archived.
     #[arg(long)]
     once: bool,
 }
@@ -98,26 +99,25 @@ pub(crate) struct Restore {
     /// Folder that `backup create` made.
     #[arg(long, value_name = "FOLDER")]
     from: PathBuf,
-    /// PEM file of the peer authority of the cluster that was copied, whose nodes signed the
-    /// backup.
+    /// PEM file of the original cluster's peer CA, to verify the backup's signature.
     #[arg(long, value_name = "FILE")]
     peer_ca: PathBuf,
-    /// Folder that `backup follow` made: what it has behind the backup is restored, too.
+    /// Folder that `backup follow` made. Its entries after the backup are restored too.
     #[arg(long, value_name = "FOLDER")]
     archive: Option<PathBuf>,
-    /// Log index of the old cluster up to which to restore; left out, all that the archive has.
+    /// Last log index of the old cluster to restore. Default: the end of the archive.
     #[arg(long, value_name = "N", requires = "archive")]
     to_position: Option<u64>,
-    /// Configuration file of the node of the new cluster that is to have the data. Unlike an old
-    /// node's, it has a new `cluster_id`, certificates of new authorities and an empty `data_dir`.
+    /// Configuration file of the new cluster's node that receives the data. It needs a new
+    /// `cluster_id`, TLS certificates from new CAs and an empty `data_dir`.
     #[arg(long, value_name = "FILE")]
     node_config: PathBuf,
-    /// Program registry-node; left out, the one beside this program or in PATH.
+    /// Path of the registry-node binary. Default: found in the directory of registryctl or in PATH.
     #[arg(long, value_name = "FILE")]
     node_program: Option<PathBuf>,
 }
 
-/// What the node's program tells, in this order.
+/// The fields that `registry-node` reports after a restore, in display order.
 const RESTORED: [&str; 19] = [
     titled("cluster_id"),
     titled("node_name"),
@@ -141,7 +141,7 @@ const RESTORED: [&str; 19] = [
 ];
 
 const MB: u64 = 1_000_000;
-const NOBODY: &str = "no node that takes part answers; a superseded one is named with --node";
+const NOBODY: &str = "no active node responds; to back up a superseded node, name it with --node";
 
 impl BackupCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
@@ -155,7 +155,8 @@ impl BackupCommand {
     }
 }
 
-/// The usual advice for a broken backup is to give it up, which is wrong for an extra file.
+/// Replaces the advice when a backup contains an unknown file. The usual advice, to discard the
+/// backup, would be wrong.
 fn advise_on_unknown_file(error: anyhow::Error) -> anyhow::Error {
     let advice = "move this file out of the folder and run the command again; the other files may \
                   be intact";
@@ -188,23 +189,23 @@ impl Create {
             .with("bytes", created.bytes)
             .with("resumed_bytes", created.resumed_bytes)
             .with("signature_checked", signed);
-        let next = "check it where it is kept: backup verify FOLDER --peer-ca FILE";
+        let next = "verify it at its storage location: backup verify FOLDER --peer-ca FILE";
         let role = match node.leads {
-            true => "; it leads: settlement shared its disk meanwhile",
+            true => "; this node is the leader, so the backup shared its disk with settlement",
             false => "",
         };
         let name = &created.manifest.node_name;
         Ok(Page::default().with_headline(format!("backup of {name}{role}; {next}")).one(record))
     }
 
-    /// The named node, or the follower that has applied most.
+    /// Chooses the node named by `--node`, or else the most up-to-date follower.
     async fn choose(&self, global: &Global) -> Result<Chosen> {
         let operator = global.operator()?;
         let statuses = operator.statuses_of_all(0).await;
         let mut answering: Vec<(&str, &GetStatusReply)> = statuses
             .iter()
             .filter_map(|node| Some((node.endpoint.as_str(), node.status.as_ref().ok()?)))
-            // What the others went on without is copied only by its name.
+            // A node that a failover has superseded is backed up only if `--node` names it.
             .filter(|(_, status)| self.node.is_some() || !is_superseded(status))
             .collect();
         if self.node.is_none() {
@@ -220,10 +221,10 @@ impl Create {
             let names = names.join(", ");
             answering.retain(|(_, status)| status.node_name == *name);
             if answering.is_empty() {
-                bail!(Usage(format!("--node {name}: no such node answers; these do: {names}")));
+                bail!(Usage(format!("--node {name}: no node of this name responds; responding nodes: {names}")));
             }
         }
-        // One that lags far behind would be a backup of long ago.
+        // Prefer the leader to a follower that lags far behind, whose backup would be outdated.
         let rank = |status: &GetStatusReply| {
             let lags = newest - status.applied_log_index > 1_000;
             (lags, status.raft_state == "leader", newest - status.applied_log_index)
@@ -241,7 +242,7 @@ fn retain_latest_epoch(nodes: &mut Vec<(&str, &GetStatusReply)>) {
     nodes.retain(|(_, status)| Some(status.recovery_epoch) == latest);
 }
 
-/// The node to be copied.
+/// The node to back up.
 struct Chosen {
     endpoint: String,
     leads: bool,
@@ -294,18 +295,19 @@ impl Verify {
         }
         let headline = match (backup, archive) {
             (Some(backup), None) => format!(
-                "every byte is what node {} signed; that its ledger is right is for an audit",
+                "the backup is exactly as node {} signed it; only an audit shows whether its \
+                 ledger is correct",
                 backup.manifest.node_name
             ),
             (Some(backup), Some(archive)) => format!(
-                "every byte is what node {} signed, and the archive has every log entry behind it \
-                 up to {}; that its ledger is right is for an audit",
+                "the backup is exactly as node {} signed it, and the archive has every later \
+                 log entry up to {}; only an audit shows whether its ledger is correct",
                 backup.manifest.node_name,
                 archive.next_index.saturating_sub(1)
             ),
             (None, _) => {
-                "every record of the archive is what was written, without a gap; compare the last \
-                 chain_sha256 with one kept elsewhere"
+                "the archive is intact and has no gaps; compare the last chain_sha256 with a \
+                 copy stored elsewhere"
                     .to_owned()
             }
         };
@@ -334,7 +336,7 @@ impl Follow {
         let client = BackupClient::new(global.connector()?);
         let progress = bar("log entries");
         let stop = async {
-            // Without a handler nothing but the process's end stops it.
+            // If the signal handler cannot be installed, run until the process is killed.
             if stop_asked().await.is_err() {
                 std::future::pending::<()>().await;
             }
@@ -375,8 +377,8 @@ impl Restore {
         }
         let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
         let headline = format!(
-            "{} holds the registry of {} as it was at log position {}; start every node of {}, \
-             this one among them, then ask this one: cluster bootstrap",
+            "{} now holds the registry of {} as of log index {}; start every node of {}, \
+             including this node, then send this node the command: cluster bootstrap",
             text("node_name"),
             text("source_cluster_id"),
             restored["log_index"],

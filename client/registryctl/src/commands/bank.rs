@@ -1,4 +1,4 @@
-//! `bank` and `cash`: settlement banks and the money at them.
+//! `bank` and `cash`: settlement banks and the money held at them.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -23,11 +23,12 @@ use crate::views::{account, stamp};
 /// Settlement banks.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BankCommand {
-    /// Admit a settlement bank, so that accounts can have money there (registry).
+    /// Register a settlement bank, so that accounts can hold money there (registry).
     Open(Open),
     /// List settlement banks with their codes (registry, auditor, exchange, bank, firm).
     ///
-    /// Registry and auditors also see what each bank must hold, and a bank sees its own.
+    /// The registry and auditors also see each bank's expected balance. A bank sees only its own
+    /// expected balance.
     List,
     /// Book the incoming payments of bank statements (bank, registry).
     ///
@@ -55,77 +56,78 @@ pub(crate) struct Open {
     name: String,
 }
 
-/// Money of accounts.
+/// Deposits, withdrawals and other movements of money.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CashCommand {
     /// Book money that a bank has received for an account (registry, bank).
     ///
     /// An officer books it under basic controls, and the bank itself under strict controls.
     ///
-    /// The account can buy with it at once. Always give --bank-reference: it keeps everybody from
-    /// booking the same payment again.
+    /// The account can use the money immediately. Always give --bank-reference, which prevents the
+    /// same payment from being booked twice.
     Deposit(Deposit),
-    /// Ask a bank to pay money out of an account (registry, firm).
+    /// Request a withdrawal from an account (registry, firm).
     ///
-    /// The money is set aside at once. Then the bank pays it and says so with `cash
+    /// The money is set aside immediately. The bank then pays it and runs `cash
     /// confirm-withdrawal`, or refuses with `cash reject-withdrawal`.
     Withdraw(Withdraw),
     /// Confirm that your bank has paid a withdrawal out (bank).
     ConfirmWithdrawal(Answer),
-    /// Refuse to pay a withdrawal out: the account has its money back (bank).
+    /// Reject a withdrawal and return the money to the account (bank).
     RejectWithdrawal(Reject),
-    /// List withdrawals that wait for their bank (registry, auditor, bank, firm).
+    /// List withdrawals that await the bank (registry, auditor, bank, firm).
     Withdrawals(Withdrawals),
-    /// Take a fee from an account (registry).
+    /// Charge an account a fee (registry).
     Fee(Fee),
-    /// Take the fees for trades, of one account or of all (registry).
+    /// Charge trading fees to one account or to all accounts (registry).
     ///
-    /// The rate is the parameter trading-fee. An account pays for all days that it has not paid
-    /// for, and for none twice.
+    /// The parameter trading-fee sets the rate. An account is charged for every day that it has not
+    /// paid for. No day is charged twice.
     ///
-    /// With --traded-since, only delivered trades count. Who cannot pay is listed in `unpaid`, and
-    /// the exit code is 3; run it again as often as needed.
+    /// With --traded-since, only delivered trades count. Accounts that cannot pay are listed in
+    /// `unpaid`, and the exit code is 3. You can safely run the command again.
     ChargeTradingFees(TradingFees),
     /// Propose to pay fees or reserve money out of the market (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Payout(PayOut),
     /// Propose to reverse a wrong deposit or fee (registry).
     ///
-    /// The reversal is a new entry, and both entries stay on the statement. The bank reference of
-    /// a reversed deposit can be booked again.
+    /// The reversal is a new entry, and both entries stay on the statement. The bank reference of a
+    /// reversed deposit can be booked again.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Reverse(correction::Reverse),
-    /// Give back tonnes that the reserve delivered for a seller (registry, firm).
+    /// Return allowances that the reserve delivered for a seller (registry, firm).
     ///
-    /// They come from the registered position. `query overview` shows what an account owes.
+    /// The allowances come from the registered position. `query overview` shows how much an account
+    /// owes.
     ReturnTonnes(ReturnTonnes),
-    /// Money whose owner is not known: take it in, allocate it, return it (registry).
+    /// Book, allocate or return money whose owner is unknown (registry).
     #[command(subcommand)]
     Suspense(SuspenseCommand),
-    /// The settlement risk reserve (结算风险准备金): fund, use, repay (registry).
+    /// Fund, use or repay the settlement risk reserve (结算风险准备金) (registry).
     ///
-    /// A firm may repay what it owes the reserve.
+    /// A firm may repay its own debt to the reserve.
     #[command(subcommand)]
     Reserve(ReserveCommand),
     /// Report a bank's balance, to be compared with the books (bank, registry).
     Report(Report),
-    /// Compare what banks must hold with their reports (registry, auditor, bank).
+    /// Compare banks' expected and reported balances (registry, auditor, bank).
     ///
-    /// It also lists what accounts owe the risk reserve.
+    /// The output also lists the accounts' debts to the risk reserve.
     Reconciliation(Reconciliation),
     /// Save a bank's payments of a delivered day to a file (registry, auditor, bank).
     ///
-    /// While `held trades` is not 0 more may be delivered, and the file is not final: write it
-    /// again later.
+    /// While `held trades` is not 0, more trades may be delivered and the file is not final. Export
+    /// it again later.
     ///
-    /// As CSV it has a row `payment_yuan` for each account, negative where it pays, then a row each
-    /// of `date`, `bank_id`, `received_yuan`, `paid_yuan`, `net_yuan`, `interbank_yuan`,
-    /// `held_trades` and `payments_sha256` (see `registryctl runbook formats`). As JSON it has the
-    /// same names and a list `payments`.
+    /// A CSV file has one `payment_yuan` row for each account, negative if the account pays. It
+    /// then has one row each for `date`, `bank_id`, `received_yuan`, `paid_yuan`, `net_yuan`,
+    /// `interbank_yuan`, `held_trades` and `payments_sha256` (see `registryctl runbook formats`). A
+    /// JSON file has the same names and a list `payments`.
     Instructions(Instructions),
 }
 
@@ -140,8 +142,8 @@ pub(crate) struct Deposit {
     /// Yuan with at most two decimals, such as 1200.50.
     #[arg(long, allow_hyphen_values = true)]
     amount: String,
-    /// Reference of the payment in the bank's statement: one payment is booked once, whoever books
-    /// it.
+    /// Reference of the payment in the bank's statement. Each reference can be booked only once, by
+    /// any user.
     #[arg(long, visible_alias = "reference")]
     bank_reference: Option<String>,
 }
@@ -227,7 +229,8 @@ impl Deposit {
     }
 }
 
-/// Nodes count in fen; the sentence shall have what was typed.
+/// Rewrites a `NOT_POSITIVE` rejection to quote the amount as typed, in yuan. Nodes report amounts
+/// in fen.
 pub(crate) fn in_yuan(mut error: ClientError, flag: &str, text: &str) -> ClientError {
     if let ClientError::Rejected(rejected) = &mut error
         && rejected.reason == "NOT_POSITIVE"

@@ -1,4 +1,4 @@
-//! `consent`: a firm lets a bank see its emissions and its shortfall, for a time.
+//! `consent`: a firm allows a bank to see its emissions and shortfall for a limited time.
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
@@ -15,18 +15,18 @@ use crate::output::Page;
 use crate::views::{compliance, stamp};
 use crate::{later, own};
 
-/// Consents of firms to banks.
+/// Consents that firms give to banks.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConsentCommand {
-    /// Let a bank see your emissions, surrenders and shortfall until a day (firm).
+    /// Let a bank see your emissions, surrenders and shortfall until a date (firm).
     ///
-    /// It takes the place of the consent that this bank had before.
+    /// The new consent replaces any earlier consent to this bank.
     Give(Give),
-    /// End a consent at once (firm).
+    /// End a consent immediately (firm).
     End(Parties),
     /// List consents that were not ended (registry, auditor, firm, bank).
     List(List),
-    /// Show what a firm lets your bank see, year by year (bank).
+    /// Show the yearly figures that a firm allows your bank to see (bank).
     Show(Show),
 }
 
@@ -44,17 +44,17 @@ pub(crate) struct Parties {
 pub(crate) struct Give {
     #[command(flatten)]
     parties: Parties,
-    /// Last day of the consent in Beijing, YYYY-MM-DD, at most 1096 days ahead.
+    /// Last day of the consent (Beijing time), YYYY-MM-DD, at most 1096 days ahead.
     #[arg(long, value_name = "DATE")]
     until: Day,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only of this account; left out, all that you may see.
+    /// Only this account. Default: all accounts that you may see.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Only to this bank; left out, all that you may see.
+    /// Only consents to this bank. Default: all consents that you may see.
     #[arg(long)]
     bank: Option<u32>,
     #[command(flatten)]
@@ -66,7 +66,7 @@ pub(crate) struct Show {
     /// Account of the firm, as `consent list` shows it.
     #[arg(long)]
     account: AccountArg,
-    /// Code of your own bank; left out, that of your certificate.
+    /// Code of your own bank. Default: the code in your TLS certificate.
     #[arg(long)]
     bank: Option<u32>,
 }
@@ -74,7 +74,7 @@ pub(crate) struct Show {
 impl ConsentCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
-            // On the wire no day ends the consent.
+            // In the request, an empty date would end the consent.
             Self::Give(give) if give.until.is_empty() => {
                 bail!(Usage("--until needs a day; `consent end` ends a consent".to_owned()))
             }
@@ -108,7 +108,7 @@ impl List {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListConsentsRequest {
             account_id: own::account_or_all(self.account.as_ref(), global).await?,
-            // Who is no bank asks about all.
+            // For a caller that is not a bank, the default 0 selects all banks.
             bank_id: own::bank(self.bank, global).unwrap_or_default(),
             after_account_id: self.paging.after,
             page_size: self.paging.page_size,

@@ -1,4 +1,4 @@
-//! `bridge run`: the messages between this registry and that of CCER.
+//! `bridge run`: relays messages between this registry and the CCER registry.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,36 +15,39 @@ use crate::output::{self, Page, Record};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum BridgeCommand {
-    /// Bring frozen CCER here and take instructions back, until it is told to stop.
+    /// Relay frozen CCER and instructions between the two registries until stopped.
     ///
-    /// It stores nothing: it may be ended at any moment, and two may run at once.
+    /// The bridge fetches frozen CCER from the CCER registry and sends this registry's instructions
+    /// back. It stores no state, so it can be stopped at any time, and two bridges can run
+    /// concurrently.
     Run(Run),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Run {
-    /// Address of the registry of CCER. Without --other-ca only a loopback address.
+    /// Address of the CCER registry. Without --other-ca, it must be a loopback address.
     #[arg(long, value_name = "HOST:PORT")]
     other: String,
-    /// Authority that issued the certificate of that registry, PEM.
+    /// PEM file of the CA that issued the CCER registry's TLS certificate.
     #[arg(long, value_name = "FILE", requires_all = ["other_name", "other_cert", "other_key"])]
     other_ca: Option<PathBuf>,
-    /// DNS name that the certificate of that registry must carry.
+    /// DNS name that the CCER registry's TLS certificate must contain.
     #[arg(long, value_name = "NAME", requires = "other_ca")]
     other_name: Option<String>,
-    /// Certificate that the bridge shows to that registry, PEM.
+    /// PEM file of the TLS certificate that the bridge presents to the CCER registry.
     #[arg(long, value_name = "FILE", requires = "other_ca")]
     other_cert: Option<PathBuf>,
     /// Key of --other-cert, PEM.
     #[arg(long, value_name = "FILE", requires = "other_ca")]
     other_key: Option<PathBuf>,
-    /// Milliseconds for one call to that registry.
+    /// Timeout for one call to the CCER registry, in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 10_000, value_parser = milliseconds())]
     other_timeout_ms: u64,
     /// Milliseconds between two rounds.
     #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = milliseconds())]
     pause_ms: u64,
-    /// End after one round: with exit code 4 if a call had no answer, else 3 if one was refused.
+    /// Exit after one round. The exit code is 4 if a call got no response, or else 3 if a call was
+    /// rejected.
     #[arg(long)]
     once: bool,
 }
@@ -73,7 +76,7 @@ impl Run {
                 denied = bridge.run(Duration::from_millis(self.pause_ms), tell) => {
                     return Err(denied.into());
                 }
-                // Without a handler nothing but the process's end stops it.
+                // If the signal handler cannot be installed, run until the process is killed.
                 Ok(()) = stop_asked() => {}
             }
         }
@@ -108,10 +111,10 @@ fn unfinished(report: BridgeReport) -> Option<Alarm> {
         _ => exit::UNAVAILABLE,
     };
     Some(Alarm {
-        text: "the round has left something undone".to_owned(),
+        text: "some calls of this round did not succeed".to_owned(),
         exit_code,
-        hint: "run it again, which does nothing twice; `registryctl runbook bridge-waits` says \
-               what each note asks for"
+        hint: "run the command again, which never repeats an operation; `registryctl runbook \
+             bridge-waits` explains each note"
             .to_owned(),
     })
 }

@@ -6,7 +6,7 @@ use registry_client::proto::{ListDaysRequest, ListParametersRequest, ParameterNa
 use time::{Date, Weekday, macros::format_description};
 
 const DAY_MS: i64 = 24 * 3_600 * 1_000;
-/// The most days that are checked, so that a warning costs only a few reads.
+/// Maximum number of days that are checked, so that a warning costs only a few reads.
 const DAYS_LIMIT: usize = 31;
 
 /// Warns that opening `date` leaves earlier trading days unsettled.

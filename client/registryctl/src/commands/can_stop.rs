@@ -1,4 +1,4 @@
-//! `cluster can-stop`: whether nodes may be stopped now, and what to do first.
+//! `cluster can-stop`: checks whether nodes can be stopped safely, and advises if they cannot.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +36,7 @@ impl CanStop {
         Ok(Answer { nodes: &nodes, stopped, faults }.page(at_log_index))
     }
 
-    /// The nodes of these names or numbers.
+    /// Resolves the names or ids on the command line to known nodes.
     fn meant(&self, known: &BTreeMap<u64, String>) -> Result<BTreeMap<u64, String>> {
         let mut meant = BTreeMap::new();
         for asked in &self.nodes {
@@ -44,7 +44,7 @@ impl CanStop {
             let Some((id, name)) = known.iter().find(is_it) else {
                 let names: Vec<&str> = known.values().map(String::as_str).collect();
                 bail!(Usage(format!(
-                    "{asked} is no node of this cluster, whose nodes are {}",
+                    "{asked} is not a node of this cluster, whose nodes are {}",
                     names.join(", ")
                 )));
             };
@@ -54,7 +54,8 @@ impl CanStop {
     }
 }
 
-/// All nodes by number, as anybody names them: the record has no names of the first members.
+/// Returns the name of every node by id. Names are collected from all responses, because the
+/// cluster topology does not store the names of the initial members.
 fn known(nodes: &[NodeStatus]) -> BTreeMap<u64, String> {
     let mut known = BTreeMap::new();
     for status in nodes.iter().filter_map(|node| node.status.as_ref().ok()) {
@@ -73,9 +74,9 @@ fn known(nodes: &[NodeStatus]) -> BTreeMap<u64, String> {
 
 struct Answer<'a> {
     nodes: &'a [NodeStatus],
-    /// Who is to be stopped.
+    /// The nodes to stop, by id.
     stopped: BTreeMap<u64, String>,
-    /// Why the cluster does not serve now.
+    /// The faults that currently prevent the cluster from serving.
     faults: Vec<String>,
 }
 
@@ -87,7 +88,7 @@ impl Answer<'_> {
         let names = names.join(", ");
         let is_safe = found.is_safe() && self.faults.is_empty();
         let headline = match is_safe {
-            true => format!("yes: {names} can be stopped, and the others go on"),
+            true => format!("yes: {names} can be stopped, and the cluster keeps serving"),
             false => format!("no: do not stop {names} now"),
         };
         let leader = self.stopped.get(&found.leader_id);
@@ -103,21 +104,22 @@ impl Answer<'_> {
         self.cautions(&found, leader).into_iter().fold(page, Page::note)
     }
 
-    /// Why not, and what to do first.
+    /// Returns why the nodes cannot be stopped, and the step to take first.
     fn against(&self, found: &Stopping) -> (String, String) {
         if !self.faults.is_empty() {
             let why = format!("the cluster does not serve: {}", self.faults.join("; "));
-            return (why, "mend that first: `cluster status`".to_owned());
+            return (why, "fix that first, see `cluster status`".to_owned());
         }
         let failed: Vec<_> = found.checks.iter().filter(|check| !check.passed).collect();
         let why = failed.iter().map(|check| format!("{}: {}", check.what, check.found));
         let why = why.collect::<Vec<String>>().join("; ");
         let first = match failed.first().map(|check| check.what) {
             Some("membership") => {
-                "wait until `cluster record` shows the voters in force as they are commanded"
+                "wait until `cluster record` shows that the voters in force match the desired \
+                 voters"
                     .to_owned()
             }
-            Some("recovery") => "finish it first: `failover recover`, as it was begun".to_owned(),
+            Some("recovery") => "finish the recovery first: run `failover recover` again with the same arguments".to_owned(),
             Some("leader") => "wait until `cluster status` names a leader".to_owned(),
             Some("voters left") => self.before_stopping(&found.left),
             _ => "see `cluster status`, which compares the nodes' states".to_owned(),
@@ -125,7 +127,7 @@ impl Answer<'_> {
         (why, first)
     }
 
-    /// What helps where too few voters would be left.
+    /// Returns the advice for the case that too few voters would remain.
     fn before_stopping(&self, left: &[VotersLeft]) -> String {
         let short: Vec<&VotersLeft> = left.iter().filter(|of| of.left < of.needed).collect();
         let missing: Vec<&str> =
@@ -135,28 +137,30 @@ impl Answer<'_> {
                 "take {0} out of the quorum first: `failover leave --city {0}`",
                 city.cities
             ),
-            ([], _) => "stop one after the other: the next when the one before is back and \
-                        `cluster status` shows its applied log index level with the others"
+            ([], _) => "stop one node at a time: before stopping the next node, wait until the \
+                 previous node is back and `cluster status` shows that its applied log index \
+                 has caught up"
                 .to_owned(),
             (missing, _) => format!(
-                "these do not answer here or are behind: {}. Bring them back first, or ask from where \
-                 they answer",
+                "these nodes are unreachable from here or are behind: {}. Bring them back \
+                 first, or run the command from a host that can reach them",
                 missing.join(", ")
             ),
         }
     }
 
-    /// What somebody should know who stops them.
+    /// Returns the warnings for an operator who is about to stop the nodes.
     fn cautions(&self, found: &Stopping, leader: Option<&String>) -> Vec<String> {
         let mut cautions = Vec::new();
         if let Some(leader) = leader {
             cautions.push(format!(
-                "{leader} leads: it hands over before it stops; of several nodes stop it last"
+                "{leader} is the leader and transfers leadership before it stops; if you stop \
+                 several nodes, stop it last"
             ));
         }
         for VotersLeft { cities, voters, left, needed, .. } in &found.left {
             if left == needed && left < voters {
-                cautions.push(format!("until they are back no other node of {cities} may fail"));
+                cautions.push(format!("until the stopped nodes are back, no other node of {cities} may fail"));
             }
         }
         let newest = Health::new(self.nodes).newest();
@@ -192,7 +196,7 @@ mod tests {
         (23, "wh-3", "wuhan"),
     ];
 
-    /// Six nodes, of which these are silent; 11 leads.
+    /// Returns six nodes with node 11 as the leader. The nodes in `silent` do not respond.
     fn nodes(silent: &[u64]) -> Vec<NodeStatus> {
         let record = |(node_id, name, city): &(u64, &str, &str)| NodeRecord {
             node_id: *node_id,

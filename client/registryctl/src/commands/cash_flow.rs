@@ -1,5 +1,4 @@
-//! Money outside trades: withdrawals, fees, suspense, the reserve, banks'
-//! balances.
+//! Money movements outside trades: withdrawals, fees, suspense, the reserve and banks' balances.
 
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
@@ -28,7 +27,7 @@ use crate::output::{self};
 use crate::output::{Format, Page, Record};
 use crate::views::{account, cash, stamp};
 
-/// Money of an account at a bank.
+/// An account and an amount at one of its banks.
 #[derive(Debug, Args)]
 pub(crate) struct AccountMoney {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
@@ -46,7 +45,7 @@ pub(crate) struct Withdraw {
     second: SecondPerson,
 }
 
-/// Money at a bank.
+/// A bank and an amount.
 #[derive(Debug, Args)]
 pub(crate) struct BankMoney {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
@@ -57,7 +56,7 @@ pub(crate) struct BankMoney {
     amount: String,
 }
 
-/// A withdrawal that a bank answers.
+/// The withdrawal that a bank confirms or rejects.
 #[derive(Debug, Args)]
 pub(crate) struct Answer {
     /// Code of your own bank, as `whoami` shows it.
@@ -81,13 +80,13 @@ pub(crate) struct Reject {
 
 #[derive(Debug, Args)]
 pub(crate) struct Withdrawals {
-    /// Only at this bank; a bank must name itself.
+    /// Only this bank. A bank must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-    /// Only of this account; a firm must name its own.
+    /// Only this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Withdrawals per page, 1 to 1000.
@@ -108,7 +107,7 @@ pub(crate) struct Fee {
 
 #[derive(Debug, Args)]
 pub(crate) struct PayOut {
-    /// Which of the registry's own money is paid out.
+    /// The registry's fund from which the money is paid.
     #[arg(long, value_enum)]
     from: OwnMoney,
     #[command(flatten)]
@@ -122,7 +121,7 @@ pub(crate) struct PayOut {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum OwnMoney {
-    /// The fees that it has taken.
+    /// The fees that the registry has collected.
     Fees,
     /// The settlement risk reserve.
     Reserve,
@@ -137,14 +136,14 @@ pub(crate) struct ReturnTonnes {
     tonnes: Tonnes,
 }
 
-/// Money that arrived without an owner who is known.
+/// Money in suspense, whose owner is unknown.
 #[derive(Debug, Subcommand)]
 pub(crate) enum SuspenseCommand {
     /// Book money whose owner is not known yet.
     Deposit(SuspenseDeposit),
-    /// Give suspended money to the account that it belongs to.
+    /// Allocate money in suspense to its owner's account.
     Allocate(Allocate),
-    /// Have suspended money sent back to where it came from.
+    /// Return money in suspense to its sender.
     Return(GiveBack),
 }
 
@@ -152,7 +151,7 @@ pub(crate) enum SuspenseCommand {
 pub(crate) struct SuspenseDeposit {
     #[command(flatten)]
     money: BankMoney,
-    /// What the bank says of the payment, such as the name of its sender.
+    /// The bank's description of the payment, such as the sender's name.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -165,7 +164,7 @@ pub(crate) struct SuspenseDeposit {
 pub(crate) struct Allocate {
     #[command(flatten)]
     money: AccountMoney,
-    /// Reference of what shows whose money it is, kept for auditors.
+    /// Reference of the document that proves who owns the money, kept for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -200,30 +199,31 @@ pub(crate) struct Fund {
     payment: NewPayment,
 }
 
-/// Money that a bank reports.
+/// The bank reference of an incoming payment.
 #[derive(Debug, Args)]
 struct NewPayment {
-    /// Reference of the payment in the bank's statement: one payment is booked once, whoever books
-    /// it.
+    /// Reference of the payment in the bank's statement. Each reference can be booked only once, by
+    /// any user.
     #[arg(long)]
     bank_reference: Option<String>,
 }
 
-/// Money that came before.
+/// The bank reference of a payment that is already in suspense.
 #[derive(Debug, Args)]
 struct SuspendedPayment {
-    /// Reference of the payment that brought the money, as in the bank's statement: no more is
-    /// given away than is left of it.
+    /// Bank reference of the original payment. The amount must not exceed the part of that payment
+    /// that is still in suspense.
     #[arg(long)]
     bank_reference: Option<String>,
 }
 
-/// Says what is lost without a payment's reference; programs are not disturbed.
+/// Warns that a booking without a bank reference can be duplicated. Prints only with table output,
+/// so that scripts are not affected.
 pub(super) fn note_missing(bank_reference: Option<&String>, global: &Global) {
     if bank_reference.is_none() && global.output == Format::Table {
         output::note(
-            "note: booked without --bank-reference, so nothing keeps the same payment from being \
-             booked again by another officer",
+            "note: booked without --bank-reference, so nothing prevents another officer from \
+             booking the same payment again",
         );
     }
 }
@@ -231,26 +231,26 @@ pub(super) fn note_missing(bank_reference: Option<&String>, global: &Global) {
 /// The settlement risk reserve (结算风险准备金).
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReserveCommand {
-    /// Put money into the reserve at a bank (registry, bank).
+    /// Pay money into the reserve at a bank (registry, bank).
     Fund(Fund),
-    /// Pay back what the reserve has paid for an account (registry, firm).
+    /// Repay money that the reserve paid for an account (registry, firm).
     ///
-    /// `cash reconciliation` lists what accounts owe.
+    /// `cash reconciliation` lists the accounts' debts.
     Repay(AccountMoney),
-    /// Propose that the reserve pays for a trade that lacks money (registry).
+    /// Propose to cover a buyer's missing money from the reserve (registry).
     ///
-    /// The trade is delivered, and the buyer owes the reserve what it paid.
+    /// The trade is delivered, and the buyer owes the reserve the amount covered.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Use(Cover),
     /// Propose to take the security for an overdue debt (registry).
     ///
-    /// Allowances worth the debt at the last close move to the reserve's account, and the rest
-    /// is unlocked. With --instrument, the reserve takes a seller's locked proceeds instead.
+    /// Allowances worth the debt at the last close move to the reserve's account, and the rest is
+    /// unlocked. With --instrument, the reserve takes a seller's locked proceeds instead.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     TakeSecurity(correction::TakeSecurity),
 }
 
@@ -274,7 +274,7 @@ pub(crate) struct Report {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
-    /// Day at whose end this was the balance, YYYY-MM-DD.
+    /// Date of the closing balance, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
     /// Balance at the end of that day, in yuan with at most two decimals.
@@ -284,7 +284,7 @@ pub(crate) struct Report {
 
 #[derive(Debug, Args)]
 pub(crate) struct Reconciliation {
-    /// Only at this bank; a bank must name itself.
+    /// Only this bank. A bank must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
 }
@@ -326,7 +326,8 @@ impl AccountMoney {
 }
 
 impl BankMoney {
-    /// Nodes count in fen; the sentence shall have what was typed.
+    /// Rewrites a rejection of the amount to quote it as typed, in yuan. Nodes report amounts in
+    /// fen.
     fn told(&self, error: registry_client::ClientError) -> registry_client::ClientError {
         in_yuan(error, "--amount", &self.amount)
     }
@@ -355,7 +356,8 @@ impl Reject {
     }
 }
 
-/// The withdrawal after this step, with the states of docs/market/overview.md.
+/// Shows the withdrawal after this step. `status` is one of the withdrawal states in
+/// `docs/market/overview.md`.
 fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
     let balance = reply.balance.clone().unwrap_or_default();
     let withdrawal = reply.withdrawal.clone().unwrap_or_default();
@@ -578,8 +580,8 @@ impl Report {
         Ok(match parse_signed_fen(&reply.difference_yuan) {
             Ok(0) => page,
             _ => page.with_headline(format!(
-                "recorded, and not what the bank must hold, by {} yuan: `cash reconciliation` says \
-                 of what that consists",
+                "recorded, but the balance differs from the expected balance by {} yuan: see \
+                 `cash reconciliation` for details",
                 reply.difference_yuan
             )),
         })

@@ -161,7 +161,7 @@ pub(crate) struct Tonnes {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     pub(super) instrument: String,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     pub(super) quantity: i64,
 }
@@ -281,7 +281,7 @@ pub(crate) struct CarryOver {
     /// Instrument that is received, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
     to: String,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
     /// First day whose trades count, YYYY-MM-DD.

@@ -43,7 +43,7 @@ pub(crate) struct Shortfall {
     /// List also the firms that have surrendered everything.
     #[arg(long)]
     all: bool,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Firms per page, 1 to 1000.
@@ -53,13 +53,13 @@ pub(crate) struct Shortfall {
 
 #[derive(Debug, Args)]
 pub(crate) struct EntryList {
-    /// Only of this account; a firm must name its own.
+    /// Only this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// Only of this province; a province must name itself.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.
@@ -69,10 +69,10 @@ pub(crate) struct EntryList {
 
 #[derive(Debug, Args)]
 pub(crate) struct CarryOversList {
-    /// Only of this account; a firm must name its own.
+    /// Only this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.
@@ -85,7 +85,7 @@ pub(crate) struct CancellationsList {
     /// Only of this account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.

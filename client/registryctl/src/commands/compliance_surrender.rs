@@ -34,7 +34,7 @@ pub(crate) struct Apply {
     /// Surrender CCER of this offset, as `offset list` shows it, and none of the holdings.
     #[arg(long)]
     offset: Option<u64>,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
     #[command(flatten)]

@@ -64,7 +64,7 @@ pub(crate) enum ControlCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Proposals per page, 1 to 100.
@@ -108,7 +108,7 @@ pub(crate) struct Checker {
     /// Identity of the second officer, who approves: DIR/USER like --identity, but another person.
     #[arg(long, env = "REGISTRY_CHECKER_IDENTITY", required_unless_present = "dry_run")]
     checker_identity: Option<PathBuf>,
-    /// Only show how the file is understood; nothing is sent.
+    /// Only show how the file is parsed; nothing is sent.
     #[arg(long)]
     pub(crate) dry_run: bool,
 }

@@ -1,4 +1,4 @@
-//! `account find`: who a holder is, by what people know of it.
+//! `account find`: finds accounts by the holder's name, the credit code or the account number.
 
 use std::time::{Duration, Instant};
 
@@ -15,8 +15,8 @@ use crate::views::{account, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct Find {
-    /// A part of the name, a whole credit code, or an account's number; wide letters, capitals
-    /// and spaces do not count.
+    /// Part of the holder's name, a complete credit code, or an account number. Case, spaces and
+    /// character width are ignored.
     text: String,
     /// Start after this account.
     #[arg(long, default_value_t = 0)]
@@ -32,12 +32,13 @@ impl Find {
             Ok(AccountArg::Number(account_id)) => numbered(global, account_id).await?,
             _ => self.named(global).await?,
         };
-        // A certificate without a role is the node's to refuse.
+        // The node rejects a certificate without a role, so that is not checked here.
         let role = global.own_identity()?.holder().map(|holder| holder.role);
         Ok(self.page(&reply, &role.unwrap_or_default()))
     }
 
-    /// Nodes look at so many names at a time; it goes on until a page is full or time is up.
+    /// Searches by name or credit code. A node scans a limited number of accounts per request, so
+    /// this repeats the request until the page is full or the timeout expires.
     async fn named(&self, global: &Global) -> Result<FindAccountsReply> {
         let (reads, deadline) =
             (global.reads()?, Instant::now() + Duration::from_secs(global.timeout));
@@ -52,8 +53,8 @@ impl Find {
                 consistency: global.consistency(),
             };
             let reply = reads.find_accounts(request).await.map_err(|error| {
-                let advice = "the node that answered is of an earlier release and finds no accounts: \
-                              look through `account list`, or ask an upgraded node (--endpoints)";
+                let advice = "the node that responded runs an older release that cannot search accounts: \
+                     use `account list`, or query an upgraded node (--endpoints)";
                 later::explained(error, global, later::ACCOUNTS, advice)
             })?;
             found.stamp = found.stamp.or(reply.stamp);
@@ -67,7 +68,8 @@ impl Find {
         }
     }
 
-    /// What the role may not see is left out: an empty list would say that there is nothing.
+    /// Builds the output and omits the fields that the role may not see. An empty list would
+    /// wrongly suggest that the account holds nothing.
     fn page(&self, reply: &FindAccountsReply, role: &str) -> Page {
         let next = reply.next_after_account_id;
         let line = match role {
@@ -86,8 +88,8 @@ impl Find {
         let page = match next {
             0 => page,
             next => page.note(format!(
-                "looked at up to account {next}; for the others: registryctl account find {} --after \
-                 {next}",
+                "searched up to account {next}; to continue: registryctl account find {} \
+                 --after {next}",
                 word(&self.text)
             )),
         };
@@ -127,7 +129,7 @@ mod tests {
         let one = shown(&two[..1], 0);
         assert_eq!(one["accounts"][0]["account_id"], 17);
         assert_eq!(one["holdings"][0]["instrument"], "CEA-2021");
-        // There may be others.
+        // The search is incomplete, so other accounts may match too.
         assert!(shown(&two[..1], 17).get("holdings").is_none());
         assert!(shown(&two, 0).get("holdings").is_none());
     }

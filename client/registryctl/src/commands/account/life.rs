@@ -1,4 +1,4 @@
-//! An account's restrictions, limits and end, and the public register of mergers.
+//! Restrictions, daily limits and closure of accounts, and the public register of mergers.
 
 use anyhow::Result;
 use clap::{Args, ValueEnum};
@@ -14,7 +14,7 @@ use crate::later;
 use crate::output::Page;
 use crate::views::{holder, next, stamp};
 
-/// About which account, and on what ground.
+/// The account that a decision applies to, and the supporting document.
 #[derive(Debug, Args)]
 struct Decided {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
@@ -29,16 +29,18 @@ struct Decided {
 
 #[derive(Debug, Args)]
 struct Authority {
-    /// The restriction is the exchange's, not the registry's; the exchange itself leaves this out.
+    /// The restriction is imposed by the exchange, not by the registry. The exchange itself does
+    /// not need this flag.
     #[arg(long)]
     by_exchange: bool,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Scope {
-    /// New trades and repos, and moving tonnes to the trading position.
+    /// New trades and repos, and moving allowances to the trading position.
     Trading,
-    /// Moving tonnes there, cancelling, helping, pledging, selling in a repo, merging.
+    /// Moves to the trading position, cancellations, help with surrenders, pledges, repo sales and
+    /// mergers.
     Units,
     /// Withdrawals, buying in a repo, payments on a pledge's claim.
     Cash,
@@ -50,7 +52,7 @@ enum Scope {
 pub(crate) struct Restrict {
     #[command(flatten)]
     decided: Decided,
-    /// What the account is kept from.
+    /// Operations that the restriction blocks.
     #[arg(long, value_enum)]
     scope: Scope,
     /// Reason, which stays in the record.
@@ -66,7 +68,8 @@ pub(crate) struct Restrict {
 pub(crate) struct Lift {
     #[command(flatten)]
     decided: Decided,
-    /// Number of the restriction, as `account get` shows it; the exchange asks the registry.
+    /// Number of the restriction, as `account get` shows it. The exchange obtains it from the
+    /// registry.
     #[arg(long)]
     restriction: u64,
     #[command(flatten)]
@@ -77,13 +80,14 @@ pub(crate) struct Lift {
 pub(crate) struct Limits {
     #[command(flatten)]
     decided: Decided,
-    /// Whole tonnes a day; 0 leaves none to one person.
+    /// Daily limit in whole tonnes. With 0, one person alone cannot commit any allowances.
     #[arg(long, required_unless_present = "none", allow_negative_numbers = true)]
     tonnes: Option<i64>,
-    /// Yuan a day, with at most two decimals; 0 leaves none to one person.
+    /// Daily limit in yuan, with at most two decimals. With 0, one person alone cannot commit any
+    /// money.
     #[arg(long, required_unless_present = "none", allow_hyphen_values = true)]
     yuan: Option<String>,
-    /// Take the account's own limits away.
+    /// Remove the account's own limits.
     #[arg(long, conflicts_with_all = ["tonnes", "yuan"])]
     none: bool,
 }
@@ -92,14 +96,14 @@ pub(crate) struct Limits {
 pub(crate) struct Close {
     #[command(flatten)]
     decided: Decided,
-    /// Account of the legal successor, if there is one; nothing moves to it by this.
+    /// Account of the legal successor, if any. Naming it does not transfer any assets.
     #[arg(long, default_value_t, hide_default_value = true)]
     successor: AccountArg,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Reorganisations {
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.

@@ -21,7 +21,7 @@ use crate::output;
 const DESCRIPTION_LIMIT_BYTES: usize = 200;
 
 pub(super) struct Booker {
-    /// The node authorises by certificate, so a bank can use this client too.
+    /// The client for deposits. The node authorises by TLS certificate, so a bank can use it too.
     registry: RegistryClient,
     bank_client: BankClient,
     bank: u32,

@@ -49,7 +49,8 @@ pub(super) fn read(root: &Element) -> Result<Vec<Statement>> {
     Ok(statements)
 }
 
-/// Banks may wrap the `Document` in an envelope with a business application header.
+/// Collects the `Document` elements. Banks may wrap them in an envelope with a business application
+/// header.
 fn find_documents<'e>(element: &'e Element, found: &mut Vec<&'e Element>) {
     match element.name.as_str() {
         "Document" => found.push(element),
@@ -78,7 +79,8 @@ fn statement(element: &Element, message: &Element) -> Result<Statement> {
     })
 }
 
-/// The first three digits of a 12-digit CNAPS code (联行号) are the bank's code.
+/// Returns the issuing bank's code, which is the first three digits of its 12-digit CNAPS code
+/// (联行号).
 fn issuer(statement: &Element) -> Result<Option<u32>> {
     let member = statement.optional("Acct/Svcr/FinInstnId/ClrSysMmbId/MmbId")?.map(Element::text);
     let is_cnaps = |code: &&str| code.len() == 12 && code.bytes().all(|b| b.is_ascii_digit());

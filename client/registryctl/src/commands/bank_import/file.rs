@@ -10,7 +10,7 @@ use super::{camt, table, xml};
 use crate::commands::files;
 
 const FILE_LIMIT_MIB: u64 = 32;
-/// More than a year of daily statements.
+/// Maximum number of statements in one import: more than a year of daily statements.
 const STATEMENT_LIMIT: usize = 500;
 
 /// Reads the statements of all files. Also returns the notes of the table reader.
@@ -51,7 +51,8 @@ pub(super) fn parse(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Resul
     }
 }
 
-/// The registry keeps one balance for each bank, so a run covers one bank account.
+/// Rejects statements of different bank accounts, because the registry stores one balance for each
+/// bank.
 fn check_one_account(statements: &[Statement]) -> Result<()> {
     let mut accounts = statements.iter().filter_map(|of| Some((of, of.bank_account.as_ref()?)));
     let Some((_, first)) = accounts.next() else { return Ok(()) };

@@ -21,7 +21,8 @@ use super::continuity::DatedBalance;
 use super::outcome::{Outcome, ReviewReason};
 use super::plan::Item;
 
-/// A bank confirms a withdrawal after paying it. A week covers the longest public holiday.
+/// Maximum delay between a bank's payment of a withdrawal and its confirmation. A week covers the
+/// longest public holiday.
 const CONFIRMATION_DELAY: Duration = Duration::days(7);
 
 /// A payment that the registry has booked.
@@ -30,7 +31,7 @@ struct Booking {
     event: u64,
     date: Date,
     fen: i64,
-    /// Absent for suspense and for the reserve.
+    /// The credited account. Absent for suspense and for the reserve.
     account: Option<u64>,
 }
 

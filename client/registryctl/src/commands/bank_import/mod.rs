@@ -59,7 +59,7 @@ pub(crate) struct Import {
     /// Import a statement even if it does not follow the previous statement or reported balance.
     #[arg(long)]
     accept_gap: bool,
-    /// Only show how the file is understood; nothing is sent.
+    /// Only show how the file is parsed; nothing is sent.
     #[arg(long)]
     pub(crate) dry_run: bool,
 }

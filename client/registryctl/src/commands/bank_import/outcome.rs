@@ -1,4 +1,4 @@
-//! What an import does with an entry, as codes for programs and as sentences for people.
+//! The outcome of importing an entry, as codes for programs and as sentences for people.
 
 /// The decision about one entry. `Deposit` and `Suspense` are the only outcomes that write.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,8 +89,8 @@ impl SuspenseReason {
 }
 
 impl ReviewReason {
-    /// No explanation may suggest a booking without the bank's reference, because only the
-    /// reference prevents a second booking.
+    /// Returns the reason code and its explanation. No explanation may suggest a booking without
+    /// the bank's reference, because only the reference prevents a second booking.
     fn explain(&self) -> (&'static str, String) {
         let fixed = |code, text: &str| (code, text.to_owned());
         match self {

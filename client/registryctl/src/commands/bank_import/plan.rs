@@ -1,4 +1,4 @@
-//! Decides what to do with each entry, from the files alone.
+//! Decides the outcome of each entry, using only the files.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -66,7 +66,8 @@ fn classify(entry: &Entry) -> Outcome {
     })
 }
 
-/// A mistyped `--skip` is refused, because the entry that was meant would be booked.
+/// Marks the entries that `--skip` names. Rejects an unknown reference, because a typing error
+/// would book the entry that was meant to be skipped.
 fn apply_skips(items: &mut [Item<'_>], skip: &[String]) -> Result<()> {
     for typed in skip {
         let (reference, mut is_found) = (Some(normalise(typed)), false);

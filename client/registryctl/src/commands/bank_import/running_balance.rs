@@ -20,7 +20,8 @@ pub(super) struct Step {
 
 pub(super) struct CheckedTable {
     pub(super) is_newest_first: bool,
-    /// Absent if no row has a balance, or if both orders add up with different results.
+    /// The opening and closing balances. Absent if no row has a balance, or if both orders add up
+    /// with different results.
     pub(super) balances: Option<Balances>,
 }
 

@@ -15,12 +15,13 @@ use crate::output;
 pub(super) const CNY: &str = "CNY";
 /// Maximum number of entries in one run, counted after batches are split.
 pub(super) const ENTRY_LIMIT: usize = 20_000;
-/// One trillion yuan. `ENTRY_LIMIT` amounts below it add up without overflow.
+/// Upper bound of an amount: one trillion yuan. `ENTRY_LIMIT` amounts below it add up without
+/// overflow.
 const AMOUNT_LIMIT_FEN: i64 = 100_000_000_000_000;
 /// The ledger's limit for a normalised bank reference.
 const REFERENCE_LIMIT_BYTES: usize = 64;
-/// What banks write when an entry has no reference. Booking under such a placeholder would make
-/// every later payment look like a duplicate.
+/// Placeholders that banks write when an entry has no reference. Booking under such a placeholder
+/// would make every later payment look like a duplicate.
 const REFERENCE_PLACEHOLDERS: [&str; 7] =
     ["NONREF", "NOTPROVIDED", "N/A", "NA", "NULL", "NONE", "无"];
 /// Words with which a bank marks a reversed or returned payment in an entry's text.
@@ -58,7 +59,8 @@ pub(super) struct Statement {
     pub(super) issuer: Option<u32>,
     /// The bank's running number of its statements.
     pub(super) sequence: Option<u64>,
-    /// Absent in a notification, and in a table without a balance column.
+    /// The period and its balances. Absent in a notification, and in a table without a balance
+    /// column.
     pub(super) balances: Option<Balances>,
     pub(super) entries: Vec<Entry>,
 }

@@ -197,9 +197,10 @@ pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result
     Ok(Statement { position: position(None), balances, entries, ..Statement::default() })
 }
 
-/// A spreadsheet replaces all digits after the 15th with zeros. The ledger would take such a
-/// reference for a new payment. Three lost digits are required, because one real reference in ten
-/// ends in a zero.
+/// Rejects references that a spreadsheet has rounded, which the ledger would treat as new payments.
+///
+/// A spreadsheet replaces all digits after the 15th with zeros. At least three lost digits are
+/// required, because one real reference in ten ends in a zero.
 fn check_references_are_intact(lines: &[Line<'_>]) -> Result<()> {
     let references = lines.iter().map(|line| (line, line.cell("bank_reference")));
     let long: Vec<_> = references
@@ -245,7 +246,7 @@ impl Signs {
     }
 }
 
-/// Exports write a dash in a cell that has no value.
+/// Returns whether a cell has no value. Exports write a dash in such a cell.
 fn is_blank(cell: &str) -> bool {
     cell.chars().all(|letter| matches!(letter, '-' | '—'))
 }

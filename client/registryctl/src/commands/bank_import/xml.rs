@@ -14,13 +14,14 @@ use quick_xml::{NsReader, Reader, XmlVersion};
 
 use super::statement::{Position, excerpt};
 
-/// Valid camt messages are nested fewer than 20 levels deep.
+/// Maximum nesting depth. Valid camt messages are nested fewer than 20 levels deep.
 pub(super) const DEPTH_LIMIT: usize = 32;
 pub(super) const ELEMENT_LIMIT: usize = 1_000_000;
 
 /// The remedy for a file that its issuer must correct.
 pub(super) const ASK_FOR_NEW_FILE: &str = "ask the bank for a complete and correct file";
-/// Online banking often exports a web page with the extension `.xls`.
+/// The remedy for an unsupported format. Online banking often exports a web page with the extension
+/// `.xls`.
 pub(super) const ASK_FOR_SUPPORTED_FORMAT: &str = "ask the bank for camt.053 or camt.054 in \
     version 02 or 08, without a DTD. If the file opens in a spreadsheet, save it there as xlsx";
 
@@ -202,7 +203,7 @@ fn declared_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
     let Ok(Event::Decl(declaration)) = Reader::from_str(start.trim_start()).read_event() else {
         return None;
     };
-    // A declaration that is readable as ASCII is not in UTF-16, whatever it says.
+    // A declaration that is readable as ASCII cannot be in UTF-16, even if it says so.
     declaration.encoder().map(Encoding::output_encoding)
 }
 

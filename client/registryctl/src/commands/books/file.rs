@@ -1,4 +1,4 @@
-//! Reading the books: rows that follow each other and have one credit code are an account.
+//! Reads a file of opening balances. Consecutive rows with the same credit code form one account.
 
 use std::collections::HashMap;
 use std::io::Read;
@@ -24,7 +24,7 @@ const KINDS: &[(&str, &[&str])] = &[
     ("province", &["省", "省级主管部门"]),
     ("person", &["个人", "自然人"]),
 ];
-/// Of a name, in bytes.
+/// Maximum length of an account name, in bytes.
 const LONGEST_NAME: usize = 200;
 
 /// An account and the line where it begins.
@@ -33,14 +33,14 @@ pub(super) struct Account {
     pub(super) books: OpeningBooks,
 }
 
-/// What all accounts hold.
+/// The total allowances and money of all accounts.
 #[derive(Default)]
 pub(super) struct Sums {
     pub(super) tonnes: i64,
     pub(super) fen: i64,
 }
 
-/// What a file holds.
+/// The accounts of a file and their totals.
 #[derive(Default)]
 pub(super) struct Books {
     pub(super) accounts: Vec<Account>,
@@ -48,7 +48,7 @@ pub(super) struct Books {
     lines_of_codes: HashMap<String, u64>,
 }
 
-/// Fills `books`; the table says where they come from.
+/// Reads the file into `books`. Returns the table's metadata, such as its notes.
 pub(super) fn read(input: impl Read, books: &mut Books) -> Result<Table<()>, Fault> {
     let table = registry_tables::read(input, COLUMNS, |row| books.take(row))?;
     match books.accounts.is_empty() {
@@ -67,7 +67,7 @@ impl Books {
             _ => {
                 if let Some(earlier) = self.lines_of_codes.insert(code.to_owned(), row.line()) {
                     let remedy = format!(
-                        "put all rows of an account one below the other; this one begins in line \
+                        "put all rows of an account together; this account begins in line \
                          {earlier}"
                     );
                     return Err(row.refuse("uscc", remedy));
@@ -86,7 +86,7 @@ impl Sums {
         holding: Option<&OpeningHolding>,
         cash: Option<&OpeningCash>,
     ) -> Result<(), Fault> {
-        const REMEDY: &str = "correct it: up to this row the file has more than there can be";
+        const REMEDY: &str = "correct the value: the total up to this row is too large";
         if let Some(held) = holding {
             let total = held.registered_tco2e.checked_add(held.trading_tco2e);
             let sum = total.and_then(|total| self.tonnes.checked_add(total));
@@ -100,7 +100,7 @@ impl Sums {
     }
 }
 
-/// The account that begins here.
+/// Creates an account from its first row.
 fn account(
     row: &Row<'_>,
     holding: Option<OpeningHolding>,
@@ -128,7 +128,7 @@ fn account(
     Ok(Account { line: row.line(), books })
 }
 
-/// A further holding or further money of the account in the rows before.
+/// Adds a row's holding or money to the account of the preceding rows.
 fn add(
     row: &Row<'_>,
     account: &mut Account,
@@ -145,19 +145,21 @@ fn add(
         return Err(row.refuse("kind", remedy));
     }
     if holding.is_none() && cash.is_none() {
-        let remedy = "write an instrument or a bank, or take the row out: the account stands above";
+        let remedy = "write an instrument or a bank, or remove the row: the account is already listed \
+             above";
         return Err(row.refuse("instrument", remedy));
     }
     if let Some(holding) = holding {
         if books.holdings.iter().any(|held| held.instrument == holding.instrument) {
-            let remedy = "give every instrument of an account one row; this one stands above";
+            let remedy = "use one row for each instrument of an account; this instrument is already \
+                 listed above";
             return Err(row.refuse("instrument", remedy));
         }
         books.holdings.push(holding);
     }
     if let Some(cash) = cash {
         if books.cash.iter().any(|money| money.bank_id == cash.bank_id) {
-            let remedy = "give every bank of an account one row; this one stands above";
+            let remedy = "use one row for each bank of an account; this bank is already listed above";
             return Err(row.refuse("bank_id", remedy));
         }
         books.cash.push(cash);
@@ -196,7 +198,7 @@ fn holding(row: &Row<'_>) -> Result<Option<OpeningHolding>, Fault> {
     Ok(Some(OpeningHolding { instrument, registered_tco2e, trading_tco2e }))
 }
 
-/// Whole tonnes; empty for none.
+/// Parses a quantity in whole tonnes. An empty cell is 0.
 fn tonnes(row: &Row<'_>, column: &str) -> Result<i64, Fault> {
     let text = row.text(column);
     if text.is_empty() {
@@ -205,7 +207,7 @@ fn tonnes(row: &Row<'_>, column: &str) -> Result<i64, Fault> {
     let digits = text.bytes().all(|byte| byte.is_ascii_digit());
     match text.parse() {
         Ok(tonnes) if digits => Ok(tonnes),
-        _ => Err(row.refuse(column, "write a whole number of tonnes such as 901715, or nothing")),
+        _ => Err(row.refuse(column, "write a whole number of tonnes such as 901715, or leave the cell empty")),
     }
 }
 
@@ -219,7 +221,7 @@ fn cash(row: &Row<'_>) -> Result<Option<OpeningCash>, Fault> {
     }
     let bank = bank.parse().ok().filter(|bank| (100..=999).contains(bank));
     let bank_id =
-        bank.ok_or_else(|| row.refuse("bank_id", "write the bank's number of three digits"))?;
+        bank.ok_or_else(|| row.refuse("bank_id", "write the bank's three-digit code"))?;
     let fen = parse_fen(amount).ok().filter(|fen| *fen > 0).ok_or_else(|| {
         row.refuse(
             "amount_yuan",

@@ -1,4 +1,4 @@
-//! `account load`: books kept elsewhere become accounts with what they hold.
+//! `account load`: imports accounts and their opening balances from another system.
 
 mod file;
 
@@ -20,28 +20,29 @@ use crate::exit::{Place, Usage};
 use crate::output::{Page, Record};
 use crate::views::word;
 
-/// Accounts in one request.
+/// Maximum number of accounts in one request.
 const ACCOUNTS_PER_PART: usize = 4_096;
-/// Bytes of the accounts in one request; nodes take messages of 1 MiB.
+/// Maximum encoded size of the accounts in one request. Nodes accept messages of up to 1 MiB.
 const BYTES_PER_PART: usize = 1_000_000;
-/// A field's tag and length, at most.
+/// Maximum size of a protobuf field's tag and length.
 const FIELD_HEAD_BYTES: usize = 4;
 
 #[derive(Debug, Args)]
 pub(crate) struct Load {
-    /// File of the accounts with what they hold: CSV or xlsx.
+    /// File of the accounts and their opening balances: CSV or xlsx.
     ///
     /// Columns: uscc, name, kind, instrument, registered_tco2e, trading_tco2e, bank_id,
-    /// amount_yuan. Rows of one company follow each other: one for each instrument and each bank.
+    /// amount_yuan. A company's rows must be consecutive, with one row for each instrument and each
+    /// bank.
     #[arg(value_name = "CSV")]
     books: PathBuf,
-    /// Reference of the decision to take these books over, kept for auditors.
+    /// Reference of the decision to import these accounts, kept for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long, required_unless_present = "dry_run")]
     document: Option<String>,
-    /// Name of this load. After an interruption give the same name, file and --document again:
-    /// nothing is opened twice. Another file needs another name.
+    /// Name of this import. After an interruption, repeat the command with the same name, file and
+    /// --document: no account is opened twice. A different file needs a different name.
     #[arg(long, default_value = "1")]
     run: String,
     #[command(flatten)]
@@ -99,7 +100,7 @@ fn to_open(accounts: &[Account]) -> Vec<OpeningBooks> {
     accounts.iter().map(|account| account.books.clone()).collect()
 }
 
-/// How a file is understood.
+/// Builds the output of a dry run: the file's totals and its first accounts.
 fn understood(file: &str, notes: &[String], books: &Books) -> Page {
     let totals = Record::default()
         .with("accounts", books.accounts.len())
@@ -123,7 +124,8 @@ fn understood(file: &str, notes: &[String], books: &Books) -> Page {
     dry_run::page(file, notes, totals, first.collect())
 }
 
-/// How the accounts are cut into requests: the same file, the same parts.
+/// Splits the accounts into requests. The same file always gives the same split, so a repeated
+/// import is idempotent.
 fn parts(accounts: &[Account]) -> Vec<Range<usize>> {
     let mut parts: Vec<Range<usize>> = Vec::new();
     let mut bytes = 0;
@@ -143,8 +145,7 @@ fn parts(accounts: &[Account]) -> Vec<Range<usize>> {
     parts
 }
 
-/// The error, with the line of the file that it is about and what is opened
-/// already.
+/// Adds context to a rejection: the line of the file, and how many accounts are already open.
 fn explain(error: Error, file: &str, accounts: &[Account], part: &Range<usize>) -> Error {
     let line = |place: usize| accounts.get(place).map_or(0, |account| account.line);
     let refused = match error.downcast_ref::<ClientError>() {
@@ -158,14 +159,14 @@ fn explain(error: Error, file: &str, accounts: &[Account], part: &Range<usize>) 
     match part.start {
         0 => error.context(Place(format!("{place}; this command has opened no account"))),
         before => error.context(Place(format!(
-            "{place}; the {before} accounts before line {} are open: correct the rest and load it \
-             from a file of its own under another --run",
+            "{place}; the {before} accounts before line {} are open: correct the remaining \
+             rows, save them as a separate file and load it with another --run",
             line(before)
         ))),
     }
 }
 
-/// The account that a field such as `accounts[17].uscc` names.
+/// Returns the account's index from a rejected field such as `accounts[17].uscc`.
 fn place_in_part(refused: &RejectedError) -> Option<usize> {
     let (place, _) = refused.field.strip_prefix("accounts[")?.split_once(']')?;
     place.parse().ok()

@@ -1,4 +1,4 @@
-//! A file of firms whose limits are to be fixed, with the exchange's figures.
+//! Reads a file of the firms whose carry-over limits are to be set, with the exchange's figures.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -23,7 +23,8 @@ const COLUMNS: &[Column] = &[
     Column::optional("apply_until_date", &["apply_until", "申请截止日"], Holds::Date).or_absent(),
 ];
 
-/// Every row below the header, in order. Only figures that are taken over say what was held.
+/// Reads every row in order. Only rows with imported figures (`taken_over_tco2e`) state the firm's
+/// holding.
 pub(super) fn read(input: impl Read) -> Result<Table<CarryOverFigures>, Fault> {
     let mut seen = BTreeSet::new();
     registry_tables::read(input, COLUMNS, |row| {
@@ -47,15 +48,15 @@ fn figures(row: &Row<'_>) -> Result<CarryOverFigures, Fault> {
         _ => return Err(row.refuse("sector", "write power, steel, cement or aluminium")),
     };
     let net_sold_tco2e = row.text("net_sold_tco2e").parse().map_err(|_| {
-        row.refuse("net_sold_tco2e", "write whole tonnes, with a minus if the firm bought more")
+        row.refuse("net_sold_tco2e", "write whole tonnes, with a minus sign if the firm bought more than it sold")
     })?;
     let held = row.text("taken_over_tco2e");
     let held_tco2e = if held.is_empty() { Some(0) } else { held.parse().ok() };
     let held_tco2e = held_tco2e.filter(|tonnes| *tonnes >= 0).ok_or_else(|| {
-        row.refuse("taken_over_tco2e", "write the whole tonnes that the firm held, or nothing")
+        row.refuse("taken_over_tco2e", "write the firm's holding in whole tonnes, or leave the cell empty")
     })?;
     let until: Day = row.text("apply_until_date").parse().map_err(|_| {
-        row.refuse("apply_until_date", "write the firm's own last day to apply, or nothing")
+        row.refuse("apply_until_date", "write the firm's own application deadline, or leave the cell empty")
     })?;
     Ok(CarryOverFigures {
         account_id,

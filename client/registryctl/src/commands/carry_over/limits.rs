@@ -1,4 +1,4 @@
-//! What a firm may carry over: look at one limit, propose those of a file.
+//! Carry-over limits: shows one firm's limit, and proposes the limits of the firms in a file.
 
 use std::path::PathBuf;
 
@@ -21,7 +21,7 @@ use crate::{later, own};
 
 #[derive(Debug, Args)]
 pub(crate) struct Limit {
-    /// Number of the account; a firm may leave it out.
+    /// Number of the account. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
     /// Instrument that is received, such as CEA-2025.
@@ -33,9 +33,10 @@ pub(crate) struct Limit {
 pub(crate) struct FixLimits {
     /// File of the firms, CSV or xlsx.
     ///
-    /// Columns: account_id, sector (power, steel, cement or aluminium), net_sold_tco2e by the
-    /// exchange's books. Only where needed: taken_over_tco2e, what a firm held if this registry
-    /// began too late to know, and apply_until_date, a firm's own deadline.
+    /// Required columns: account_id, sector (power, steel, cement or aluminium) and net_sold_tco2e
+    /// (net sales in the exchange's books). Optional columns: taken_over_tco2e (the firm's holding,
+    /// if this registry has no records from that time) and apply_until_date (the firm's own
+    /// deadline).
     file: PathBuf,
     /// Instrument that is received, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
@@ -59,7 +60,7 @@ impl Limit {
             .one(record.and(carry_over::standing(&reply)))
             .list("fixed", reply.fixed.as_slice(), carry_over::limit)
             .stamp(stamp(reply.stamp));
-        let unfixed = "the registry has not fixed a limit yet, and no application is taken before";
+        let unfixed = "the registry has not set a limit yet, and accepts no application until it has";
         Ok(match (exclusion(&reply), &reply.fixed) {
             (Some((_, why)), _) => page.with_headline(why),
             (None, None) => page.with_headline(unfixed.to_owned()),
@@ -74,19 +75,19 @@ async fn standing(global: &Global, account_id: u64, to: &str) -> Result<GetCarry
     global.reads()?.get_carry_over_limit(request).await.map_err(later::call_of(global, READERS))
 }
 
-/// Why a firm carries nothing over: as the registry would refuse it, and in words.
+/// Returns the reason code and the explanation if a firm may not carry allowances over.
 fn exclusion(standing: &GetCarryOverLimitReply) -> Option<(&'static str, String)> {
     if !standing.is_emitter {
-        return Some(("ACCOUNT_KIND", "it is no emitter, and carries nothing over".to_owned()));
+        return Some(("ACCOUNT_KIND", "it is not an emitter, so it cannot carry allowances over".to_owned()));
     }
     let year = standing.missed_years.first()?;
     Some((
         "DEADLINE_MISSED",
-        format!("it missed the deadline for {year}, and carries nothing over"),
+        format!("it missed the deadline for {year}, so it cannot carry allowances over"),
     ))
 }
 
-/// The firms of a file, held against the registry's records.
+/// The firms of a file, grouped by the result of comparing them with the registry's records.
 #[derive(Default)]
 struct Compared {
     firms: Vec<CarryOverFigures>,
@@ -115,7 +116,7 @@ impl Compared {
 impl FixLimits {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let table = files::table(&self.file, file::read)?;
-        // One connection for thousands of questions.
+        // Reuse one connection, because there may be thousands of requests.
         let global = &global.holding(global.connector()?);
         let (mut compared, mut cut_off_date) = (Compared::default(), String::new());
         for (row, firm) in table.rows.into_iter().enumerate() {
@@ -135,9 +136,11 @@ impl FixLimits {
             Page::default().one(summary).many("excluded", excluded).many("differing", differing);
         if unequal > 0 {
             return Ok(page.with_alarm(Alarm {
-                text: format!("nothing is proposed, for the net sales of firms differ: {unequal}"),
+                text: format!("nothing was proposed; firms whose net sales differ from the registry's \
+                     figures: {unequal}"),
                 exit_code: exit::REJECTED,
-                hint: "compare their trades with the exchange's, or take them out of the file"
+                hint: "compare these firms' trades with the exchange's records, or remove the \
+                     firms from the file"
                     .to_owned(),
             }));
         }
@@ -145,7 +148,7 @@ impl FixLimits {
             return Ok(page.list("firms", &firms, carry_over::figures));
         }
         if firms.is_empty() {
-            bail!(Usage("no firm of the file may carry over; --dry-run says why".to_owned()));
+            bail!(Usage("no firm in the file may carry allowances over; --dry-run shows why".to_owned()));
         }
         let order = |firms: &[CarryOverFigures]| {
             Command::CarryOverLimits(CarryOverLimits {

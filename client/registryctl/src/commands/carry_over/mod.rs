@@ -1,4 +1,4 @@
-//! `carry-over`: limits that officers fix, applications of firms, and their processing.
+//! `carry-over`: the limits that officers set, firms' applications, and their processing.
 
 mod file;
 mod limits;
@@ -26,39 +26,40 @@ use crate::views::{carry_over, stamp};
 use crate::words::moment;
 use crate::{later, own};
 
-/// Firms or applications that one order may have.
+/// Maximum number of firms or applications in one proposal.
 const PER_ORDER: usize = 500;
-/// Who may look at limits and applications.
+/// The roles that may read limits and applications.
 const READERS: &[&str] = &["registry", "auditor", "firm"];
 
 /// Carry-over (结转) by application.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CarryOverCommand {
-    /// Show what a firm may carry over, and why (registry, auditor, firm).
+    /// Show a firm's carry-over limit and its basis (registry, auditor, firm).
     Limit(limits::Limit),
-    /// Propose the limits of the firms in a file (registry).
+    /// Propose the carry-over limits of the firms in a file (registry).
     ///
-    /// What each firm held at the cut-off is asked of the registry. Firms that may not carry over
-    /// are left out and named. If the exchange's figure of a firm is not the registry's, nothing is
-    /// proposed. Another officer approves each order of 500 firms with `control approve`.
+    /// Each firm's holding at the cut-off date is read from the registry. Firms that may not carry
+    /// over are skipped and listed. If the exchange's figure for any firm differs from the
+    /// registry's, nothing is proposed. Each proposal covers up to 500 firms, and another officer
+    /// approves it with `control approve`.
     ///
-    /// In the answer, firms that are left out are `excluded`, and those whose net sales differ are
-    /// `differing` (exit code 3). It lists `proposals`, and takes no --request-id where there are
-    /// several.
+    /// The output lists skipped firms in `excluded`, firms whose net sales differ in `differing`
+    /// (exit code 3), and the proposals in `proposals`. --request-id cannot be used if there are
+    /// several proposals.
     FixLimits(limits::FixLimits),
-    /// Ask to turn registered tonnes into a later vintage (registry, firm).
+    /// Apply to carry registered allowances over to a later vintage (registry, firm).
     ///
-    /// The tonnes are set aside until the registry processes the application.
+    /// The allowances are set aside until the registry processes the application.
     Apply(Apply),
-    /// Take an application back, or say no to it (registry, firm).
+    /// Withdraw or decline an application (registry, firm).
     Decline(Decline),
-    /// Propose to carry out applications that wait (registry).
+    /// Propose to process pending applications (registry).
     ///
-    /// It makes one proposal for every 500 applications. Where there are several it lists them in
-    /// `proposals`, and takes no --request-id.
+    /// Each proposal covers up to 500 applications. If there are several proposals, they are listed
+    /// in `proposals`, and --request-id cannot be used.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Process(Process),
     /// List applications to carry over (registry, auditor, firm).
     Applications(Applications),
@@ -75,7 +76,7 @@ pub(crate) struct Apply {
     /// Instrument that is received, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
     to: String,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
 }
@@ -105,7 +106,7 @@ pub(crate) struct Process {
         required_unless_present = "applied_until"
     )]
     applications: Vec<u64>,
-    /// All that wait and were made by the end of this day in Beijing, YYYY-MM-DD.
+    /// Process all pending applications made by the end of this day (Beijing time), YYYY-MM-DD.
     #[arg(long, value_name = "DATE", conflicts_with = "applications")]
     applied_until: Option<Day>,
     /// Reference of the decision, kept for auditors.
@@ -117,7 +118,7 @@ pub(crate) struct Process {
 
 #[derive(Debug, Args)]
 pub(crate) struct Applications {
-    /// Only of this account; left out, all that you may see.
+    /// Only this account. Default: all accounts that you may see.
     #[arg(long)]
     account: Option<AccountArg>,
     #[command(flatten)]
@@ -172,8 +173,8 @@ impl Decline {
 fn page(reply: CarryOverApplicationReply) -> Page {
     let step = reply.application.unwrap_or_default();
     let page = Page::default().one(carry_over::application(&step)).stamp(stamp(reply.stamp));
-    let waits = "applied for: the tonnes are set aside until the registry processes the \
-                 application, `carry-over process`";
+    let waits = "application submitted: the allowances are set aside until the registry processes it \
+         with `carry-over process`";
     match step.state() {
         CarryOverState::Pending => page.with_headline(waits.to_owned()),
         _ => page,
@@ -191,7 +192,7 @@ impl Process {
             Command::CarryOverProcessing(CarryOverProcessing { application_ids, document })
         };
         match numbers.len() {
-            0 => bail!(Usage("no application that was made by that day waits".to_owned())),
+            0 => bail!(Usage("there is no pending application from that day or earlier".to_owned())),
             1..=PER_ORDER => control::propose(global, order(&numbers)).await,
             _ => {
                 let orders = numbers.chunks(PER_ORDER).map(order).collect();
@@ -201,7 +202,7 @@ impl Process {
     }
 }
 
-/// The applications that wait and were made by the end of a day.
+/// Returns the ids of the pending applications that were made by the end of `day`.
 async fn waiting(global: &Global, day: &str) -> Result<Vec<u64>> {
     let (reads, mut numbers, mut after_id) = (global.reads()?, Vec::new(), 0);
     loop {

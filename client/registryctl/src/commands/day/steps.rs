@@ -37,7 +37,7 @@ pub(crate) struct Statement {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
     date: AskedDay,
-    /// Number of the account, as `account list` shows it; left out, a firm's own.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
 }

@@ -46,7 +46,7 @@ pub(crate) struct Submit {
     /// Left out, it is a random name, which an error tells.
     #[arg(long, default_value = "")]
     run: String,
-    /// Only show how the file is understood; nothing is sent.
+    /// Only show how the file is parsed; nothing is sent.
     #[arg(long)]
     dry_run: bool,
 }

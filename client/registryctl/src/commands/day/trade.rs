@@ -23,7 +23,7 @@ pub(crate) struct List {
     /// Only trades with this status.
     #[arg(long, value_enum)]
     status: Option<Status>,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Trades per page, 1 to 1000.
@@ -76,7 +76,7 @@ pub(crate) struct Settle {
     /// CSV file with the one trade, in the columns of `day submit`.
     #[arg(long)]
     trade: PathBuf,
-    /// Only show how the file is understood; nothing is sent.
+    /// Only show how the file is parsed; nothing is sent.
     #[arg(long)]
     dry_run: bool,
 }
