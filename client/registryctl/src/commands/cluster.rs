@@ -1,4 +1,4 @@
-//! `cluster`: the nodes as operators see them.
+//! `cluster`: the operators' commands for nodes and cluster membership.
 
 use std::collections::BTreeSet;
 
@@ -22,55 +22,58 @@ use crate::views::{certificates, cluster};
 /// The nodes and their cluster.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// Show whether the registry serves, who leads, and how each node does.
+    /// Show whether the registry is serving, its leader and the state of each node.
     ///
-    /// Registry, exchange, operators and auditors may ask. The first line is the verdict; anything
-    /// but `serving` is exit code 1. Alarms name the runbook that helps.
+    /// The registry, the exchange, operators and auditors may run this command. The first line is
+    /// the verdict. Any verdict other than `serving` gives exit code 1. Each alarm names its
+    /// runbook.
     ///
-    /// `serving`: something was committed in the last seconds, one node leads, and the voters are
-    /// as the layout says. Behind it may stand a city that is out or a node to replace. If most of
-    /// a city `does not answer here`, look at the line between this machine and that city.
+    /// `serving` means that an entry was committed in the last few seconds, there is one leader,
+    /// and the voters match the layout. The verdict may also name a city that is out of the quorum
+    /// or a node that must be replaced. If a majority of a city is `unreachable from here`, check
+    /// the network between this host and that city.
     ///
-    /// Nothing can be written with `NO QUORUM IN` a city (no majority of its voters answers),
-    /// `NO LEADER` (no node that answers leads in the newest term) or `THE LEADER HEARS NO QUORUM`
-    /// (all may answer here, but not to the leader).
+    /// Writes are impossible with these verdicts: `NO QUORUM IN` a city (no majority of its voters
+    /// responds), `NO LEADER` (no responding node is the leader of the newest term) and `THE LEADER
+    /// HEARS NO QUORUM` (the nodes may respond to this host, but not to the leader).
     ///
     /// `NOTHING HAS BEEN COMMITTED IN THE LAST SECONDS`: see `registryctl runbook commits-stall`.
-    /// `MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS` or `THE CLUSTER IS SPLIT`: see
-    /// `registryctl runbook membership-wrong`. `NOT BOOTSTRAPPED`: form the cluster with
-    /// `cluster bootstrap`.
+    /// `MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS` or `THE CLUSTER IS SPLIT`: see `registryctl
+    /// runbook membership-wrong`. `NOT BOOTSTRAPPED`: form the cluster with `cluster bootstrap`.
     ///
-    /// It asks the endpoints and the members that they name. Disks that hang show after some 9
-    /// seconds, a cut between the cities after 2.5. Alarms alone leave the exit code 0.
+    /// The command queries the endpoints and the members that they report. It detects hung disks
+    /// after about 9 seconds, and a partition between the cities after 2.5 seconds. Alarms alone do
+    /// not change the exit code from 0.
     Status(Status),
-    /// Say whether nodes can be stopped now, and if not, why and what to do first.
+    /// Check whether nodes can be stopped safely, and show the next step if they cannot.
     ///
-    /// Exit code 1 means no.
+    /// Exit code 1 means that they cannot be stopped.
     ///
-    /// It says yes if most voters of each city are left, answer and have the log, and no change of
-    /// voters and no recovery is under way.
+    /// Nodes can be stopped if a majority of each city's voters remains, responds and has an
+    /// up-to-date log. No change of voters and no recovery may be in progress.
     CanStop(can_stop::CanStop),
-    /// Form the cluster of nodes that are started and empty, once (operator).
+    /// Form the cluster from running, empty nodes; needed only once (operator).
     ///
-    /// Every configured member must answer. After a restore, ask the node that has the restored
-    /// data.
+    /// Every configured member must respond. After a restore, send this command to the node that
+    /// has the restored data.
     Bootstrap(Bootstrap),
-    /// Show what is recorded of the cluster: cities, nodes, votes, rights (operator).
+    /// Show the cluster topology: cities, nodes, voters and recovery city (operator).
     Record,
-    /// Admit a new node, which is started and empty: it gets the log, no vote (operator).
+    /// Add a running, empty node as a learner that replicates the log (operator).
     ///
-    /// Next: `cluster seat`, once its applied log index in `cluster status` is as the others'.
+    /// The node does not vote yet. Next: run `cluster seat` when `cluster status` shows that its
+    /// applied log index has caught up.
     Admit(node::Admit),
-    /// Give an admitted node a vote, in a free place or another node's (operator).
+    /// Make an admitted node a voter, in a free slot or replacing a voter (operator).
     ///
-    /// It waits until the node votes, for --timeout at most.
+    /// The command waits up to --timeout until the node is a voter.
     Seat(node::Seat),
-    /// Let go of a node that has no vote; its id is never used again (operator).
+    /// Remove a non-voting node; its id can never be reused (operator).
     Retire(node::Retire),
     /// Record the new addresses of a node that was moved (operator).
     ///
-    /// Start it at its new addresses first. It waits until clients and the leader reach it there,
-    /// for --timeout at most.
+    /// Start the node at its new addresses first. The command waits up to --timeout until clients
+    /// and the leader can reach it there.
     Move(node::Move),
     #[command(subcommand)]
     Rules(rules::RulesCommand),
@@ -78,15 +81,15 @@ pub(crate) enum ClusterCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Bootstrap {
-    /// City that may go on alone if the other one is lost, such as wuhan; left out, that of the
-    /// first endpoint.
+    /// City that may continue alone if the other city is lost, such as wuhan. Default: the city of
+    /// the first endpoint.
     #[arg(long, value_name = "CITY", default_value = "", hide_default_value = true)]
     recovery_city: String,
-    /// Version of the rules that a new registry begins with; left out, the latest that every node
-    /// knows.
+    /// Initial rules version of a new registry. Default: the latest version that every node
+    /// supports.
     #[arg(long, value_name = "VERSION", default_value_t = 0, hide_default_value = true)]
     rules: u32,
-    /// Which financial controls a new registry begins with.
+    /// Initial financial controls of a new registry.
     #[arg(long, value_enum, default_value_t = Controls::Basic)]
     controls: Controls,
 }
@@ -95,7 +98,7 @@ pub(crate) struct Bootstrap {
 enum Controls {
     /// One officer can book money and charge fees alone.
     Basic,
-    /// No officer acts alone on value; use this in production.
+    /// No officer can move assets alone; use this in production.
     Strict,
 }
 
@@ -105,11 +108,12 @@ fn controls_name(is_strict: bool) -> &'static str {
 
 #[derive(Debug, Args)]
 pub(crate) struct Status {
-    /// Log index at which the states of the nodes are compared; left out, the greatest that all
+    /// Log index at which the nodes' states are compared. Default: the highest index that all nodes
     /// have applied.
     ///
-    /// Nodes remember the digests of their last 4,096 entries. Where one is missing (`not reached`,
-    /// `not kept`), `digests_agree` stays empty. Different digests are exit code 1.
+    /// Nodes retain the digests of their last 4,096 entries. If a node has no digest for the index
+    /// (`not reached`, `not kept`), `digests_agree` is empty. If digests differ, the exit code
+    /// is 1.
     #[arg(long)]
     at_index: Option<u64>,
 }
@@ -156,7 +160,7 @@ impl Bootstrap {
     }
 }
 
-/// As the node that has applied most knows it.
+/// Shows the cluster topology as reported by the most up-to-date node.
 async fn record(global: &Global) -> Result<Page> {
     let nodes = global.operator()?.statuses_of_all(0).await;
     if let Some(error) = no_answer(&nodes) {
@@ -169,7 +173,8 @@ async fn record(global: &Global) -> Result<Page> {
     Ok(record_page(&topology, &Health::new(&nodes).answered(), restoration))
 }
 
-/// The record beside who answers: it says who may vote, not who lives.
+/// Shows the topology together with each node's reachability, because the topology alone does not
+/// say which nodes are running.
 fn record_page(
     topology: &Topology,
     answered: &BTreeSet<u64>,
@@ -195,14 +200,14 @@ fn record_page(
     match names.is_empty() {
         true => page,
         false => page.with_headline(format!(
-            "no answer here from {}: `cluster status` says why",
+            "no response from {}: see `cluster status` for the reason",
             names.join(", ")
         )),
     }
 }
 
-/// The record has no names and addresses of the first members, and a node that joined
-/// later does not know them: they are taken from whoever does.
+/// Fills in the names and addresses of the initial members from any node that knows them. The
+/// ledger's topology does not store them, so a node that joined later cannot report them.
 fn name_founders(topology: &mut Topology, nodes: &[NodeStatus]) {
     let records = nodes.iter().filter_map(|node| node.status.as_ref().ok()?.topology.as_ref());
     let told: Vec<&NodeRecord> = records.flat_map(|of| &of.nodes).collect();
@@ -216,7 +221,7 @@ fn name_founders(topology: &mut Topology, nodes: &[NodeStatus]) {
     }
 }
 
-/// The verdict, and a line for each node.
+/// Returns the cluster's verdict and one line for each node.
 pub(crate) async fn status(operator: &OperatorClient, at_index: Option<u64>) -> Result<Page> {
     let first = operator.statuses_of_all(0).await;
     if let Some(error) = no_answer(&first) {
@@ -230,7 +235,8 @@ pub(crate) async fn status(operator: &OperatorClient, at_index: Option<u64>) -> 
     }
 }
 
-/// The first error, with what every endpoint met, when none answered.
+/// Returns an error if no node responded. It has the kind of the first error and, for connection
+/// errors, lists the cause at every endpoint.
 pub(super) fn no_answer(nodes: &[NodeStatus]) -> Option<anyhow::Error> {
     let first = nodes.first()?.status.as_ref().err()?;
     if nodes.iter().any(|node| node.status.is_ok()) {
@@ -261,7 +267,7 @@ fn page(nodes: &[NodeStatus], at_index: u64) -> Page {
     let headline = match faults.is_empty() {
         true => {
             let silent = health.silent_cities().into_iter();
-            let silent = silent.map(|city| format!("most of {city} does not answer here"));
+            let silent = silent.map(|city| format!("a majority of {city} is unreachable from here"));
             let told = Some(one_city.clone()).filter(|told| !told.is_empty());
             let fenced = health.fenced().join(", ");
             let fenced = (!fenced.is_empty())
@@ -317,15 +323,15 @@ fn alarm(text: String) -> Alarm {
     Alarm { text, exit_code: exit::OTHER, hint }
 }
 
-/// One alarm and the nodes that have it.
+/// An alarm and the nodes that report it.
 struct Told<'a> {
     text: &'a str,
-    /// Code and runbook; empty from a node of an earlier version.
+    /// The alarm's code and runbook. Both are empty if the node runs an older release.
     code: (&'a str, &'a str),
     by: Vec<&'a str>,
 }
 
-/// A line for each alarm, with the nodes that say it.
+/// Returns one line for each distinct alarm, with the nodes that report it.
 fn alarms_told(nodes: &[NodeStatus]) -> Vec<Record> {
     let mut told: Vec<Told<'_>> = Vec::new();
     for status in nodes.iter().filter_map(|node| node.status.as_ref().ok()) {
@@ -353,12 +359,13 @@ fn alarms_told(nodes: &[NodeStatus]) -> Vec<Record> {
     told.into_iter().map(line).collect()
 }
 
-/// What a node is; one that the others went on without only believes to follow.
+/// Returns the node's state for display. A node that a failover has superseded still reports itself
+/// as a follower, and is shown as `superseded`.
 fn state(status: &GetStatusReply) -> &str {
     if is_superseded(status) { "superseded" } else { status.raft_state.as_str() }
 }
 
-/// One node; of one that does not answer, what the others know.
+/// Returns a node's line. For an unreachable node, it uses the details that the other nodes report.
 fn line(node: &NodeStatus, health: &Health<'_>, at_index: u64) -> Record {
     let record = Record::default().with("endpoint", node.endpoint.as_str());
     match &node.status {

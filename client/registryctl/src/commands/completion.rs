@@ -7,10 +7,11 @@ use clap_complete::Shell;
 use crate::help;
 use crate::output::{Page, Record};
 
-/// Print what a shell needs to complete the words of this program.
+/// Print a shell completion script for registryctl.
 ///
-/// For bash: `registryctl completion bash > ~/.local/share/bash-completion/completions/registryctl`,
-/// then open a new shell. The packages for Debian and Red Hat bring the scripts along.
+/// For bash: `registryctl completion bash >
+/// ~/.local/share/bash-completion/completions/registryctl`, then open a new shell. The Debian and
+/// Red Hat packages already include the scripts.
 #[derive(Debug, Args)]
 pub(crate) struct Completion {
     /// The shell that the script is for.

@@ -1,5 +1,5 @@
-//! `compliance`: a year from allocation to surrender, carry-over, cancellation,
-//! transfers without a trade.
+//! `compliance`: allocation, emissions, surrender, carry-over, cancellation and non-trade
+//! transfers.
 
 use std::path::PathBuf;
 
@@ -35,113 +35,114 @@ use crate::views::{account, compliance, stamp};
 /// Yearly compliance.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
-    /// Say to which province an account belongs (registry).
+    /// Assign an account to a province (registry).
     AssignProvince(AssignProvince),
-    /// Propose to give a firm tonnes of its province's account (registry, province).
+    /// Propose to allocate a province's allowances to a firm (registry, province).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Allocate(Allocate),
-    /// Propose to take back tonnes that were allocated in excess (registry).
+    /// Propose to recall allowances that were allocated in excess (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Recall(Recall),
-    /// Record a firm's verified emissions of a year (registry, province).
+    /// Record a firm's verified emissions for a year (registry, province).
     ///
-    /// They are what the firm owes for that year.
+    /// The emissions determine the firm's obligation for that year.
     RecordEmissions(RecordEmissions),
-    /// Propose to correct recorded emissions by a new entry (registry).
+    /// Propose to correct recorded emissions with a new entry (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     CorrectEmissions(CorrectEmissions),
     /// Propose to record allowances that are still to be recalled (registry).
     ///
     /// Until `compliance recall` has collected them, the firm cannot move allowances to trading,
     /// pledge them or give them away.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     PendingRecall(correction::ClaimRecall),
-    /// Propose to return what a firm surrendered in excess (registry).
+    /// Propose to return allowances that a firm surrendered in excess (registry).
     ///
     /// An excess arises when emissions are corrected downwards after the surrender.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     ReturnExcess(correction::ReturnExcess),
-    /// Ask the firm's province to approve a surrender (registry, firm).
+    /// Apply to the firm's province to surrender allowances (registry, firm).
     ///
-    /// The tonnes are set aside at once. The province answers with `compliance approve` or
+    /// The allowances are set aside immediately. The province decides with `compliance approve` or
     /// `compliance decline`.
     Apply(Apply),
-    /// Approve a surrender, for good (province).
+    /// Approve a surrender; this cannot be undone (province).
     Approve(Decision),
-    /// Decline a surrender: who gave the tonnes has them back (province).
+    /// Decline a surrender and return the allowances to their holder (province).
     Decline(Decline),
     /// Propose to surrender a firm's withheld allocation (registry, province).
     ///
-    /// The province's account gives all of --quantity. What the firm owes of it is surrendered,
-    /// and the rest is the firm's. The firm may be frozen.
+    /// The full --quantity leaves the province's account. The part that the firm owes is
+    /// surrendered, and the rest goes to the firm. This also works if the firm's account is frozen.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Entrust(Entrust),
-    /// Ask another holder for allowances to surrender (registry, firm).
+    /// Ask another holder to provide allowances for a surrender (registry, firm).
     ///
-    /// The firm may be frozen. The helper answers with `compliance give-help` or `compliance
-    /// decline-help`; then the firm's province decides.
+    /// This also works if the firm's account is frozen. The helper responds with `compliance
+    /// give-help` or `compliance decline-help`. The firm's province then decides on the surrender.
     AskHelp(AskHelp),
-    /// Give your allowances for the obligation of a firm that asked (firm).
+    /// Provide your allowances for the surrender of a firm that asked (firm).
     ///
-    /// The tonnes are set aside at once, and come back only if the firm's province declines.
+    /// The allowances are set aside immediately. They are returned only if the firm's province
+    /// declines the surrender.
     GiveHelp(GiveHelp),
-    /// Say no to a request for help, or take your own back (registry, firm).
+    /// Decline a request for help, or withdraw your own request (registry, firm).
     DeclineHelp(DeclineHelp),
-    /// Propose to turn tonnes of an old vintage into a later one (registry).
+    /// Propose to carry allowances over to a later vintage (registry).
     ///
-    /// An account may carry over a base and, if it sold more than it bought on the days named, a
-    /// share of the difference; never more than it has registered. `parameter list` has both.
+    /// An account may carry over a base quantity plus a share of its net sales in the given period,
+    /// but no more than its registered position. `parameter list` shows the base and the share.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     CarryOver(CarryOver),
-    /// Give tonnes up for good, of one's own will (registry, firm).
+    /// Cancel allowances voluntarily and permanently (registry, firm).
     ///
-    /// Nobody can undo it, and everybody can see it in `compliance cancellations`. Since version 8
-    /// of the rules an officer of the registry needs --propose.
+    /// A cancellation cannot be undone, and is public in `compliance cancellations`. Since version
+    /// 8 of the rules, a registry officer must use --propose.
     Cancel(Cancel),
-    /// Propose to move tonnes to another holder without a trade (registry, province).
+    /// Propose a non-trade transfer to another holder (registry, province).
     ///
-    /// The merger or division of an emitter is proposed by its province.
+    /// An emitter's merger or division must be proposed by its province.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Transfer(Transfer),
-    /// Show what a province has and can allocate (registry, auditor, province).
+    /// Show a province's holdings for allocation (registry, auditor, province).
     Province(Province),
-    /// Show what a firm owes for a year (registry, auditor, province, firm).
+    /// Show a firm's obligation for a year (registry, auditor, province, firm).
     Obligation(Obligation),
-    /// Save a signed notice of what a firm owes (registry, auditor, province, firm).
+    /// Save a signed notice of a firm's obligation (registry, auditor, province, firm).
     ///
-    /// The file (履约通知书) is text to read and print, in Chinese and English.
+    /// The notice (履约通知书) is a printable text file in Chinese and English.
     Notice(Save),
     /// Save a signed certificate of compliance (registry, auditor, province, firm).
     ///
-    /// The file (履约证书) is text to read and print, in Chinese and English. There is none while
-    /// anything is owed for the year.
+    /// The certificate (履约证书) is a printable text file in Chinese and English. It is available only
+    /// when the year's obligation is fully met.
     Certificate(Save),
-    /// Check a saved notice or certificate; asks no node.
+    /// Verify a saved notice or certificate. No node is contacted.
     ///
-    /// Exit code 7 means that its signature, its signer or its text does not fit: do not rely on
-    /// it.
+    /// Exit code 7 means that the signature, the signer or the text is invalid. Do not rely on such
+    /// a file.
     ///
-    /// It needs no identity. It prints what is signed, with `fulfilment`: `MET_IN_TIME`,
-    /// `MET_LATE`, `OPEN` or `ARREARS`. A genuine notice ends with 0 as a certificate does: a
-    /// script tells them apart by `kind`.
+    /// The command needs no identity. It prints the signed content, in which `fulfilment` is
+    /// `MET_IN_TIME`, `MET_LATE`, `OPEN` or `ARREARS`. Both a genuine notice and a genuine
+    /// certificate give exit code 0, so a script must check `kind`.
     Verify(Verify),
-    /// List firms that still owe something for a year (registry, auditor, province).
+    /// List firms with a shortfall for a year (registry, auditor, province).
     Shortfall(Shortfall),
     /// List verified emissions (registry, auditor, province, firm).
     Emissions(EntryList),
@@ -151,11 +152,11 @@ pub(crate) enum ComplianceCommand {
     Allocations(EntryList),
     /// List carry-overs (registry, auditor, firm).
     CarryOvers(CarryOversList),
-    /// List what was given up of one's own will (everybody).
+    /// List voluntary cancellations (everybody).
     Cancellations(CancellationsList),
 }
 
-/// So much of an instrument.
+/// An instrument and a quantity.
 #[derive(Debug, Args)]
 pub(crate) struct Tonnes {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
@@ -166,14 +167,14 @@ pub(crate) struct Tonnes {
     pub(super) quantity: i64,
 }
 
-/// A document and its hash.
+/// A document, given as a file or as its hash.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct Hashed {
-    /// File of the document; only its hash is sent and kept, so keep the file.
+    /// File of the document. Only its hash is sent and stored, so keep the file.
     #[arg(long)]
     file: Option<PathBuf>,
-    /// Hash of the document (SHA-256), 64 hexadecimal digits, in place of its file.
+    /// SHA-256 hash of the document, 64 hexadecimal digits, instead of the file.
     #[arg(long, value_parser = super::audit::sha256)]
     sha256: Option<super::audit::Sha256>,
 }
@@ -195,18 +196,18 @@ pub(crate) struct AssignProvince {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Kind {
-    /// Given before the year's emissions are known (预分配).
+    /// Allocated before the year's emissions are known (预分配).
     PreAllocation,
-    /// Given once they are known (多退少补).
+    /// Allocated after the year's emissions are known (多退少补).
     TrueUp,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Allocate {
-    /// Province whose account gives the tonnes, such as 42 for Hubei.
+    /// Province whose account provides the allowances, such as 42 for Hubei.
     #[arg(long)]
     province: u32,
-    /// Account of the firm that receives them.
+    /// Account of the firm that receives the allowances.
     #[arg(long)]
     account: AccountArg,
     /// Kind of allocation.
@@ -223,7 +224,7 @@ pub(crate) struct Allocate {
 
 #[derive(Debug, Args)]
 pub(crate) struct Recall {
-    /// Account that gives the tonnes back: a firm's, or a province's own.
+    /// Account to recall the allowances from: a firm's or a province's.
     #[arg(long)]
     account: AccountArg,
     #[command(flatten)]
@@ -246,7 +247,7 @@ pub(crate) struct RecordEmissions {
     /// Verified emissions, in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     tonnes: i64,
-    /// Code of your own province, such as 42; the registry leaves it out.
+    /// Code of your own province, such as 42. Registry officers omit it.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     #[command(flatten)]
@@ -255,7 +256,7 @@ pub(crate) struct RecordEmissions {
 
 #[derive(Debug, Args)]
 pub(crate) struct CorrectEmissions {
-    /// Number of the entry that counts now, as `compliance emissions` shows it.
+    /// Number of the current emissions entry, as `compliance emissions` shows it.
     #[arg(long)]
     corrects: u64,
     /// Verified emissions, in whole tonnes of CO2 equivalent.
@@ -275,10 +276,10 @@ pub(crate) struct CarryOver {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
     account: AccountArg,
-    /// Instrument that is given up, such as CEA-2024.
+    /// Instrument to carry over from, such as CEA-2024.
     #[arg(long, value_parser = instrument)]
     from: String,
-    /// Instrument that is received, such as CEA-2025.
+    /// Instrument to carry over to, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
     to: String,
     /// Quantity in whole tonnes of CO2 equivalent.
@@ -304,12 +305,12 @@ pub(crate) struct Cancel {
     account: AccountArg,
     #[command(flatten)]
     tonnes: Tonnes,
-    /// For whom the tonnes are given up, which everybody can see.
+    /// Beneficiary of the cancellation, which is public.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     beneficiary: String,
-    /// What for, which everybody can see.
+    /// Purpose of the cancellation, which is public.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -320,28 +321,29 @@ pub(crate) struct Cancel {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Cause {
-    /// One company has taken over another.
+    /// One company has acquired another.
     Merger,
     /// A company was divided.
     Division,
     /// Another company is the legal successor.
     Succession,
-    /// A court orders it; for tonnes that it froze there is `freeze execute`.
+    /// A court orders the transfer. For allowances that the court has frozen, use `freeze execute`.
     Court,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Transfer {
-    /// Why the tonnes change their holder.
+    /// Reason for the transfer.
     #[arg(long, value_enum)]
     cause: Cause,
-    /// Account that gives the tonnes.
+    /// Account to transfer the allowances from.
     #[arg(long)]
     from: AccountArg,
-    /// Account that receives them.
+    /// Account to transfer the allowances to.
     #[arg(long)]
     to: AccountArg,
-    /// Move only this instrument, such as CEA-2020; left out, everything that is registered moves.
+    /// Transfer only this instrument, such as CEA-2020. Default: the whole registered position of
+    /// every instrument.
     #[arg(
         long,
         value_parser = instrument,
@@ -350,7 +352,7 @@ pub(crate) struct Transfer {
         hide_default_value = true
     )]
     instrument: String,
-    /// Whole tonnes to move; needs --instrument.
+    /// Quantity to transfer in whole tonnes; needs --instrument.
     #[arg(
         long,
         requires = "instrument",
@@ -366,12 +368,13 @@ pub(crate) struct Transfer {
     document: String,
     #[command(flatten)]
     hashed: Hashed,
-    /// Province that decided an emitter's merger or division; left out, a province names itself.
+    /// Province that decided an emitter's merger or division. Default for a province: its own code.
     ///
-    /// Only what that province has proposed itself can be approved.
+    /// The proposal can be approved only if that province submitted it.
     #[arg(long)]
     province: Option<u32>,
-    /// Giver or receiver: the account that answers for what the giver has still to surrender.
+    /// Account that is liable for the sender's open surrender obligations: the sender or the
+    /// receiver.
     #[arg(long, default_value_t, hide_default_value = true)]
     liable: AccountArg,
 }
@@ -410,7 +413,7 @@ impl ComplianceCommand {
         }
     }
 
-    /// Whether it changes nothing at the registry.
+    /// Returns whether the command is read-only.
     pub(crate) fn is_read(&self) -> bool {
         matches!(
             self,

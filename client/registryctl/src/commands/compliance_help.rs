@@ -1,4 +1,5 @@
-//! A surrender with another holder's allowances: the firm asks, the helper gives or declines.
+//! A surrender with another holder's allowances: the firm requests help, and the helper gives or
+//! declines it.
 
 use anyhow::Result;
 use clap::Args;
@@ -16,13 +17,14 @@ use crate::output::Page;
 
 #[derive(Debug, Args)]
 pub(crate) struct AskHelp {
-    /// Account of the firm that owes.
+    /// Account of the firm that has the obligation.
     #[arg(long)]
     account: AccountArg,
-    /// Number of the account that is asked for the tonnes; its holder finds it with `whoami`.
+    /// Number of the account that is asked to provide the allowances. Its holder finds it with
+    /// `whoami`.
     #[arg(long)]
     helper: AccountArg,
-    /// Year of the emissions that the tonnes are surrendered for, such as 2024.
+    /// Year of the emissions that the surrender covers, such as 2024.
     #[arg(long)]
     year: u32,
     #[command(flatten)]
@@ -31,7 +33,7 @@ pub(crate) struct AskHelp {
 
 #[derive(Debug, Args)]
 pub(crate) struct GiveHelp {
-    /// Your own account, which gives the tonnes.
+    /// Your own account, which provides the allowances.
     #[arg(long)]
     account: AccountArg,
     /// Number of the request, as `compliance surrenders` shows it.
@@ -43,7 +45,7 @@ pub(crate) struct GiveHelp {
 
 #[derive(Debug, Args)]
 pub(crate) struct DeclineHelp {
-    /// Account that says no: the helper's, or that of the firm that asked.
+    /// Account that declines: the helper's, or the requesting firm's.
     #[arg(long)]
     account: AccountArg,
     /// Number of the request, as `compliance surrenders` shows it.
@@ -74,8 +76,9 @@ impl AskHelp {
         let Surrender { surrender_id: id, helper_account_id: helper, .. } =
             reply.surrender.clone().unwrap_or_default();
         Ok(surrender_page(&reply).with_headline(format!(
-            "asked: nothing counts before the holder of account {helper} gives the tonnes, \
-             `compliance give-help --account {helper} --surrender {id}`"
+            "help requested: nothing counts towards the obligation until the holder of account \
+             {helper} provides the allowances with `compliance give-help --account {helper} \
+             --surrender {id}`"
         )))
     }
 }
@@ -97,8 +100,8 @@ impl GiveHelp {
             global.firm()?.give_help(request).await.map_err(later::call_of(global, &["firm"]))?;
         let province = reply.surrender.as_ref().map_or(0, |given| given.province);
         Ok(surrender_page(&reply).with_headline(format!(
-            "given: the tonnes are set aside until province {province} decides, `compliance \
-             approve --province {province} --surrender {id}`"
+            "help given: the allowances are set aside until province {province} decides with \
+             `compliance approve --province {province} --surrender {id}`"
         )))
     }
 }
@@ -118,8 +121,8 @@ impl DeclineHelp {
             .map_err(later::call_of(global, later::HOLDERS))?;
         let account = reply.surrender.as_ref().map_or(0, |declined| declined.account_id);
         Ok(surrender_page(&reply).with_headline(format!(
-            "declined: no tonnes have moved; what account {account} still owes it has to \
-             surrender itself, or ask for anew"
+            "declined: no allowances have moved; account {account} must surrender its shortfall \
+             itself, or ask for help again"
         )))
     }
 }

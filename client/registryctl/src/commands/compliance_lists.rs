@@ -1,4 +1,4 @@
-//! Reads of `compliance`.
+//! The read-only subcommands of `compliance`.
 
 use anyhow::Result;
 use clap::Args;
@@ -27,7 +27,7 @@ pub(crate) struct Obligation {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Code of your own province, such as 42; all others leave it out.
+    /// Code of your own province, such as 42. Only a province needs it.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
 }
@@ -37,10 +37,10 @@ pub(crate) struct Shortfall {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Only of this province; a province must name itself.
+    /// Only this province. A province must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// List also the firms that have surrendered everything.
+    /// Also list the firms that have surrendered in full.
     #[arg(long)]
     all: bool,
     /// For the next page: the number at the end of the previous page.
@@ -56,7 +56,7 @@ pub(crate) struct EntryList {
     /// Only this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Only of this province; a province must name itself.
+    /// Only this province. A province must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     /// For the next page: the number at the end of the previous page.
@@ -82,7 +82,7 @@ pub(crate) struct CarryOversList {
 
 #[derive(Debug, Args)]
 pub(crate) struct CancellationsList {
-    /// Only of this account.
+    /// Only this account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// For the next page: the number at the end of the previous page.

@@ -1,4 +1,4 @@
-//! A surrender that a firm applies for and its province decides, or that the province entrusts to
+//! Surrenders: a firm applies and its province decides, or the province entrusts the surrender to
 //! the registry.
 
 use anyhow::Result;
@@ -25,13 +25,13 @@ pub(crate) struct Apply {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
     account: AccountArg,
-    /// Year of the emissions that the tonnes are surrendered for, such as 2024.
+    /// Year of the emissions that the surrender covers, such as 2024.
     #[arg(long)]
     year: u32,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument, required_unless_present = "offset")]
     instrument: Option<String>,
-    /// Surrender CCER of this offset, as `offset list` shows it, and none of the holdings.
+    /// Surrender the CCER of this offset, as `offset list` shows it, instead of using the holdings.
     #[arg(long)]
     offset: Option<u64>,
     /// Quantity in whole tonnes of CO2 equivalent.
@@ -64,13 +64,13 @@ pub(crate) struct Decline {
 
 #[derive(Debug, Args)]
 pub(crate) struct Entrust {
-    /// Province whose account gives the tonnes, such as 42 for Hubei.
+    /// Province whose account provides the allowances, such as 42 for Hubei.
     #[arg(long)]
     province: u32,
-    /// Account of the firm that owes.
+    /// Account of the firm that has the obligation.
     #[arg(long)]
     account: AccountArg,
-    /// Year of the emissions that the tonnes are surrendered for, such as 2024.
+    /// Year of the emissions that the surrender covers, such as 2024.
     #[arg(long)]
     year: u32,
     #[command(flatten)]

@@ -1,5 +1,5 @@
-//! What one person does for good is asked for once more, of people at a terminal only:
-//! scripts go on as before.
+//! Asks for confirmation before one person performs an irreversible operation. Only users at a
+//! terminal are asked, so scripts are not affected.
 
 use std::io::{self, BufRead, IsTerminal as _, Write};
 
@@ -9,14 +9,15 @@ use crate::args::Global;
 use crate::language::say;
 use crate::output::Format;
 
-/// Whether somebody is there to be asked. An answer in JSON is for a program.
+/// Returns whether to ask for confirmation: only at a terminal, with table output and without
+/// `--yes`.
 pub(super) fn is_asked(global: &Global) -> bool {
     let is_there = io::stdin().is_terminal() && io::stderr().is_terminal();
     is_there && !global.yes && global.output == Format::Table
 }
 
-/// Tells what will happen, and goes on only once the word was typed. Nothing is asked where
-/// nothing would happen: that is the registry's to refuse.
+/// Prints the effects and fails unless the user types `word`. Does not ask if there are no effects,
+/// because the registry will then reject the request.
 pub(super) fn ask(effects: &[String], word: &str) -> Result<()> {
     if effects.is_empty() {
         return Ok(());
@@ -35,7 +36,7 @@ fn ask_on(
         writeln!(told, "{}", printable(&say(effect)))?;
     }
     let word = printable(word);
-    let question = format!("This cannot be taken back. Type {word} to go on: ");
+    let question = format!("This cannot be undone. Type {word} to continue: ");
     write!(told, "{}", say(&question))?;
     told.flush()?;
     let mut answer = String::new();
@@ -46,7 +47,8 @@ fn ask_on(
     Ok(())
 }
 
-/// Names are users' text: they must not move the cursor past what they are named for.
+/// Replaces control characters. Names are user-supplied, and could otherwise move the cursor and
+/// hide the effects.
 fn printable(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { char::REPLACEMENT_CHARACTER } else { c }).collect()
 }

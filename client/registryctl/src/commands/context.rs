@@ -1,4 +1,4 @@
-//! `context`: clusters and identities under names of one's own.
+//! `context`: saves a cluster and an identity under a name that the user chooses.
 
 use std::path::{Path, PathBuf};
 
@@ -19,54 +19,55 @@ const LONGEST_NAME: usize = 64;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContextCommand {
-    /// Keep a cluster and who calls it under a name.
+    /// Save a cluster and an identity under a name.
     ///
-    /// They are those of this command line and of the environment: --endpoints, --cluster-id,
-    /// and --identity or --ca, --cert and --key. No node is asked. The first context becomes
-    /// the current one.
+    /// The settings come from this command line and the environment: --endpoints, --cluster-id, and
+    /// either --identity or --ca, --cert and --key. No node is contacted. The first context becomes
+    /// the current context.
     Add(Add),
-    /// Make a context the current one.
+    /// Make a context the current context.
     ///
-    /// It counts where neither flags nor variables say something else.
+    /// Flags and environment variables take precedence over it.
     Use(Named),
-    /// All contexts.
+    /// List all contexts.
     List,
-    /// One context; without a name the one in use.
+    /// Show a context. Default: the context in use.
     Show(Chosen),
-    /// Forget a context. Certificates and keys stay where they are.
+    /// Remove a context. Its certificates and keys are not deleted.
     Remove(Named),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Add {
-    /// How you call it: letters of any script, digits, `.`, `_` and `-`.
+    /// Name of the context: letters of any script, digits, `.`, `_` and `-`.
     #[arg(value_parser = name)]
     name: String,
-    /// What its person reads.
+    /// Output language for this context.
     #[arg(long = "language", id = "context_language", value_name = "LANGUAGE", value_enum)]
     language: Option<Language>,
-    /// For a registry of sample days: file of those that were published; the board marks all
-    /// others as generated.
+    /// For a registry with sample data: file that lists the days with published market data. The
+    /// price board marks all other days as generated.
     #[arg(long, value_name = "FILE")]
     published_days: Option<PathBuf>,
-    /// Put it in the place of a context of the same name.
+    /// Replace an existing context with the same name.
     #[arg(long)]
     replace: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Named {
-    /// One of `context list`.
+    /// Name of the context, as `context list` shows it.
     name: String,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Chosen {
-    /// One of `context list`.
+    /// Name of the context, as `context list` shows it.
     name: Option<String>,
 }
 
-/// Names stand in commands that are copied, and need no quotes there.
+/// Validates a context name. Names appear in commands that users copy, so they must not need shell
+/// quoting.
 fn name(text: &str) -> Result<String, String> {
     let fits = |letter: char| letter.is_alphanumeric() || "._-".contains(letter);
     let is_name = text.chars().all(fits) && !text.is_empty() && !text.starts_with('-');
@@ -102,7 +103,7 @@ impl Add {
             identity = identity.checking_revocation(crl)?;
         }
         let whose = whoami::whose(&identity)?;
-        // Nothing is asked, but addresses and certificates are looked at as for a call.
+        // No request is sent, but the addresses and certificates are validated as for a real call.
         let mut cluster = Cluster::new(settings.endpoints.iter().cloned(), identity);
         cluster.cluster_id.clone_from(&settings.cluster_id);
         cluster.connector()?;
@@ -112,8 +113,8 @@ impl Add {
             let is_there = before.all().any(|(other, _)| other == name);
             if is_there && !self.replace {
                 bail!(Usage(format!(
-                    "there is a context {name} already, see `registryctl context show {name}`: \
-                     choose another name, or --replace it"
+                    "context {name} already exists, see `registryctl context show {name}`: \
+                     choose another name, or use --replace"
                 )));
             }
             let is_first = before.current().ok().flatten().is_none();
@@ -125,8 +126,8 @@ impl Add {
         })?;
         let headline = match after.current()? {
             Some((current, _)) if current != name => format!(
-                "context {name} is kept; the current one is still {current}: `registryctl \
-                 context use {name}`, or --context {name}"
+                "context {name} is saved; the current context is still {current}: switch with \
+                 `registryctl context use {name}`, or use --context {name}"
             ),
             _ => is_current(name, global),
         };
@@ -134,19 +135,20 @@ impl Add {
         Ok(Page::default().with_headline(headline).one(kept.and(whose).and(file(&after))))
     }
 
-    /// What this command line and the environment say, with whole paths. The current context
-    /// is another one, and says nothing of this.
+    /// Returns the settings from the command line and the environment, with absolute paths. Nothing
+    /// is inherited from the current context.
     fn settings(&self, global: &Global) -> Result<(Settings, Caller)> {
         let connection = &global.connection;
         let is_said = |source: &Source| !matches!(source, Source::Current(_));
         let endpoints = connection.endpoints()?.filter(|(source, _)| is_said(source));
         let Some((_, endpoints)) = endpoints else {
-            bail!(Usage("a context needs --endpoints: client addresses of its nodes".to_owned()));
+            bail!(Usage("a context needs --endpoints: the client addresses of the cluster's nodes".to_owned()));
         };
         let (source, caller) = connection.caller()?;
         if !is_said(&source) {
             bail!(Usage(
-                "a context needs who calls: give --identity DIR/USER, or --ca, --cert and --key"
+                "a context needs an identity: give --identity DIR/USER, or --ca, --cert and \
+                 --key"
                     .to_owned()
             ));
         }
@@ -173,17 +175,17 @@ impl Add {
 }
 
 fn whole(path: &Path) -> Result<PathBuf> {
-    std::path::absolute(path).with_context(|| format!("finding {}", path.display()))
+    std::path::absolute(path).with_context(|| format!("cannot resolve the path {}", path.display()))
 }
 
-/// Writes what is known of a context; what else stands in it stays.
+/// Writes a context's settings into the TOML document. Unknown keys are preserved.
 fn write(document: &mut DocumentMut, name: &str, settings: &Settings) -> Result<()> {
     let mut of_contexts = Table::new();
     of_contexts.set_implicit(true);
     let contexts = document.entry("contexts").or_insert(Item::Table(of_contexts));
-    let contexts = contexts.as_table_like_mut().context("`contexts` is no table")?;
+    let contexts = contexts.as_table_like_mut().context("`contexts` is not a TOML table")?;
     let context = contexts.entry(name).or_insert(Item::Table(Table::new()));
-    let context = context.as_table_like_mut().context("the context is no table")?;
+    let context = context.as_table_like_mut().context("the context is not a TOML table")?;
     set(context, "endpoints", Some(settings.endpoints.iter().collect::<Array>()));
     set(context, "cluster_id", settings.cluster_id.as_deref());
     let files = [
@@ -196,7 +198,7 @@ fn write(document: &mut DocumentMut, name: &str, settings: &Settings) -> Result<
     ];
     for (key, path) in files {
         let path = path.as_deref().map(|path| {
-            let told = || format!("{}: only a name in UTF-8 can be kept", path.display());
+            let told = || format!("{}: only paths in UTF-8 can be saved", path.display());
             path.to_str().with_context(told)
         });
         set(context, key, path.transpose()?);
@@ -234,7 +236,7 @@ impl Named {
                 document.remove("current");
             }
             let contexts = document.get_mut("contexts").and_then(Item::as_table_like_mut);
-            contexts.and_then(|contexts| contexts.remove(name)).context("the context is gone")?;
+            contexts.and_then(|contexts| contexts.remove(name)).context("the context no longer exists")?;
             Ok(())
         })?;
         let headline = match was_current {
@@ -254,21 +256,22 @@ impl Chosen {
         let (name, settings) = match &self.name {
             Some(name) => (name.as_str(), contexts.named(name)?),
             None => global.connection.context()?.ok_or_else(|| {
-                Usage("no context is in use: name one of `registryctl context list`".to_owned())
+                Usage("no context is in use: give a name from `registryctl context list`".to_owned())
             })?,
         };
         Ok(Page::default().one(record(name, settings, contexts).and(file(contexts))))
     }
 }
 
-/// What a person must know who relies on the current context.
+/// Returns the headline for the current context, with a warning if environment variables override
+/// it.
 fn is_current(name: &str, global: &Global) -> String {
     let variables = global.connection.variables().join(", ");
     match variables.is_empty() {
         true => format!("{name} is the current context"),
         false => format!(
-            "{name} is the current context, but these variables go before it: {variables}; unset \
-             them, or type --context {name}"
+            "{name} is the current context, but these variables override it: {variables}; unset \
+             them, or use --context {name}"
         ),
     }
 }

@@ -26,39 +26,40 @@ use crate::output::{Page, Record};
 use crate::views::approval::approved;
 use crate::views::{carry_over, order, pledge, proposal, proposal_words, stamp};
 
-/// Fewest hexadecimal digits of a hash that say which content was looked at.
+/// Minimum number of hexadecimal digits of the content's hash that a checker must give.
 const FEWEST_DIGITS: usize = 16;
-/// Proposals of one read while looking for one.
+/// Number of proposals that one request reads during a search.
 const PAGE_SIZE: u32 = 100;
 
-/// What waits for a checker.
+/// Proposals that await a checker's approval.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ControlCommand {
-    /// List what waits for approval, oldest first.
+    /// List the proposals that await approval, oldest first.
     ///
-    /// Registry, operators and auditors see what is theirs to decide or to check, a province and the
-    /// exchange their own proposals, a firm the orders of its account.
+    /// Registry officers, operators and auditors see the proposals that they may decide or review.
+    /// A province and the exchange see their own proposals. A firm sees the orders for its account.
     ///
-    /// What nobody approves in time expires: after a day, if its maker did not choose another time.
+    /// A proposal expires if it is not approved in time. The default is one day, unless the maker
+    /// chose another period.
     List(List),
-    /// Show one proposal with all of its content and its hash.
+    /// Show a proposal's full content and its hash.
     Show(Which),
-    /// Approve what another person proposed: it is carried out at once.
+    /// Approve another person's proposal, which executes it immediately.
     ///
-    /// Look at it with `control show` first. Officers of the registry approve what one of them, a
-    /// province or the exchange proposed, operators what another operator did, a representative of
-    /// a firm what another one did.
+    /// Review it with `control show` first. A registry officer approves proposals from another
+    /// officer, a province or the exchange. An operator approves proposals from another operator. A
+    /// firm's representative approves proposals from another representative of that firm.
     Approve(Approve),
-    /// Decline what another person proposed: it can no longer be approved.
+    /// Decline another person's proposal, so that it can no longer be approved.
     Decline(Decline),
-    /// Take back what you have proposed yourself.
+    /// Withdraw your own proposal.
     Withdraw(Which),
-    /// Propose which identities belong to one person (registry).
+    /// Propose to record which identities belong to one person (registry).
     ///
-    /// They can then no longer approve each other's proposals.
+    /// These identities then cannot approve each other's proposals.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Person(correction::Person),
 }
 
@@ -84,8 +85,8 @@ pub(crate) struct Approve {
     /// Number of the proposal, as `control list` shows it.
     #[arg(long)]
     proposal: u64,
-    /// Hash of the content that you have looked at, as `control show` prints it; its first 16
-    /// digits are enough.
+    /// Hash of the content that you reviewed, as `control show` prints it. The first 16 digits are
+    /// enough.
     #[arg(long)]
     sha256: String,
 }
@@ -102,7 +103,7 @@ pub(crate) struct Decline {
     reason: String,
 }
 
-/// For jobs that act for both officers, unless they only look at their file.
+/// Options of batch commands that act as both maker and checker, except in a dry run.
 #[derive(Debug, Args)]
 pub(crate) struct Checker {
     /// Identity of the second officer, who approves: DIR/USER like --identity, but another person.
@@ -116,16 +117,16 @@ pub(crate) struct Checker {
 impl Checker {
     pub(crate) fn officers(&self, global: &Global) -> Result<TwoOfficers> {
         let Some(checker_identity) = &self.checker_identity else {
-            bail!(Usage("no --checker-identity: a second officer must approve this".to_owned()));
+            bail!(Usage("--checker-identity is missing: a second officer must approve this".to_owned()));
         };
         let maker = global.own_identity()?.holder();
         let checker = global.identity_of(checker_identity)?.holder();
-        // Certificates without a role are the node's to refuse.
+        // The node rejects a certificate without a role, so that is not checked here.
         if let (Ok(maker), Ok(checker)) = (maker, checker)
             && (&maker.role, &maker.name) == (&checker.role, &checker.name)
         {
             bail!(Usage(format!(
-                "--checker-identity is {}/{} as well: the second officer must be another person",
+                "--checker-identity is also {}/{}: the second officer must be another person",
                 checker.role, checker.name
             )));
         }
@@ -134,7 +135,7 @@ impl Checker {
     }
 }
 
-/// Proposes a command; prints what the checker needs.
+/// Proposes a command. Returns a page with the details that the checker needs.
 pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
     propose_unless_open(global, command, &OpenProposals::default()).await
 }
@@ -176,7 +177,8 @@ impl OpenProposals {
     }
 }
 
-/// Proposes a command unless it is among the open proposals, and prints what the checker needs.
+/// Proposes a command unless it is among the open proposals. Returns a page with the details that
+/// the checker needs.
 pub(super) async fn propose_unless_open(
     global: &Global,
     command: Command,
@@ -209,7 +211,8 @@ async fn propose_and_show(
     Ok(with_effects_of(page, global, &command).await.stamp(stamp(reply.stamp)))
 }
 
-/// Proposes the orders into which one job is cut, and lists them at the end of its page.
+/// Proposes each of the commands into which a large job was split, and appends the proposals to
+/// `page`.
 pub(super) async fn propose_each(
     global: &Global,
     page: Page,
@@ -218,7 +221,7 @@ pub(super) async fn propose_each(
     const RESUME: &str = "run the same command again: it keeps the proposals that are already \
                           waiting (`control list`) and makes the remaining ones";
     if orders.len() > 1 && global.request_id.is_some() {
-        bail!(Usage("--request-id cannot be used here: this makes several proposals".to_owned()));
+        bail!(Usage("--request-id cannot be used here: this command creates several proposals".to_owned()));
     }
     let (count, mut proposals, mut at) = (orders.len(), Vec::new(), None);
     let mut open = OpenProposals::default();
@@ -235,7 +238,7 @@ pub(super) async fn propose_each(
         proposals.push(record);
         at = reply.stamp;
     }
-    let headline = format!("orders that wait for another officer: {count}");
+    let headline = format!("proposals that wait for another officer: {count}");
     Ok(page.with_headline(headline).many("proposals", proposals).stamp(stamp(at)))
 }
 
@@ -336,8 +339,8 @@ impl List {
         let waiting = waiting.map(|(open, name)| proposal::waiting(open, &caller, name.as_deref()));
         let page = Page::default();
         let page = match reply.proposals.is_empty() {
-            true => page.note("nothing waits for an approval".to_owned()),
-            false => page.note("what waits, by Beijing time:".to_owned()),
+            true => page.note("no proposal is waiting for approval".to_owned()),
+            false => page.note("proposals waiting for approval (Beijing time):".to_owned()),
         };
         let next = reply.next_after_proposal_id;
         let page = page
@@ -357,7 +360,8 @@ impl Approve {
             )));
         }
         let found = match find(global, self.proposal).await {
-            // It may have been approved by this very request: the node remembers its answer.
+            // An earlier attempt with this request id may have approved it. The node then returns
+            // the stored response.
             Err(error) if global.request_id.is_some() && is_not_open(&error) => {
                 return self.repeat(global, &seen, error).await;
             }
@@ -366,7 +370,7 @@ impl Approve {
         let content_sha256 = Sha256::digest(&found.content);
         if !hex(&content_sha256).starts_with(&seen) {
             bail!(Usage(format!(
-                "proposal {} has a content with another hash, {}: look at it again",
+                "the content of proposal {} has a different hash, {}: review it again",
                 self.proposal,
                 hex(&content_sha256)
             )));
@@ -384,7 +388,7 @@ impl Approve {
         };
         let reply = match global.registry()?.approve(request).await {
             Err(unknown @ ClientError::Unknown { .. }) => {
-                let how = format!("to repeat this approval, give all of --sha256 {sha256}");
+                let how = format!("to repeat this approval, give the full hash --sha256 {sha256}");
                 return Err(anyhow::Error::from(unknown).context(how));
             }
             reply => reply?,
@@ -398,7 +402,7 @@ impl Approve {
         Ok(approved(done.one(proposal::line(&found)), &reply))
     }
 
-    /// Sends the same request as before, without looking at the content again.
+    /// Repeats an earlier approval request without reading the proposal, which is no longer open.
     async fn repeat(&self, global: &Global, seen: &str, not_open: anyhow::Error) -> Result<Page> {
         let Some(content_sha256) = unhex(seen).filter(|hash| hash.len() == 32) else {
             return Err(not_open.context("to repeat an approval, give all 64 digits of --sha256"));
@@ -412,7 +416,7 @@ impl Approve {
     }
 }
 
-/// The open proposal of this number.
+/// Returns the open proposal with this id.
 async fn find(global: &Global, id: u64) -> Result<Proposal> {
     let request = ListProposalsRequest {
         after_proposal_id: id.saturating_sub(1),
@@ -424,7 +428,7 @@ async fn find(global: &Global, id: u64) -> Result<Proposal> {
     Ok(first.filter(|open| open.proposal_id == id).ok_or_else(|| not_open(id))?)
 }
 
-/// As a node would refuse it.
+/// Builds the rejection that a node would return for a proposal that is not open.
 fn not_open(id: u64) -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_PROPOSAL".to_owned(),

@@ -142,11 +142,11 @@ fn sector(typed: &str) -> Result<Sector, String> {
 
 #[derive(Debug, Args)]
 pub(crate) struct Person {
-    /// What identifies the person, such as a staff number.
+    /// Identifier of the person, such as a staff number.
     #[arg(long)]
     person: String,
-    /// All of the person's identities as `whoami` shows them, separated by commas; left out, the
-    /// person is removed.
+    /// All of the person's identities as `whoami` shows them, separated by commas. Without this
+    /// flag, the person is removed.
     #[arg(long, value_delimiter = ',', value_parser = item::<String>)]
     identities: Vec<String>,
     #[command(flatten)]

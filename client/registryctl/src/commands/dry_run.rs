@@ -1,4 +1,4 @@
-//! What a command says that only looks at its file.
+//! The output of `--dry-run`, which parses a file and sends nothing.
 
 use anyhow::Result;
 use registry_client::amount::format_fen;
@@ -10,13 +10,13 @@ use super::files::Rows;
 use crate::output::{Page, Record};
 use crate::views::day;
 
-/// So many rows are shown as they are understood.
+/// Number of parsed rows that a dry run shows.
 pub(crate) const FIRST_ROWS: usize = 10;
 
 /// The first line of every dry run's output.
-pub(super) const HEADLINE: &str = "nothing was sent; this is how the file is understood";
+pub(super) const HEADLINE: &str = "nothing was sent; the file was parsed as follows";
 
-/// How a file is understood: what it adds up to, and its first rows.
+/// Builds the output of a dry run: the file's totals and its first rows.
 pub(crate) fn page(file: &str, notes: &[String], totals: Record, first: Vec<Record>) -> Page {
     let record = Record::default().with("file", file).and(totals);
     Page::default()
@@ -25,7 +25,7 @@ pub(crate) fn page(file: &str, notes: &[String], totals: Record, first: Vec<Reco
         .many("first_rows", first)
 }
 
-/// The page of a day's trades.
+/// Builds the output of a dry run for a file of trades.
 pub(crate) fn trades(file: &Rows<Trade>, date: &str) -> Result<Page> {
     let mut hasher = TradesHasher::new(date)?;
     for trade in &file.rows {
@@ -54,7 +54,7 @@ mod tests {
 
     use super::*;
 
-    /// Of `client/core/src/formats_tests.rs`, computed by another program.
+    /// The hash from `client/core/src/formats_tests.rs`, which an independent program computed.
     const SHA256: &str = "6e442320f8e1ad06efff3e585255c3421bca0eae9eaf5188dc9abfb95a911842";
 
     fn shown(file: &str) -> serde_json::Value {
@@ -68,7 +68,8 @@ mod tests {
         trades(&rows, "2021-12-16").expect("a page").json()
     }
 
-    /// Manifests and clearings are compared with others' books.
+    /// The hash must not depend on the file's format, because it is compared with other parties'
+    /// books.
     #[test]
     fn a_file_has_one_hash_in_every_form() {
         let plain = "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,\

@@ -24,7 +24,7 @@ pub(crate) struct Limit {
     /// Number of the account. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Instrument that is received, such as CEA-2025.
+    /// Instrument to carry over to, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
     to: String,
 }
@@ -38,7 +38,7 @@ pub(crate) struct FixLimits {
     /// if this registry has no records from that time) and apply_until_date (the firm's own
     /// deadline).
     file: PathBuf,
-    /// Instrument that is received, such as CEA-2025.
+    /// Instrument to carry over to, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
     to: String,
     /// Reference of the decision, kept for auditors.

@@ -73,7 +73,7 @@ pub(crate) struct Apply {
     /// Instrument of the old vintage, such as CEA24.
     #[arg(long, value_parser = instrument)]
     from: String,
-    /// Instrument that is received, such as CEA-2025.
+    /// Instrument to carry over to, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
     to: String,
     /// Quantity in whole tonnes of CO2 equivalent.

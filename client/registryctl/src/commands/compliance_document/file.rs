@@ -1,7 +1,8 @@
-//! The file: its readable text, and behind that what is signed. See docs/formats.md.
+//! The file format of a compliance document: readable text followed by a signed block. See
+//! `docs/formats.md`.
 //!
-//! Only the block is signed. People read the text, so it must be the very one that follows from
-//! the block, and nothing else may stand in the file.
+//! Only the block is signed, but people read the text. The text must therefore be exactly the text
+//! generated from the block, and the file must contain nothing else.
 
 use data_encoding::BASE64;
 use prost::Message as _;
@@ -11,19 +12,19 @@ use registry_client::verify_compliance;
 
 use super::text;
 
-/// A document has about 3 KiB.
+/// Maximum file size. A typical document has about 3 KiB.
 pub(super) const MOST_BYTES: u64 = 256 << 10;
-/// Of a line of the block.
+/// Number of Base64 characters in one line of the signed block.
 const DIGITS: usize = 64;
 
-/// Why a file is not to be relied on.
+/// The reason why a file fails verification.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Broken {
     #[error("it is larger than any notice or certificate")]
     TooLarge,
-    #[error("it is not the text that was saved, in UTF-8")]
+    #[error("it is not valid UTF-8 or UTF-16 text")]
     Encoding,
-    #[error("it has no whole signed block, so it is no notice or certificate")]
+    #[error("it has no complete signed block, so it is not a notice or certificate")]
     NoBlock,
     #[error("its signed block is damaged")]
     Damaged,
@@ -31,7 +32,7 @@ pub(super) enum Broken {
     UnknownKind,
     #[error(transparent)]
     Signed(#[from] StatementError),
-    #[error("line {0} of its text is not what was signed")]
+    #[error("line {0} of its text does not match the signed content")]
     Text(usize),
 }
 
@@ -43,7 +44,7 @@ pub(super) fn written(said: &ComplianceStatement, document: &SignedDocument) -> 
     lines.join("\n") + "\n"
 }
 
-/// What a node of the authority signed, and when.
+/// Verifies a file against the peer CA. Returns the signed statement and its signing time.
 pub(super) fn checked(
     bytes: &[u8],
     authority: &PeerAuthority,
@@ -65,7 +66,7 @@ pub(super) fn checked(
         return Err(Broken::UnknownKind);
     }
     let signed = text::of(&said, document.signed_at_ms);
-    // With the mark, so that neither text can go on where the other ends.
+    // Include the `BEGIN` marker, so that a longer or shorter text also differs.
     let signed = lines(&signed).into_iter().map(|(_, line)| line).chain([text::BEGIN]);
     let differs = all.iter().zip(signed).find(|((_, found), signed)| found != signed);
     match differs.map(|(found, _)| found).or(all.get(end + 1)) {
@@ -74,7 +75,7 @@ pub(super) fn checked(
     }
 }
 
-/// Editors of Windows put a byte order mark in front, and some of them save UTF-16.
+/// Decodes UTF-8 or UTF-16. Windows editors add a byte order mark, and some of them save as UTF-16.
 fn decoded(bytes: &[u8]) -> Option<String> {
     let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         let units = rest.chunks(2).map(|two| two.try_into().ok().map(unit));
@@ -87,7 +88,8 @@ fn decoded(bytes: &[u8]) -> Option<String> {
     }
 }
 
-/// The lines that say something, with their numbers: mail changes their ends, and the empty ones.
+/// Returns the non-empty lines with their numbers, without trailing white space. Email software may
+/// change line endings and empty lines.
 fn lines(content: &str) -> Vec<(usize, &str)> {
     let trimmed = content.lines().map(str::trim_end);
     (1..).zip(trimmed).filter(|(_, line)| !line.is_empty()).collect()

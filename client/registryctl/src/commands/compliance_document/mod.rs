@@ -1,5 +1,5 @@
-//! A firm's notice (履约通知书) and certificate (履约证书) of a year as files: saved from a node,
-//! and checked without one.
+//! A firm's yearly compliance notice (履约通知书) and certificate (履约证书): saved from a node as files,
+//! and verified offline.
 
 mod file;
 #[cfg(test)]
@@ -36,10 +36,10 @@ pub(crate) struct Save {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Code of your own province, such as 42; all others leave it out.
+    /// Code of your own province, such as 42. Only a province needs it.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// Text file to make; one that is there is never overwritten.
+    /// Text file to create. An existing file is never overwritten.
     #[arg(long, value_name = "FILE", value_parser = crate::commands::files::plain_name)]
     out: PathBuf,
 }
@@ -48,8 +48,8 @@ pub(crate) struct Save {
 pub(crate) struct Verify {
     /// File that `compliance notice` or `compliance certificate` made.
     file: PathBuf,
-    /// PEM file of the nodes' peer authority. Get it from the registry, never from whoever gave
-    /// you the document.
+    /// PEM file of the nodes' peer CA. Get it from the registry, never from the person who gave you
+    /// the document.
     #[arg(long, value_name = "FILE")]
     peer_ca: PathBuf,
 }
@@ -73,13 +73,13 @@ impl Save {
         let reply = global.reads()?.get_compliance_document(request).await;
         let reply = reply.map_err(|error| later::upgraded(error, global, later::OBLIGATIONS))?;
         let document = reply.document.unwrap_or_default();
-        // The text is of what is signed, not of what stands beside that in the answer.
+        // Generate the text from the signed content, not from the response's unsigned fields.
         let said = ComplianceStatement::decode(document.content.clone()).unwrap_or_default();
         if said.kind() != kind {
-            bail!(ClientError::Protocol("the answer lacks the signed document".to_owned()));
+            bail!(ClientError::Protocol("the response does not contain the signed document".to_owned()));
         }
         crate::commands::files::write_new(&self.out, &file::written(&said, &document))?;
-        let headline = "saved: whoever has the file checks it with `compliance verify`";
+        let headline = "saved: anyone who has the file can verify it with `compliance verify`";
         let page = Page::default().with_headline(headline.to_owned());
         Ok(signed(page, &self.out, &said, document.signed_at_ms).stamp(stamp(reply.stamp)))
     }
@@ -96,20 +96,22 @@ impl Verify {
         let (said, signed_at_ms) = file::checked(&bytes, &authority).map_err(|why| Coded {
             reason: "REPORT_BROKEN",
             text: format!("do not rely on {path}: {why}"),
-            hint: "see that --peer-ca is the authority of the nodes' peer port; if it is, ask for \
-                   the file as it was saved, or for a new one",
+            hint: "check that --peer-ca is the nodes' peer CA; if it is, ask for the original \
+                 file or for a new file",
         })?;
         let headline = match said.kind() {
-            Kind::Certificate => "genuine: a node of this authority signed this certificate",
-            _ => "genuine: a node of this authority signed this notice, which is no certificate",
+            Kind::Certificate => "genuine: a node certified by this CA signed this certificate",
+            _ => "genuine: a node certified by this CA signed this notice, which is not a \
+                 certificate",
         };
         let page = signed(Page::default(), &self.file, &said, signed_at_ms);
-        let note = "it held when it was signed; a later correction of the emissions is not in it";
+        let note = "it shows the state at the time of signing, without any later correction of the \
+             emissions";
         Ok(page.with_headline(headline.to_owned()).note(note.to_owned()))
     }
 }
 
-/// The page with all that is signed.
+/// Adds the signed content to the page.
 fn signed(page: Page, path: &Path, said: &ComplianceStatement, signed_at_ms: i64) -> Page {
     let (fulfilment, words) = match Fulfilment::of(said) {
         Fulfilment::InTime => ("MET_IN_TIME", "met in time"),

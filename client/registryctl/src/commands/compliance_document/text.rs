@@ -1,8 +1,8 @@
-//! What a person reads of a notice or a certificate, in Chinese and English.
+//! The readable text of a notice or a certificate, in Chinese and English.
 //!
-//! This is a format: a file is genuine only if its text is this one, so a changed letter would
-//! make forgeries of all that were saved. Other words need another mark in place of [`BEGIN`].
-//! For the same reason nothing here comes from the catalogue.
+//! This text is part of the file format. Verification compares a file with it, so changing one
+//! letter would invalidate every saved file. New wording needs a new marker instead of [`BEGIN`].
+//! For the same reason, nothing here comes from the translation catalogue.
 
 use registry_client::proto::{ComplianceDocumentKind as Kind, ComplianceStatement};
 
@@ -12,7 +12,7 @@ use crate::words::{grouped, moment};
 pub(super) const BEGIN: &str = "-----BEGIN COMPLIANCE DOCUMENT-----";
 pub(super) const END: &str = "-----END COMPLIANCE DOCUMENT-----";
 
-/// Columns of a Chinese title, and of the English one beside it.
+/// Widths in columns of a row's Chinese title and of its English title.
 const CHINESE: usize = 18;
 const ENGLISH: usize = 25;
 
@@ -40,7 +40,7 @@ const LIMITS: &str = "\
     nodes' peer authority that the registry itself gave you:\n\
     \n    registryctl compliance verify FILE --peer-ca peer-ca.pem\n";
 
-/// How a year's obligation stands.
+/// The status of a year's obligation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fulfilment {
     InTime,
@@ -131,7 +131,8 @@ fn met(said: &ComplianceStatement) -> String {
     rows.concat()
 }
 
-/// A value may be a user's text, and must not begin a line of its own.
+/// Formats a row. Control characters are removed from the value, so that user-supplied text cannot
+/// start a new line.
 fn row(chinese: &str, english: &str, value: impl ToString) -> String {
     titled(chinese, english, &plain(&value.to_string()))
 }

@@ -1,6 +1,6 @@
-//! Where a file of trades and a settlement day differ.
+//! Compares a file of trades with a settlement day.
 //!
-//! Trades are found by their numbers: one that is missing does not make all behind it differ.
+//! Trades are matched by number, so one missing trade does not make all later trades differ.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,22 +8,22 @@ use registry_client::proto::{Trade, TradeKind, TradeRecord, TradeStatus};
 
 use super::dates::moment;
 
-/// Differences that are told one by one.
+/// Maximum number of differences that are listed individually.
 const TOLD: usize = 20;
 
-/// Which of a day's trades a file is to have.
+/// The subset of a day's trades that a file must contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
-    /// All that count, in any order: what was cleared.
+    /// The trades that the clearing covers: all trades that are not voided, in any order.
     Cleared,
-    /// Those that came in chunks, in the order in which they were taken: a manifest's.
+    /// The trades that the manifest covers: those submitted in chunks, in order of acceptance.
     Stream,
 }
 
-/// One place at which file and day differ.
+/// One difference between the file and the day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Difference {
-    /// Of the file, from 0; none for a trade that only the day has.
+    /// The zero-based row in the file. `None` for a trade that only the day has.
     pub(super) row: Option<usize>,
     pub(super) trade_number: u64,
     pub(super) kind: Kind,
@@ -31,33 +31,34 @@ pub(super) struct Difference {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// One column of it, the first that is not the same.
+    /// The trade's content differs. `column` is the first column that differs.
     Changed { column: &'static str, in_file: String, in_day: String },
-    /// The day has no trade of this number.
+    /// The day has no trade with this number.
     OnlyInFile,
-    /// The day had it, and it was taken out.
+    /// The day had the trade, but it was voided.
     Voided,
-    /// It was settled at once, and is no part of what the file is to have.
+    /// The trade was settled immediately, so it does not belong in this file.
     SettledAtOnce,
-    /// The file has no trade of this number.
+    /// The file has no trade with this number.
     OnlyInDay { settled_at_once: bool },
 }
 
-/// All that was found.
+/// The result of a comparison.
 #[derive(Debug, Default)]
 pub(super) struct Differences {
-    /// In the file's order, then what only the day has; the first of each.
+    /// The first differences in the file's order, followed by the first trades that only the day
+    /// has.
     pub(super) first: Vec<Difference>,
     pub(super) count: usize,
-    /// All of them are trades settled at once that only the day has.
+    /// Whether every difference is an immediately settled trade that the file omits.
     pub(super) lacks_settled_at_once: bool,
-    /// All of them are rows behind the last one that the day has.
+    /// Whether the day has only a prefix of the file, and nothing else differs.
     pub(super) day_has_only_the_beginning: bool,
-    /// Rows in the order in which the day took them, if that is another one.
+    /// The file's rows in the day's order of acceptance, if the two orders differ.
     pub(super) other_order: Option<Vec<usize>>,
 }
 
-/// What became of a row so far.
+/// The comparison result of one row so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Row {
     NotMet,
@@ -67,17 +68,17 @@ enum Row {
     SettledAtOnce,
 }
 
-/// A file beside a day whose trades come one after the other.
+/// Compares a file with a day's trades, which are supplied one at a time.
 pub(super) struct Comparison<'f> {
     file: &'f [Trade],
     part: Part,
     by_number: HashMap<u64, usize>,
     rows: Vec<Row>,
-    /// Rows in the order in which the day has them.
+    /// The matched rows, in the day's order.
     order: Vec<usize>,
-    /// The first rows that have other content.
+    /// The first rows whose content differs.
     changed: BTreeMap<usize, Kind>,
-    /// The first trades that only the day has, and how many there are.
+    /// The first trades that only the day has. `only_in_day_count` counts all such trades.
     only_in_day: Vec<Difference>,
     only_in_day_count: usize,
     settled_at_once_count: usize,
@@ -99,8 +100,8 @@ impl<'f> Comparison<'f> {
         }
     }
 
-    /// Takes the day's next trade, of a day that is not delivered yet: what is delivered there
-    /// was settled at once.
+    /// Compares the day's next trade. The day is not delivered yet, so any delivered trade was
+    /// settled immediately.
     pub(super) fn take(&mut self, record: &TradeRecord) {
         let Some(trade) = &record.trade else { return };
         let row = self.by_number.get(&trade.trade_number).copied();
@@ -137,7 +138,7 @@ impl<'f> Comparison<'f> {
         }
     }
 
-    /// What was found once all trades of the day were taken.
+    /// Returns the differences, after all of the day's trades have been supplied.
     pub(super) fn finish(mut self) -> Differences {
         let others = self.rows.iter().enumerate().filter(|(_, found)| **found != Row::Same);
         let of_file = others.clone().filter_map(|(row, found)| self.difference(row, *found));
@@ -161,7 +162,7 @@ impl<'f> Comparison<'f> {
     fn difference(&self, row: usize, found: Row) -> Option<Difference> {
         let kind = match found {
             Row::Same => return None,
-            // Of many only the first are kept.
+            // Only the first `TOLD` changed rows are retained.
             Row::Changed => self.changed.get(&row)?.clone(),
             Row::NotMet => Kind::OnlyInFile,
             Row::Voided => Kind::Voided,
@@ -171,7 +172,8 @@ impl<'f> Comparison<'f> {
     }
 }
 
-/// The first column in which two trades of one number differ, of those that the part is about.
+/// Returns the first column in which two versions of a trade differ. Only the columns that `part`
+/// covers are compared.
 fn changed(part: Part, file: &Trade, day: &Trade) -> Option<Kind> {
     if file == day {
         return None;
@@ -197,7 +199,7 @@ fn changed(part: Part, file: &Trade, day: &Trade) -> Option<Kind> {
     Some(Kind::Changed { column, in_file, in_day })
 }
 
-/// As files have it.
+/// Returns the trade's kind as it is written in files.
 fn kind(trade: &Trade) -> String {
     match trade.kind() {
         TradeKind::Listed => "listed",

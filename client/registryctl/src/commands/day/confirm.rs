@@ -1,8 +1,9 @@
-//! The exchange's word on a clearing.
+//! `day confirm`: the exchange confirms or disputes a clearing.
 //!
-//! A dispute stops the day for everybody, and whoever gave the wrong file meant none. So a
-//! file is compared with the day first. While nothing is sent nothing is delivered either: to
-//! ask once too often costs a command, a wrong dispute the evening.
+//! A dispute stops the day for all participants, and must not be caused by a wrong file. The file
+//! is therefore compared with the day before anything is sent. Refusing is cheap: the exchange
+//! repeats one command, and nothing is delivered meanwhile. A mistaken dispute can delay settlement
+//! for the whole evening.
 
 use std::path::PathBuf;
 
@@ -30,12 +31,12 @@ pub(crate) struct Confirm {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: date::Day,
-    /// File of all trades of the day, with those of `day settle`, CSV or xlsx: the hash of its
-    /// clearing is computed and sent. If the day has other trades, nothing is sent.
+    /// File of all the day's trades, including those of `day settle`: CSV or xlsx. Its clearing
+    /// hash is computed and sent. Nothing is sent if the registry's trades differ.
     #[arg(long, conflicts_with = "sha256", required_unless_present = "sha256")]
     trades: Option<PathBuf>,
-    /// Hash of the clearing by the exchange's own books, 64 hexadecimal digits, in place of a file.
-    /// It is sent as it is: another one than the registry's makes the day DISPUTED.
+    /// Clearing hash from the exchange's own books, 64 hexadecimal digits, instead of a file. It is
+    /// sent unchecked. If it differs from the registry's hash, the day becomes DISPUTED.
     #[arg(long)]
     sha256: Option<String>,
     /// The file is right and the registry's trades are wrong: make the day DISPUTED, so
@@ -44,14 +45,15 @@ pub(crate) struct Confirm {
     dispute: bool,
 }
 
-/// A file of the exchange's books.
+/// The trades in the exchange's own books, read from a file.
 struct Books(Rows<Trade>);
 
-/// What a look at the day came to.
+/// The result of comparing the file with the day before sending.
 enum Looked {
-    /// What is to be sent, and what a dispute would be about.
+    /// Send the confirmation. `same_trades` says whether the file's trades are known to match the
+    /// day's.
     Send { same_trades: bool },
-    /// Nothing is to be sent, and why.
+    /// Send nothing. The page explains why.
     Refuse(Box<Page>),
 }
 
@@ -83,7 +85,7 @@ impl Confirm {
         if reply.day.as_ref().map(Day::state) != Some(DayState::Disputed) {
             return Ok(page);
         }
-        // A dispute drops the clearing: its hash can only be read before.
+        // A dispute discards the clearing, so use the hash that was read before sending.
         let registry_sha256 = match cleared {
             Ok(Some(day)) => hex(&day.clearing_sha256),
             _ => "(no longer kept)".to_owned(),
@@ -92,7 +94,7 @@ impl Confirm {
         Ok(page.with_alarm(disputed(&self.date, &own_sha256, &registry_sha256, same_trades)))
     }
 
-    /// The day if it waits for a confirmation.
+    /// Returns the day if it is cleared and awaits confirmation.
     async fn cleared(&self, reads: &ReadClient) -> Result<Option<Day>, ClientError> {
         let consistency = Consistency::Linearizable.into();
         let request = GetDayRequest { date: self.date.to_string(), consistency };
@@ -100,7 +102,7 @@ impl Confirm {
         Ok(day.filter(|day| day.state() == DayState::Cleared))
     }
 
-    /// Whether the books may be sent.
+    /// Compares the file with the cleared day, and decides whether to send the confirmation.
     async fn look(
         &self,
         global: &Global,
@@ -110,7 +112,8 @@ impl Confirm {
     ) -> Result<Looked> {
         let day = match cleared {
             Ok(Some(day)) => day,
-            // Nothing can be disputed, and a request that is repeated gets its answer.
+            // Send anyway: a day that is not cleared cannot be disputed, and a repeated request
+            // must get its stored response.
             Ok(None) | Err(ClientError::Rejected(_) | ClientError::Denied { .. }) => {
                 return Ok(Looked::Send { same_trades: false });
             }
@@ -147,7 +150,7 @@ impl Books {
         Ok(hasher.finish().to_vec())
     }
 
-    /// Nothing was sent: where the day has something else.
+    /// Builds the page that lists the differences between the file and the day. Nothing was sent.
     fn differ(&self, cleared: &Day, found: &Differences, registry: &Sums) -> Page {
         let own = Sums::of(&self.0.rows);
         let page = Page::default()
@@ -158,7 +161,7 @@ impl Books {
     }
 }
 
-const NOTHING_SENT: &str = "nothing was sent, and the day waits for its confirmation as before";
+const NOTHING_SENT: &str = "nothing was sent, and the day still waits for its confirmation";
 
 fn refused(cleared: &Day, alarm: Alarm) -> Looked {
     let page = Page::default().with_headline(NOTHING_SENT.to_owned()).one(day::day(cleared));
@@ -171,7 +174,7 @@ fn another_day(date: &str, place: &str, moment: &str) -> Alarm {
             "nothing was sent: this is not the file of day {date}. {place}: traded at {moment}"
         ),
         exit_code: exit::OTHER,
-        hint: "give the file of this day, or the --date of this file".to_owned(),
+        hint: "give this day's file, or set --date to the date of the file".to_owned(),
     }
 }
 
@@ -181,8 +184,8 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
     let count = found.count;
     let hint = match found.lacks_settled_at_once {
         true => {
-            "the file for `day confirm` has the trades settled at once too, the file for `day \
-             manifest` has not: add them"
+            "add the trades that were settled immediately: the file for `day confirm` includes \
+             them, unlike the file for `day manifest`"
         }
         false => {
             "if it is the wrong file, give the right one. If the file is right and the registry's \
@@ -192,7 +195,7 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
     };
     Alarm {
         text: format!(
-            "nothing was sent: {name} does not have the trades of day {date}. Differences: \
+            "nothing was sent: {name} does not match the trades of day {date}. Differences: \
              {count}. The first: {first}"
         ),
         exit_code: exit::OTHER,
@@ -203,15 +206,16 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
 fn disputed(date: &str, own_sha256: &str, registry_sha256: &str, same_trades: bool) -> Alarm {
     let hint = match same_trades {
         true => format!(
-            "the file has every trade as the registry has it, and yet the clearings differ: have \
-             the operators compare the versions of `registryctl` and the nodes before anything is \
-             amended. The day goes on with the manifest: `day manifest --date {date}`"
+            "the file's trades match the registry's, but the clearings differ: before amending \
+             anything, have the operators compare the versions of `registryctl` and the nodes. \
+             To resume the day, send the manifest again: `day manifest --date {date}`"
         ),
         false => format!(
-            "if trades are wrong, `day amend --date {date}` them; then, or if only the confirmed \
-             file was wrong, send the manifest again: `day manifest --date {date}`; the day is \
-             cleared and confirmed anew. The file for `day confirm` has the trades settled at \
-             once too, the file for `day manifest` has not"
+            "correct any wrong trades with `day amend --date {date}`; then, or if only the \
+             confirmed file was wrong, send the manifest again: `day manifest --date {date}`; \
+             the day must then be cleared and confirmed again. The file for `day confirm` \
+             includes the trades that were settled immediately, unlike the file for `day \
+             manifest`"
         ),
     };
     Alarm {
@@ -251,7 +255,7 @@ mod tests {
         assert!(alarm.text.contains("DISPUTED: the hash sent is aa, the registry's is bb"));
         assert!(alarm.hint.contains("day amend") && alarm.hint.contains("day manifest"));
         assert_eq!(alarm.exit_code, 3);
-        // Nobody is sent to amend trades that are the same.
+        // The hint must not suggest amending trades that already match.
         let alarm = disputed("2021-12-16", "aa", "bb", true);
         assert!(!alarm.hint.contains("day amend"), "{}", alarm.hint);
     }

@@ -1,4 +1,4 @@
-//! On which day trades were made, in Beijing.
+//! Determines the day on which trades were made, in Beijing time.
 
 use registry_client::proto::Trade;
 use registry_client::sample::BEIJING;
@@ -6,8 +6,8 @@ use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime};
 
-/// The first row whose trade was not made on this day, and when it was; none for a date that
-/// is none, which is the registry's to refuse.
+/// Returns the row and time of the first trade that was not made on `date`. Also returns `None` for
+/// an invalid date, which the registry rejects.
 pub(super) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, String)> {
     let date = Date::parse(date, format_description!("[year]-[month]-[day]")).ok()?;
     let is_other = |trade: &Trade| beijing(trade.traded_at_ms).is_none_or(|at| at.date() != date);
@@ -15,7 +15,7 @@ pub(super) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, Str
     Some((row, moment(trades[row].traded_at_ms)))
 }
 
-/// Beijing time for people.
+/// Formats a timestamp in Beijing time.
 pub(super) fn moment(unix_ms: i64) -> String {
     let text = beijing(unix_ms).and_then(|time| time.format(&Rfc3339).ok());
     text.unwrap_or_else(|| format!("{unix_ms} ms"))
@@ -47,7 +47,7 @@ mod tests {
         assert_eq!(found, Some((1, "2021-12-17T00:30:00+08:00".to_owned())));
         assert!(of_another_day(&day, "2021-12-15").is_some_and(|(row, _)| row == 0));
         assert!(of_another_day(&[at(i64::MAX)], "2021-12-16").is_some());
-        // Not this program's to refuse.
+        // Rejecting an invalid date is left to the registry.
         assert_eq!(of_another_day(&day, "16.12.2021"), None);
     }
 }

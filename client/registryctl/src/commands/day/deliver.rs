@@ -1,4 +1,4 @@
-//! Delivery with its results.
+//! `day deliver`: runs the delivery and shows its results.
 
 use anyhow::Result;
 use clap::Args;
@@ -14,8 +14,8 @@ pub(crate) struct Deliver {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// Leave out results up to this place in the order of acceptance, because they are known
-    /// already.
+    /// Omit the results up to this sequence number (in order of acceptance), if you already have
+    /// them.
     #[arg(long, default_value_t = 0)]
     after: u64,
 }

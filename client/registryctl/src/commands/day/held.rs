@@ -1,4 +1,4 @@
-//! Held trades: list, try again, end.
+//! Lists, retries and fails held trades.
 
 use anyhow::Result;
 use clap::Args;
@@ -12,7 +12,7 @@ use crate::lists::item;
 use crate::output::{Page, Record};
 use crate::views::{day, stamp};
 
-/// Trades that a command to copy names.
+/// Maximum number of trades in the suggested `day retry-held` command.
 const LISTED: usize = 100;
 
 #[derive(Debug, Args)]
@@ -38,7 +38,8 @@ pub(super) async fn list(global: &Global, asked: &AskedDate) -> Result<Page> {
                 .with_detail("shortages_cut", holders.is_cut),
         )
         .many("held_trades", lines.collect());
-    // An empty list would say that nobody lacks anything.
+    // Omit the list if the caller may not read accounts. An empty list would suggest that no
+    // account is short.
     let mut page = match holders.are_seen {
         true => page.told("shortages", holders.shortages(&trades)),
         false => page,
@@ -48,11 +49,12 @@ pub(super) async fn list(global: &Global, asked: &AskedDate) -> Result<Page> {
     }
     if holders.is_cut {
         let told =
-            "more accounts may be short: top these up, try their trades again and look again";
+            "more accounts may be short: top up the listed accounts, retry their trades and run \
+             this command again";
         page = page.note(told.to_owned());
     }
     if trades.iter().any(|trade| trade.reason == "ACCOUNT_FROZEN") {
-        page = page.note("what a court froze does not deliver: `freeze list`".to_owned());
+        page = page.note("assets under a court freeze cannot be delivered, see `freeze list`".to_owned());
     }
     let numbers: Vec<String> = trades
         .iter()
@@ -63,7 +65,7 @@ pub(super) async fn list(global: &Global, asked: &AskedDate) -> Result<Page> {
             "after a top-up: registryctl day retry-held --date {date} --trades {}",
             numbers.join(",")
         ),
-        _ => "after a top-up `day retry-held` tries up to 1000 of them at a time".to_owned(),
+        _ => "after a top-up, `day retry-held` retries up to 1000 trades at a time".to_owned(),
     }))
 }
 
@@ -99,7 +101,7 @@ impl Numbers {
     }
 }
 
-/// What became of trades that were to be ended, and what is left to do.
+/// Returns a summary of the results of `day fail-held`, and notes on the next steps.
 fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
     let of = |status| results.iter().filter(move |result| result.status() == status);
     let lacks = |status, reason| of(status).any(|result| result.reason == reason);
@@ -113,28 +115,29 @@ fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
     let notes = [
         (
             delivered > 0,
-            "a seller owes the tonnes that the reserve delivered for it: `query overview` shows \
-             them, `cash return-tonnes` gives them back",
+            "a seller owes the allowances that the reserve delivered for it: see `query \
+             overview`, and return them with `cash return-tonnes`",
         ),
         (
             covered > 0,
-            "a buyer owes what the reserve paid for it: `cash reconciliation` shows it, `cash \
-             reserve repay` pays it back",
+            "a buyer owes the money that the reserve paid for it: see `cash reconciliation`, \
+             and repay it with `cash reserve repay`",
         ),
         (
             lacks(TradeStatus::Held, "CASH_SHORT"),
-            "money is lacking, and the buyer still has time or the reserve at its bank is too \
-             small: wait, or fill it with `cash reserve fund`, then end the trade again",
+            "a buyer is short of money, and its top-up window is still open or the reserve at \
+             its bank is too small: wait, or fund the reserve with `cash reserve fund`, then \
+             run this command again",
         ),
         (
             lacks(TradeStatus::Held, "GOODS_SHORT"),
-            "tonnes are lacking, and a party still has time or the money cannot be covered yet: \
-             end the trade again later",
+            "a seller is short of allowances, and a party's top-up window is still open or the \
+             money cannot be covered yet: run this command again later",
         ),
         (
             lacks(TradeStatus::Failed, "CASH_SHORT"),
-            "a trade failed for lack of money: with the parameter must-cover on, such a trade \
-             waits until `cash reserve fund` has filled the reserve",
+            "a trade failed because the buyer was short of money: if the parameter must-cover \
+             is on, such a trade stays held until the reserve is funded with `cash reserve fund`",
         ),
     ];
     let verdict = format!(

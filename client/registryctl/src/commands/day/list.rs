@@ -1,4 +1,4 @@
-//! The settlement days, the latest first.
+//! `day list`: lists the settlement days, newest first.
 
 use anyhow::Result;
 use clap::Args;
@@ -28,8 +28,8 @@ impl List {
             consistency: global.consistency(),
         };
         let reply = global.reads()?.list_days(request).await.map_err(|error| {
-            let advice = "the node that answered is of an earlier release and lists no days: see one \
-                          with `day show --date`, or ask an upgraded node (--endpoints)";
+            let advice = "the node that responded runs an older release that cannot list days: use `day \
+                 show --date` for a single day, or query an upgraded node (--endpoints)";
             later::explained(error, global, later::DAYS, advice)
         })?;
         Ok(Page::default()

@@ -1,4 +1,4 @@
-//! What a day has beside a file, for whoever is to decide what is wrong.
+//! Reads a day's trades, compares them with a file and explains the differences to the user.
 
 use anyhow::Result;
 use registry_client::ClientError;
@@ -15,7 +15,8 @@ use crate::output::Record;
 
 const PAGE_SIZE: u32 = 1_000;
 
-/// Compares a file with all trades that the day has now, and adds up those of the part.
+/// Compares a file with the day's current trades. Also returns the sums of the day's trades that
+/// belong to `part`.
 pub(super) async fn compare(
     global: &Global,
     date: &str,
@@ -32,7 +33,7 @@ pub(super) async fn compare(
             date: date.to_owned(),
             after_sequence,
             page_size: PAGE_SIZE,
-            // Whatever is read decides about a write.
+            // The result decides whether a write is sent, so it must not be stale.
             consistency: Consistency::Linearizable.into(),
             ..Default::default()
         };
@@ -54,12 +55,12 @@ pub(super) async fn compare(
 }
 
 impl Difference {
-    /// Where in the file.
+    /// Returns the position of the difference in the file, if it has a row.
     pub(super) fn place(&self, file: &Rows<Trade>) -> Option<String> {
         file.place(self.row?)
     }
 
-    /// What differs there.
+    /// Describes the difference in one sentence.
     pub(super) fn told(&self) -> String {
         let number = self.trade_number;
         match &self.kind {
@@ -67,20 +68,21 @@ impl Difference {
                 format!("{column} is {in_file} in the file and {in_day} in the registry")
             }
             Kind::OnlyInFile => format!("the registry has no trade {number} on this day"),
-            Kind::Voided => format!("trade {number} was taken out of the day"),
+            Kind::Voided => format!("trade {number} was voided"),
             Kind::SettledAtOnce => {
-                format!("trade {number} was settled at once and is no part of the manifest")
+                format!("trade {number} was settled immediately and is not part of the manifest")
             }
             Kind::OnlyInDay { settled_at_once: false } => {
-                format!("the registry has trade {number}, the file has not")
+                format!("the registry has trade {number}, but the file does not")
             }
             Kind::OnlyInDay { settled_at_once: true } => {
-                format!("the registry has trade {number}, settled at once; the file has not")
+                format!("the registry has trade {number}, which was settled immediately, but the \
+                     file does not")
             }
         }
     }
 
-    /// Both, on one line.
+    /// Returns the position and the description on one line.
     pub(super) fn with_place(&self, file: &Rows<Trade>) -> String {
         match self.place(file) {
             Some(place) => format!("{place}: {}", self.told()),
@@ -88,7 +90,7 @@ impl Difference {
         }
     }
 
-    /// A line of a list.
+    /// Returns the difference as a row of the output table.
     pub(super) fn line(&self, file: &Rows<Trade>) -> Record {
         let (code, column, in_file, in_day) = match &self.kind {
             Kind::Changed { column, in_file, in_day } => {
@@ -112,7 +114,8 @@ impl Difference {
     }
 }
 
-/// What a person needs beside a refusal of the registry.
+/// Details that help the user understand a rejection: its cause, the position in the file and
+/// advice.
 pub(super) struct Explained {
     pub(super) told: String,
     pub(super) place: Option<String>,
@@ -120,7 +123,7 @@ pub(super) struct Explained {
 }
 
 impl Explained {
-    /// The same refusal, with what is behind it.
+    /// Adds these details to the rejection.
     pub(super) fn beside(self, refused: ClientError) -> anyhow::Error {
         let error = match refused {
             ClientError::Rejected(mut rejected) => {

@@ -1,6 +1,8 @@
-//! The end of the exchange's stream. The file's date, count and totals are compared with the day's
-//! before anything is sent. What only the hash can tell the registry refuses, which changes
-//! nothing: all trades of a large day are read only when something is wrong.
+//! `day manifest`: ends the exchange's stream of trades.
+//!
+//! The file's date, count and totals are compared with the day's before anything is sent. A
+//! difference that only the hash reveals is left to the registry, whose rejection changes nothing.
+//! This way, all trades of a large day are read only when something is wrong.
 
 use std::path::PathBuf;
 
@@ -33,8 +35,8 @@ pub(crate) struct Manifest {
     /// `day settle`: CSV or xlsx.
     #[arg(long)]
     trades: PathBuf,
-    /// Take the file's trades in the order in which the day has them. That order decides who
-    /// is delivered first where tonnes or money fall short.
+    /// Use the order in which the registry accepted the trades, not the file's order. That order
+    /// decides which trades are delivered first if allowances or money are short.
     #[arg(long)]
     any_order: bool,
 }
@@ -58,7 +60,7 @@ impl Manifest {
         }
     }
 
-    /// Refuses a file that is not the day's.
+    /// Compares the file with the day before sending, and fails if they differ.
     async fn look(
         &self,
         global: &Global,
@@ -69,7 +71,8 @@ impl Manifest {
         let request = GetDayRequest { date: self.date.to_string(), consistency };
         let day = match global.reads()?.get_day(request).await {
             Ok(reply) => reply.day.unwrap_or_default(),
-            // The registry says why, and a request that is repeated gets its answer.
+            // Send anyway: the registry gives the reason, and a repeated request must get its
+            // stored response.
             Err(ClientError::Rejected(_) | ClientError::Denied { .. }) => return Ok(()),
             Err(error) => return Err(error.into()),
         };
@@ -78,7 +81,8 @@ impl Manifest {
         if !waits || (other_day.is_none() && has_totals(&day, manifest)) {
             return Ok(());
         }
-        // The day's totals have the trades settled at once too, so they alone refuse nothing.
+        // The day's totals include immediately settled trades, so different totals alone do not
+        // prove a mismatch.
         let (found, stream) = look::compare(global, &self.date, &trades.rows, Part::Stream).await?;
         match other_day.or_else(|| explain(trades, &found)) {
             Some(explained) => Err(explained.beside(not_sent(&Sums::of(&trades.rows), &stream))),
@@ -102,13 +106,13 @@ impl Manifest {
         })
     }
 
-    /// The file's own trades as the day has them one behind the other; as they are when the
-    /// day has others, which the registry refuses.
+    /// Sorts the file's trades into the day's order of acceptance. If the trades themselves differ,
+    /// returns them unchanged, and the manifest is rejected later.
     async fn in_order_of_day(&self, global: &Global, trades: Rows<Trade>) -> Result<Rows<Trade>> {
         let (found, _) = look::compare(global, &self.date, &trades.rows, Part::Stream).await?;
         let Some(order) = found.other_order.filter(|_| found.count == 0) else { return Ok(trades) };
         let rows = order.into_iter().map(|row| trades.rows[row].clone()).collect();
-        // They stand elsewhere in the file.
+        // The line numbers do not match the reordered rows, so drop them.
         Ok(Rows { rows, lines: Lines::default(), ..trades })
     }
 
@@ -118,11 +122,11 @@ impl Manifest {
         Some(Explained {
             told: format!("this is not the file of day {date}: traded at {moment}"),
             place: trades.place(row),
-            advice: "give the file of this day, or the --date of this file".to_owned(),
+            advice: "give this day's file, or set --date to the date of the file".to_owned(),
         })
     }
 
-    /// What is behind a refusal; none when that cannot be read now.
+    /// Finds the cause of a `MANIFEST_MISMATCH`. Returns `None` if the day's trades cannot be read.
     async fn explained(&self, global: &Global, trades: &Rows<Trade>) -> Option<Explained> {
         let (found, _) =
             look::compare(global, &self.date, &trades.rows, Part::Stream).await.ok()?;
@@ -135,7 +139,8 @@ fn has_totals(day: &proto::Day, manifest: &SubmitManifestRequest) -> bool {
         == (manifest.trade_count, manifest.quantity_tco2e, &manifest.amount_yuan)
 }
 
-/// As a node would refuse it: scripts go by that.
+/// Builds the rejection that a node would return, because scripts depend on its reason code and
+/// field.
 fn not_sent(file: &Sums, stream: &Sums) -> ClientError {
     let (own, of_day) = (file.totals(), stream.totals());
     let other = own.into_iter().zip(of_day).find(|(own, of_day)| own != of_day);
@@ -167,19 +172,19 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<Explained> {
         return Some(Explained {
             told: format!("the day has only the first {taken} of the file's {all} trades"),
             place,
-            advice: "send the others first: `day submit` with this file and the --chunk-trades of \
-                     before; what was taken is not taken twice"
+            advice: "send the remaining trades first: run `day submit` with this file and the same \
+                 --chunk-trades as before; no trade is accepted twice"
                 .to_owned(),
         });
     }
     let advice = match &first.kind {
         Kind::SettledAtOnce => {
-            "leave out the trades settled at once: the file for `day confirm` has them, the file \
-             for `day manifest` has not"
+            "leave out the trades that were settled immediately: they belong in the file for \
+             `day confirm`, but not in the file for `day manifest`"
         }
         _ => {
-            "if the file is wrong, correct it; if the registry's trade is, replace it with `day \
-             amend` while the day is DISPUTED"
+            "if the file is wrong, correct it; if the registry's trade is wrong, replace it \
+             with `day amend` while the day is DISPUTED"
         }
     };
     Some(Explained { told: first.told(), place, advice: advice.to_owned() })
@@ -190,12 +195,12 @@ fn reordered(file: &Rows<Trade>, order: &[usize]) -> Option<Explained> {
     let (own, of_day) = (file.rows[at].trade_number, file.rows[order[at]].trade_number);
     Some(Explained {
         told: format!(
-            "the file has the day's trades in another order: here trade {own}, in the day trade \
-             {of_day}"
+            "the file has the day's trades in a different order: it has trade {own} where the \
+             registry has trade {of_day}"
         ),
         place: file.place(at),
-        advice: "give the file as it was submitted; or, if you have only this one, repeat the \
-                 command with --any-order"
+        advice: "give the file as it was submitted; if you have only this file, repeat the command \
+             with --any-order"
             .to_owned(),
     })
 }
@@ -211,7 +216,7 @@ mod tests {
         Trade { trade_number, quantity_tco2e: 5, ..Default::default() }
     }
 
-    /// What is said when the day has these.
+    /// Returns the explanation for a file and a day with these trades.
     fn told(file: &[u64], day: &[(u64, TradeStatus)]) -> Explained {
         let file: Vec<Trade> = file.iter().copied().map(trade).collect();
         let mut comparison = Comparison::new(&file, Part::Stream);

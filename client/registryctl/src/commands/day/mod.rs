@@ -30,106 +30,108 @@ pub(crate) enum DayCommand {
     ///
     /// Next: the exchange sends them with `day submit`.
     Open(steps::Open),
-    /// Send the trades of a day from a file (exchange).
+    /// Send a day's trades from a file (exchange).
     ///
-    /// Next: `day manifest` with the same file. After an interruption repeat the command with the
-    /// same file, flags and --run: nothing is taken twice.
+    /// Next: `day manifest` with the same file. After an interruption, repeat the command with the
+    /// same file, flags and --run. No trade is accepted twice.
     ///
-    /// When the whole file comes again, with the same --chunk-trades, what the day has of it is
-    /// compared and not taken twice. The first row that differs is named.
+    /// If the whole file is sent again with the same --chunk-trades, the trades that the registry
+    /// already has are only compared. The first row that differs is reported.
     Submit(submit::Submit),
-    /// Say that all trades are sent, with their count, sums and hash (exchange).
+    /// Declare that all trades are sent, with their count, totals and hash (exchange).
     ///
-    /// If they agree with what the registry has taken, the day is CLOSED. Next: the registry
-    /// computes the clearing with `day clear`.
+    /// If these match the trades that the registry has accepted, the day becomes CLOSED. Next: the
+    /// registry computes the clearing with `day clear`.
     ///
-    /// Nothing is sent unless date, count and totals are the day's. The first row at which file and
-    /// day differ is named.
+    /// Nothing is sent unless the file's date, count and totals match the day. The first row that
+    /// differs is reported.
     Manifest(manifest::Manifest),
-    /// Compute what every account and bank receives and pays for a day (registry).
+    /// Compute each account's and bank's receipts and payments for a day (registry).
     ///
-    /// Next: the exchange compares it with its own books with `day confirm`.
+    /// Next: the exchange compares the clearing with its own books using `day confirm`.
     Clear(Date),
-    /// Show what each bank receives and pays for a day (registry, exchange, auditor).
+    /// Show each bank's receipts and payments for a day (registry, exchange, auditor).
     Clearing(AskedDate),
     /// Confirm a day's clearing, or dispute it (exchange).
     ///
-    /// A file with other trades than the day is refused and nothing is sent: the answer names the
-    /// first row that differs. If the file is right, --dispute says so: the day is DISPUTED (exit
-    /// code 3) and stops for everybody, until trades are corrected with `day amend` and `day
-    /// manifest` is sent again. Next after a confirmation: `day deliver`.
+    /// If the file's trades differ from the registry's, nothing is sent, and the first row that
+    /// differs is reported. If the file is right, add --dispute. The day then becomes DISPUTED
+    /// (exit code 3) and stops for all participants, until the trades are corrected with `day
+    /// amend` and `day manifest` is sent again. Next after a confirmation: `day deliver`.
     Confirm(confirm::Confirm),
-    /// Replace one trade of a disputed day, or take it out (exchange).
+    /// Replace or void one trade of a disputed day (exchange).
     Amend(trade::Amend),
-    /// Exchange tonnes and money of all trades of a day (registry, exchange).
+    /// Deliver allowances against payment for all of a day's trades (registry, exchange).
     ///
-    /// A trade that lacks tonnes or money is held, and the others go on: `day held` lists what
-    /// lacks. Next: `day statements`.
+    /// A trade that is short of allowances or money is held, and the other trades are still
+    /// delivered. `day held` lists the shortages. Next: `day statements`.
     Deliver(deliver::Deliver),
-    /// List trades that lack tonnes or money (registry, exchange, auditor).
+    /// List held trades and their shortages (registry, exchange, auditor).
     Held(AskedDate),
-    /// Try held trades again after a top-up (registry).
+    /// Retry held trades after a top-up (registry).
     RetryHeld(held::Numbers),
-    /// End held trades for good, once the time for top-ups is over (registry).
+    /// Fail held trades permanently after the top-up window has ended (registry).
     ///
-    /// Since version 9 of the rules a trade that can be covered is delivered, and one whose party
-    /// still has time stays held. Only the others fail.
+    /// Since version 9 of the rules, a trade that can be covered is delivered, and a trade whose
+    /// party still has time to top up stays held. Only the remaining trades fail.
     FailHeld(held::Numbers),
     /// Propose to end a day's top-up window earlier (registry).
     ///
     /// The parties of held trades get an event, and keep at least 30 minutes after the approval.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     ShortenTopups(correction::ShortenTopups),
     /// Propose to reverse a delivered trade after a party's objection (registry).
     ///
     /// The buyer returns the allowances, and the seller returns the money.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     ReverseTrade(correction::ReverseTrade),
     /// List the trades of a day in the order of acceptance (registry, exchange, auditor).
     Trades(trade::List),
-    /// Settle one trade at once, apart from the day's file (exchange).
+    /// Settle one trade immediately, separately from the day's file (exchange).
     ///
-    /// One that falls short moves nothing and is not held: top up, then send it again under a new
-    /// request id.
+    /// If allowances or money are short, nothing moves and the trade is not held. Top up, then send
+    /// the trade again under a new request id.
     Settle(trade::Settle),
-    /// Issue the statements of a day to all accounts that traded (registry).
+    /// Issue a day's statements to all accounts that traded (registry).
     ///
-    /// Next: `day finalize`, once objections are answered.
+    /// Next: `day finalize`, once all objections are resolved.
     Statements(Date),
-    /// Show what one account bought and sold on a day (registry, auditor, firm).
+    /// Show an account's purchases and sales on a day (registry, auditor, firm).
     Statement(steps::Statement),
     /// Object to a day's statement, or answer an objection (registry, firm).
     #[command(subcommand)]
     Objection(objection::ObjectionCommand),
-    /// Make a day final: nothing of it can change any more (registry).
+    /// Finalize a day, after which it cannot be changed (registry).
     ///
-    /// It needs a day without held trades, issued statements, and an answer to every objection.
+    /// The day must have no held trades, its statements must be issued, and every objection must be
+    /// resolved.
     Finalize(Date),
-    /// Propose to suspend a day: nothing of it is settled meanwhile (registry).
+    /// Propose to suspend a day, which stops its settlement (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Suspend(Date),
-    /// Propose to let a suspended day go on where it was (registry).
+    /// Propose to resume a suspended day from its previous state (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
     Resume(Date),
     /// Show the state of a day, its trades and its deadline (registry, exchange, auditor).
     Show(AskedDate),
-    /// List the settlement days with their states and trades, the latest first.
+    /// List the settlement days with their states and trades, newest first.
     ///
-    /// Registry, exchange and auditors may ask; banks and firms see dates and states only.
+    /// The registry, the exchange and auditors see all details. Banks and firms see only dates and
+    /// states.
     List(list::List),
     /// Replace the list of days without trading (registry).
     Holidays(steps::Holidays),
 }
 
-/// A settlement day; a step with consequences names it.
+/// The settlement day of a write. It has no default, so that the user must name the day.
 #[derive(Debug, Args)]
 pub(crate) struct Date {
     /// Settlement day, YYYY-MM-DD.
@@ -137,7 +139,7 @@ pub(crate) struct Date {
     date: Day,
 }
 
-/// The settlement day that is looked at.
+/// The settlement day of a read. It defaults to the latest day.
 #[derive(Debug, Args)]
 pub(crate) struct AskedDate {
     /// YYYY-MM-DD, `today`, `yesterday`, or `latest`.

@@ -13,11 +13,11 @@ use crate::views::day;
 /// Objections to statements.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ObjectionCommand {
-    /// Object to an account's statement of a day (registry, firm).
+    /// Object to an account's statement for a day (registry, firm).
     ///
-    /// The day does not become final before the registry has answered with `day objection resolve`.
+    /// The day cannot be finalized until the registry has responded with `day objection resolve`.
     Raise(Letter),
-    /// Answer an objection, so that the day can become final (registry).
+    /// Resolve an objection, so that the day can be finalized (registry).
     Resolve(Letter),
 }
 

@@ -1,4 +1,4 @@
-//! What the accounts of held trades lack, what they have elsewhere, and what helps.
+//! Computes the shortages behind held trades, and suggests how each account can top up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,24 +13,25 @@ use crate::args::Global;
 use crate::output::Record;
 use crate::words::grouped;
 
-/// Accounts that one answer looks at; who tops these up sees the others next time.
+/// Maximum number of accounts that one run reads. A later run shows further accounts once these are
+/// topped up.
 const ACCOUNTS: usize = 1_000;
-/// Reads under way at once: they share their quorum rounds.
+/// Maximum number of concurrent reads. Concurrent reads share their quorum rounds.
 const AT_ONCE: usize = 16;
 
-/// What the accounts of some trades hold.
+/// The accounts of the parties to held trades.
 pub(super) struct Holders {
     accounts: BTreeMap<u64, Account>,
-    /// Whether the caller may see accounts: the exchange may not.
+    /// Whether the caller may read accounts. The exchange may not.
     pub(super) are_seen: bool,
-    /// Not all accounts were read.
+    /// Whether some accounts were not read because of the `ACCOUNTS` limit.
     pub(super) is_cut: bool,
 }
 
-/// What one account lacks for all its held trades together.
+/// One account's total shortage of an instrument, or of money at a bank, over all its held trades.
 struct Shortage<'a> {
     account: &'a Account,
-    /// The trades' numbers.
+    /// The numbers of the affected trades.
     trades: Vec<u64>,
     of: Short<'a>,
 }
@@ -64,7 +65,8 @@ impl Holders {
         Ok(Self { accounts, are_seen, is_cut })
     }
 
-    /// A held trade's line, with who lacks how much for this trade alone.
+    /// Adds the short account and its shortage to a held trade's line. The shortage is computed for
+    /// this trade alone.
     pub(super) fn line(&self, record: &TradeRecord, line: Record) -> Record {
         let trade = record.trade.clone().unwrap_or_default();
         let lacks = match record.reason.as_str() {
@@ -87,7 +89,7 @@ impl Holders {
             .with_detail("lacks_yuan", lacks.2)
     }
 
-    /// A sentence and a command for each thing that an account lacks.
+    /// Returns a description and a suggested command for each shortage.
     pub(super) fn shortages(&self, held: &[TradeRecord]) -> Vec<Record> {
         let (mut goods, mut cash) = (BTreeMap::new(), BTreeMap::new());
         for trade in trades(held) {
@@ -128,7 +130,7 @@ impl Holders {
     }
 }
 
-/// What an account's held trades need together.
+/// The total that an account's held trades require, in tonnes or in fen.
 #[derive(Default)]
 struct Needed {
     sum: i64,
@@ -146,7 +148,7 @@ fn trades(held: &[TradeRecord]) -> impl Iterator<Item = &Trade> {
     held.iter().filter_map(|record| record.trade.as_ref())
 }
 
-/// What the buyer pays, in fen.
+/// Returns the trade's amount in fen.
 fn amount(trade: &Trade) -> i64 {
     parse_fen(&trade.price_yuan).unwrap_or(0).saturating_mul(trade.quantity_tco2e)
 }
@@ -171,21 +173,21 @@ impl Shortage<'_> {
         let lack = grouped(lacks);
         let told = match (registered, pledged) {
             (0, 0) => format!(
-                "account {id} lacks {lack} t of {instrument} in trading; it has none in registered \
-                 and none pledged"
+                "account {id} is short of {lack} t of {instrument} in trading; it has none in \
+                 registered and none pledged"
             ),
             (there, 0) => {
                 let there = grouped(there);
                 format!(
-                    "account {id} lacks {lack} t of {instrument} in trading; it has {there} t in \
-                     registered"
+                    "account {id} is short of {lack} t of {instrument} in trading; it has \
+                     {there} t in registered"
                 )
             }
             (there, pledged) => {
                 let (there, pledged) = (grouped(there), grouped(pledged));
                 format!(
-                    "account {id} lacks {lack} t of {instrument} in trading; it has {there} t in \
-                     registered, {pledged} t pledged"
+                    "account {id} is short of {lack} t of {instrument} in trading; it has \
+                     {there} t in registered, {pledged} t pledged"
                 )
             }
         };
@@ -231,7 +233,8 @@ impl Shortage<'_> {
                 && parse_signed_fen(&cash.available_yuan).is_ok_and(|fen| fen > 0)
         });
         let others: Vec<_> = others.collect();
-        // Only what the bank has reported is booked, and under its reference: once.
+        // Money is booked only after the bank has reported it. The reference prevents a second
+        // booking.
         let command = format!(
             "registryctl cash deposit --account {id} --bank {bank_id} --amount {lacks} \
              --bank-reference REFERENCE"
@@ -245,7 +248,7 @@ impl Shortage<'_> {
             .with("lacks_yuan", lacks.as_str())
             .with("elsewhere_yuan", elsewhere)
             .with("command", command.as_str())
-            .with_text(format!("account {id} lacks {told} yuan at bank {bank_id}"));
+            .with_text(format!("account {id} is short of {told} yuan at bank {bank_id}"));
         for cash in others {
             let (there, bank) = (grouped(&cash.available_yuan), cash.bank_id);
             record = record.with_text(format!("it has {there} yuan at bank {bank}"));
@@ -330,7 +333,8 @@ mod tests {
             (&cash["short_account_id"], &cash["lacks_yuan"]),
             (&json!(18), &json!("2000.00"))
         );
-        // A freeze is no shortage, and what may not be seen is not known.
+        // A freeze is not a shortage. If the caller may not read the account, the amount is
+        // unknown.
         assert_eq!(line(&held(1, 5, "ACCOUNT_FROZEN"))["short_account_id"], Value::Null);
         let unseen = Holders { accounts: BTreeMap::new(), are_seen: false, is_cut: false };
         let unseen = unseen.line(&held(1, 5, "CASH_SHORT"), Record::default()).into_json();

@@ -1,4 +1,4 @@
-//! The registry's plain steps of a day, and where a day stands.
+//! The simple steps of a settlement day, and the queries of its state.
 
 use anyhow::Result;
 use clap::Args;
@@ -23,11 +23,10 @@ use crate::views::{day, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct Open {
-    /// Trading day to open, YYYY-MM-DD, today in Beijing at the latest.
+    /// Trading day to open, YYYY-MM-DD, no later than today in Beijing.
     #[arg(long)]
     date: Day,
-    /// Time for top-ups after the delivery, in milliseconds, at most seven days; 0 stands for two
-    /// hours.
+    /// Top-up window after the delivery, in milliseconds. 0 means two hours. Maximum: seven days.
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     topup_window_ms: i64,
 }
@@ -44,9 +43,9 @@ pub(crate) struct Statement {
 
 #[derive(Debug, Args)]
 pub(crate) struct Holidays {
-    /// All days without trading, YYYY-MM-DD, comma separated: this list replaces the one before.
+    /// All days without trading, YYYY-MM-DD, comma separated. This list replaces the previous list.
     ///
-    /// Weekends need not be in it; `--dates ""` leaves only them.
+    /// Weekends need not be listed. With `--dates ""`, only weekends are closed.
     #[arg(long, value_delimiter = ',', value_parser = item::<Day>, required = true)]
     dates: Vec<Day>,
 }

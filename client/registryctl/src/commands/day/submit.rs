@@ -1,4 +1,4 @@
-//! The exchange's stream of trades in chunks.
+//! `day submit`: streams the exchange's trades in chunks.
 
 use std::path::PathBuf;
 
@@ -30,20 +30,20 @@ pub(crate) struct Submit {
     /// 2021-12-16T09:30:00.000+08:00).
     #[arg(long)]
     trades: PathBuf,
-    /// Trades per request, which is taken wholly or not at all, 1 to 8192.
+    /// Trades per request, 1 to 8192. Each request is accepted or rejected as a whole.
     #[arg(long, default_value_t = 4096, value_parser = clap::value_parser!(u32).range(1..=8192))]
     chunk_trades: u32,
-    /// Requests that may wait for their answer at once.
+    /// Maximum number of requests in flight.
     #[arg(long, default_value_t = 8)]
     in_flight: usize,
-    /// Number of the file's first request, to go on behind others: one more than the `chunk count`
-    /// of `day show`.
+    /// Chunk number of the file's first request. To append to earlier trades, use the `chunk count`
+    /// of `day show` plus 1.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     first_chunk: u32,
-    /// Name of this run. After an interruption give the same name, file and --chunk-trades again:
-    /// nothing is taken twice.
+    /// Name of this run. After an interruption, repeat the command with the same name, file and
+    /// --chunk-trades: no trade is accepted twice.
     ///
-    /// Left out, it is a random name, which an error tells.
+    /// Default: a random name, which is printed if an error occurs.
     #[arg(long, default_value = "")]
     run: String,
     /// Only show how the file is parsed; nothing is sent.
@@ -63,7 +63,8 @@ impl Submit {
             first_chunk: self.first_chunk,
         };
         let cut = Cut::new(&trades, self.chunk_trades, self.first_chunk);
-        // What was taken cannot be taken back, so no chunk goes before a row that will be refused.
+        // Accepted chunks cannot be withdrawn, so check the date of every row before sending the
+        // first chunk.
         if let Some((row, moment)) = of_another_day(&trades.rows, &self.date) {
             return Err(self.another_day(&trades, row, &moment));
         }
@@ -89,7 +90,8 @@ impl Submit {
         Ok(Page::default().one(crate::commands::notes::beside(record, &trades.notes)))
     }
 
-    /// As a node would refuse the trade once the chunks before it were taken, which none is.
+    /// Builds the rejection that a node would return for a trade from another day. No chunk has
+    /// been sent.
     fn another_day(&self, trades: &Rows<Trade>, row: usize, moment: &str) -> Error {
         let chunk_trades = self.chunk_trades as usize;
         let (chunk, index) = (row / chunk_trades, row % chunk_trades);
@@ -103,13 +105,13 @@ impl Submit {
         }));
         Error::new(refused)
             .context(Advice(
-                "nothing was sent: give the file of this day, or the --date of this file"
+                "nothing was sent: give this day's file, or set --date to the date of the file"
                     .to_owned(),
             ))
             .context(Place(trades.place(row).unwrap_or_default()))
     }
 
-    /// A refusal with the row that it is about.
+    /// Adds the affected row of the file to a rejection.
     async fn explained(
         &self,
         global: &Global,
@@ -122,12 +124,13 @@ impl Submit {
         };
         match look::compare(global, &self.date, &trades.rows, Part::Stream).await {
             Ok((found, _)) => self.conflict(trades, rows.start, rows.end, &found).beside(refused),
-            // Why it was refused counts, not why nobody can tell more.
+            // Report the original rejection, not the failure of the comparison.
             Err(_) => refused.into(),
         }
     }
 
-    /// What the day has under a chunk's number in place of these rows.
+    /// Explains a conflict between the rows `first..end` and the chunk that the registry has
+    /// already accepted under the same number.
     fn conflict(
         &self,
         trades: &Rows<Trade>,
@@ -141,13 +144,13 @@ impl Submit {
                 told: difference.told(),
                 place: difference.place(trades),
                 advice:
-                    "the day has taken another file: go on with that one. Trades that it lacks \
-                         go in a file of their own, with --first-chunk and the number behind \
-                         `chunk_count` of `day show`"
+                    "the registry has accepted a different file for this day: continue with \
+                     that file. Send any additional trades in a separate file, with \
+                     --first-chunk set to the `chunk_count` of `day show` plus 1"
                         .to_owned(),
             },
             None => Explained {
-                told: "the day has these trades, cut into other chunks or in another order"
+                told: "the day has these trades, but in different chunks or in a different order"
                     .to_owned(),
                 place: trades.place(first),
                 advice:

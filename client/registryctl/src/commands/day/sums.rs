@@ -1,4 +1,4 @@
-//! What trades come to per instrument and bank.
+//! Totals of trades per instrument and per bank.
 
 use std::collections::BTreeMap;
 
@@ -7,13 +7,13 @@ use registry_client::proto::{Trade, TradeRecord, TradeStatus};
 
 use crate::output::{Page, Record};
 
-/// Sums of trades that count.
+/// The totals of the trades that are not voided.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Sums {
     pub(super) trades: u64,
-    /// Tonnes.
+    /// The traded quantity of each instrument, in tonnes.
     instruments: BTreeMap<String, i64>,
-    /// What each bank receives and pays, in fen.
+    /// The receipts and payments of each bank, in fen.
     banks: BTreeMap<u32, (i64, i64)>,
 }
 
@@ -32,7 +32,8 @@ impl Sums {
         }
     }
 
-    /// Saturating: these are for people, and what does not fit is refused elsewhere.
+    /// Adds a trade. The arithmetic saturates, because the totals are only displayed and an
+    /// overflow is rejected elsewhere.
     fn add(&mut self, trade: &Trade) {
         self.trades += 1;
         let tonnes = trade.quantity_tco2e;
@@ -47,7 +48,7 @@ impl Sums {
         *pays = pays.saturating_add(fen);
     }
 
-    /// What a manifest says of them, in the order in which a node compares it.
+    /// Returns the manifest's totals, in the order in which a node compares them.
     pub(super) fn totals(&self) -> [(&'static str, String); 3] {
         let tonnes = self.instruments.values().copied().fold(0, i64::saturating_add);
         let fen = self.banks.values().map(|(receives, _)| *receives).fold(0, i64::saturating_add);
@@ -58,7 +59,7 @@ impl Sums {
         ]
     }
 
-    /// The instruments and banks whose sums are others in the registry.
+    /// Adds the instruments and banks whose totals differ from the registry's to the page.
     pub(super) fn beside(&self, registry: &Self, page: Page) -> Page {
         let instruments = differing(&self.instruments, &registry.instruments);
         let instruments = instruments.map(|(instrument, file, registry)| {
@@ -80,7 +81,8 @@ impl Sums {
     }
 }
 
-/// Keys with other values, and both of these; what one side has not is nothing there.
+/// Returns each key whose values differ, with both values. A missing key counts as the default
+/// value.
 fn differing<'a, K: Ord, V: Copy + Default + PartialEq>(
     file: &'a BTreeMap<K, V>,
     registry: &'a BTreeMap<K, V>,

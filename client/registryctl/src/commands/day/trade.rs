@@ -1,4 +1,4 @@
-//! Single trades: list, amend, settle at once.
+//! Lists, amends and immediately settles individual trades.
 
 use std::path::PathBuf;
 
@@ -33,17 +33,17 @@ pub(crate) struct List {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Status {
-    /// Taken, and not delivered yet.
+    /// Accepted, but not delivered yet.
     Accepted,
-    /// Tonnes and money have changed hands.
+    /// Allowances and money have been transferred.
     Delivered,
-    /// Lacks tonnes or money, and waits for a top-up.
+    /// Short of allowances or money, and waiting for a top-up.
     Held,
-    /// Ended without delivery, after the time for top-ups.
+    /// Ended without delivery after the top-up window.
     Failed,
-    /// Taken out while the day was disputed.
+    /// Voided while the day was disputed.
     Voided,
-    /// Delivered with money of the risk reserve.
+    /// Delivered with money from the risk reserve.
     ReserveCovered,
 }
 
@@ -55,10 +55,10 @@ pub(crate) struct Amend {
     /// Number of the trade, as `day trades` shows it.
     #[arg(long)]
     trade: u64,
-    /// CSV file with the one trade that takes its place, in the columns of `day submit`.
+    /// CSV file with the replacement trade, in the columns of `day submit`.
     #[arg(long, conflicts_with = "void", required_unless_present = "void")]
     replacement: Option<PathBuf>,
-    /// Take the trade out of the day.
+    /// Void the trade, which removes it from the day.
     #[arg(long)]
     void: bool,
     /// Reason, which stays in the record.
@@ -112,7 +112,8 @@ impl List {
 impl Amend {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let replacement = self.replacement.as_deref().map(files::single_trade).transpose()?;
-        // One that was replaced can be replaced again; one that was taken out stays out.
+        // Only voiding needs confirmation: a replaced trade can be replaced again, but a voided
+        // trade cannot be restored.
         if replacement.is_none() && consent::is_asked(global) {
             let effects = effect::voided(global, &self.date, self.trade).await?;
             consent::ask(&effects, &self.trade.to_string())?;

@@ -1,4 +1,4 @@
-//! What is durable where, and whether enough nodes are there.
+//! The effects of cluster proposals on durability and on the quorum.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::commands::failover::looked;
 use crate::commands::health::Health;
 
 impl Look<'_> {
-    /// The record, and the ids of the nodes that answer.
+    /// Returns the cluster topology and the ids of the responding nodes.
     async fn cluster(&self) -> Result<(Topology, BTreeSet<u64>), ClientError> {
         let nodes = self.operator.statuses_of_all(0).await;
         let health = Health::new(&nodes);
@@ -19,7 +19,7 @@ impl Look<'_> {
             Some(topology) => Ok((topology, health.answered())),
             None => {
                 Err(nodes.iter().find_map(|node| node.status.clone().err()).unwrap_or_else(|| {
-                    ClientError::Protocol("no node tells of a cluster that is formed".to_owned())
+                    ClientError::Protocol("no node reports a bootstrapped cluster".to_owned())
                 }))
             }
         }
@@ -28,16 +28,16 @@ impl Look<'_> {
     pub(super) async fn city_leave(&self, city: &str) -> Effects {
         let (topology, _) = self.cluster().await?;
         if topology.one_city.as_ref().is_some_and(|one| one.city_out == city && one.returning) {
-            return Ok(vec![format!("{city} stays out of the quorum: its return is taken back")]);
+            return Ok(vec![format!("{city} stays out of the quorum: its return is cancelled")]);
         }
         let mut effects = vec![format!(
-            "from the approval on, what is acknowledged need not be on a disk in {city}: if the \
-             other city is lost then, so is that"
+            "after the approval, acknowledged writes may not be stored in {city}: if the other \
+             city is then lost, those writes are lost too"
         )];
         let checks = looked(&self.operator, Planned::Leave(city)).await;
         effects.extend(checks.into_iter().filter(|check| !check.passed).map(|check| {
             let (what, found) = (check.what, check.found);
-            format!("this speaks against it now: {what}: {found}")
+            format!("this check currently fails: {what}: {found}")
         }));
         Ok(effects)
     }
@@ -50,8 +50,8 @@ impl Look<'_> {
     pub(super) async fn recovery_right(&self, city: &str) -> Effects {
         let holder = self.cluster().await?.0.recovery_city;
         Ok(vec![format!(
-            "if a city is lost, {city} may go on alone; {holder} may not any more without a sealed \
-             override"
+            "if a city is lost, {city} may continue alone; {holder} will need a signed override \
+             to do so"
         )])
     }
 }
@@ -60,13 +60,13 @@ fn returned(topology: &Topology, answered: &BTreeSet<u64>, city: &str) -> String
     let voters = topology.nodes.iter().filter(|of| of.city == city && of.standing == "voter");
     let (there, silent): (Vec<_>, Vec<_>) = voters.partition(|of| answered.contains(&of.node_id));
     match there.len() > silent.len() {
-        true => format!("{city} counts again once most of its voters have the whole log"),
+        true => format!("{city} rejoins the quorum once a majority of its voters has the whole log"),
         false => {
             let silent: Vec<&str> = silent.iter().map(|of| of.node_name.as_str()).collect();
             let silent = silent.join(", ");
             format!(
-                "the return would wait, and no other change of voters be taken meanwhile: most \
-                 voters of {city} must answer, and these do not: {silent}"
+                "the return would wait and block other changes of voters: a majority of the \
+                 voters of {city} must respond, and these do not: {silent}"
             )
         }
     }

@@ -1,4 +1,4 @@
-//! What stops or goes on with a settlement day.
+//! The effects of proposals about a settlement day and its trades.
 
 use registry_client::proto::{
     Day, DayState, GetDayRequest, GetTradeHistoryRequest, ReserveUse, Trade, TradeReversal,
@@ -22,14 +22,14 @@ impl Look<'_> {
         let settled = day.delivered_count.saturating_add(day.failed_count);
         let open = day.trade_count.saturating_sub(settled);
         Ok(vec![format!(
-            "day {date} stops as {state}, and no later day can be opened, until two registry \
-             officers resume it; trades that are not delivered and wait: {open}"
+            "day {date} stops as {state}, and no later day can be opened until two registry \
+             officers resume it; trades waiting for delivery: {open}"
         )])
     }
 
     pub(super) async fn resumption(&self, date: &str) -> Effects {
         let state = state_name(self.day(date).await?.suspended_from());
-        Ok(vec![format!("day {date} goes on where it was stopped: {state}")])
+        Ok(vec![format!("day {date} resumes in its previous state: {state}")])
     }
 
     pub(super) async fn reserve_use(&self, order: &ReserveUse) -> Effects {
@@ -38,8 +38,8 @@ impl Look<'_> {
         let (bank, quantity, price) = (trade.buyer_bank, trade.quantity_tco2e, trade.price_yuan);
         let instrument = trade.instrument;
         Ok(vec![format!(
-            "the reserve at bank {bank} pays what {buyer} lacks for {quantity} t of {instrument} at \
-             {price} yuan; the account then owes the reserve that sum"
+            "the reserve at bank {bank} covers the shortage of {buyer} for {quantity} t of \
+             {instrument} at {price} yuan; the account then owes the reserve that sum"
         )])
     }
 
@@ -60,7 +60,7 @@ fn state_name(state: DayState) -> String {
     word(state.as_str_name(), "DAY_STATE_")
 }
 
-/// A trade as it is now.
+/// Returns the current version of a trade.
 async fn trade(reads: &ReadClient, date: &str, trade_number: u64) -> Result<Trade, ClientError> {
     let request =
         GetTradeHistoryRequest { date: date.to_owned(), trade_number, ..Default::default() };
@@ -68,7 +68,7 @@ async fn trade(reads: &ReadClient, date: &str, trade_number: u64) -> Result<Trad
     Ok(last.and_then(|step| step.record?.trade).unwrap_or_default())
 }
 
-/// What the exchange takes out of a day.
+/// Describes the effect of voiding a trade.
 pub(in crate::commands) async fn voided(
     global: &Global,
     date: &str,
@@ -78,7 +78,7 @@ pub(in crate::commands) async fn voided(
     let (buyer, seller, instrument) = (trade.buyer_account, trade.seller_account, trade.instrument);
     let (quantity, price) = (trade.quantity_tco2e, trade.price_yuan);
     Ok(vec![format!(
-        "trade {number} is taken out of day {date}: account {buyer} does not get {quantity} t of \
+        "trade {number} of day {date} is voided: account {buyer} does not get {quantity} t of \
          {instrument} at {price} yuan from account {seller}"
     )])
 }

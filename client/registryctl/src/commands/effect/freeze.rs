@@ -16,8 +16,8 @@ impl Look<'_> {
             Some(Target::AccountId(account_id)) => {
                 let who = named(&self.account(*account_id).await?);
                 format!(
-                    "nothing leaves {who} by its holder's will from then on: its trades are held, \
-                     and it neither moves, pledges, surrenders nor withdraws"
+                    "the holder of {who} can no longer dispose of its assets: its trades are \
+                     held, and it cannot move, pledge, surrender or withdraw"
                 )
             }
             Some(Target::Tonnes(tonnes)) => {
@@ -52,7 +52,8 @@ impl Look<'_> {
         let (court, frozen) = (&freeze.court, frozen(&freeze));
         let yuan = &freeze.frozen_yuan;
         let mut effects = vec![match yuan.is_empty() {
-            true => format!("{who} has back what {court} froze; {frozen} t are frozen by it now"),
+            true => format!("{who} gets back the assets that {court} froze; this freeze currently covers \
+                 {frozen} t"),
             false => format!("{who} gets back the {yuan} yuan that {court} froze"),
         }];
         let account_id = freeze.account_id;
@@ -75,7 +76,8 @@ impl Look<'_> {
         let (court, new) = (&freeze.court, &order.expires_on_date);
         Ok(vec![match freeze.expires_on_date.as_str() {
             "" => format!(
-                "the freeze of {who} by {court} has no last day now, and would end after {new}"
+                "the freeze of {who} by {court} currently has no end date, and would end after \
+                 {new}"
             ),
             old => format!("the freeze of {who} by {court} would end after {new} instead of {old}"),
         }])
@@ -106,8 +108,8 @@ impl Look<'_> {
         };
         let (quantity, court, frozen) = (order.quantity_tco2e, &freeze.court, frozen(&freeze));
         Ok(vec![format!(
-            "{loses} loses {quantity} t of {instrument} for good, out of {frozen} t that {court} \
-             froze; {receives} gets them"
+            "{loses} permanently loses {quantity} t of {instrument}, out of {frozen} t that \
+             {court} froze; {receives} gets them"
         )])
     }
 
@@ -139,7 +141,7 @@ fn queues_behind(later: &Freeze, earlier: &Freeze) -> bool {
 }
 
 fn no_freeze(freeze_id: u64) -> Vec<String> {
-    vec![format!("as things stand this would be refused: no freeze {freeze_id} stands")]
+    vec![format!("as things stand this would be refused: no freeze {freeze_id} is in force")]
 }
 
 fn frozen(freeze: &Freeze) -> i64 {

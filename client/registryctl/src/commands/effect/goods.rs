@@ -1,4 +1,4 @@
-//! Who loses tonnes, and who gets them.
+//! The effects of proposals that issue, recall, transfer or cancel allowances.
 
 use std::collections::BTreeSet;
 
@@ -24,8 +24,8 @@ impl Look<'_> {
         let found = known.instruments.iter().find(|known| known.instrument == *instrument);
         let issued = found.map_or(0, |known| known.issued_tco2e);
         let mut effects = vec![format!(
-            "{receiver} gets {quantity} t of {instrument} that did not exist; {issued} t were \
-             issued so far"
+            "{receiver} gets {quantity} t of {instrument} that are newly issued; {issued} t \
+             were issued so far"
         )];
         if let Some(event) = self.earlier_issuance(order).await? {
             effects.push(format!(
@@ -36,7 +36,8 @@ impl Look<'_> {
         Ok(effects)
     }
 
-    /// The latest issuance to the same account under the same document that was not reversed.
+    /// Returns the latest unreversed issuance of the instrument to the same account under the same
+    /// document.
     async fn earlier_issuance(&self, order: &Issuance) -> Result<Option<u64>, ClientError> {
         let comparable = |document: &str| -> String {
             let letters = document.chars().map(narrow).filter(|letter| !letter.is_whitespace());
@@ -75,7 +76,7 @@ impl Look<'_> {
     pub(super) async fn account_change(&self, order: &AccountChange) -> Effects {
         let account = self.account(order.account_id).await?;
         let (who, uscc) = (named(&account), &account.uscc);
-        Ok(vec![format!("{who} has the credit code {uscc} until then")])
+        Ok(vec![format!("{who} currently has the credit code {uscc}")])
     }
 
     pub(super) async fn recall(&self, order: &RecallOrder) -> Effects {
@@ -84,8 +85,8 @@ impl Look<'_> {
         let who = named(&account);
         let registered = holding(&account, instrument).registered_tco2e;
         Ok(vec![format!(
-            "{who} loses {quantity} t of {instrument} for good, out of {registered} t that are \
-             registered"
+            "{who} permanently loses {quantity} t of {instrument}, out of {registered} t that \
+             are registered"
         )])
     }
 
@@ -101,15 +102,15 @@ pub(super) fn holding(account: &Account, instrument: &str) -> Holding {
     found.cloned().unwrap_or_default()
 }
 
-/// What a transfer without a trade takes and leaves.
+/// Describes which allowances a non-trade transfer moves and which it leaves.
 fn transferred(order: &NonTradeTransfer, from: &Account, to: &Account) -> Vec<String> {
     let (loses, receives) = (named(from), named(to));
     if !order.instrument.is_empty() {
         let (quantity, instrument) = (order.quantity_tco2e, &order.instrument);
         let registered = holding(from, instrument).registered_tco2e;
         return vec![format!(
-            "{loses} loses {quantity} t of {instrument} for good, out of {registered} t that are \
-             registered; {receives} gets them"
+            "{loses} permanently loses {quantity} t of {instrument}, out of {registered} t that \
+             are registered; {receives} gets them"
         )];
     }
     let mut effects = Vec::new();
@@ -117,23 +118,24 @@ fn transferred(order: &NonTradeTransfer, from: &Account, to: &Account) -> Vec<St
         let (instrument, quantity) = (&held.instrument, held.registered_tco2e);
         if quantity > 0 {
             effects.push(format!(
-                "{loses} loses {quantity} t of {instrument} for good; {receives} gets them"
+                "{loses} permanently loses {quantity} t of {instrument}; {receives} gets them"
             ));
         }
         let stays = held.total_tco2e.saturating_sub(quantity);
         if stays > 0 {
             effects.push(format!(
-                "{stays} t of {instrument} stay with {loses}, for only what is registered moves"
+                "{stays} t of {instrument} stay with {loses}, because only the registered \
+                 position is transferred"
             ));
         }
     }
     if effects.is_empty() {
-        effects.push(format!("nothing moves, for {loses} has no tonnes"));
+        effects.push(format!("nothing moves, because {loses} has no allowances"));
     }
     effects
 }
 
-/// What a holder gives up by a cancellation, and what it still owes.
+/// Describes the allowances that a cancellation removes, and the holder's open obligations.
 pub(in crate::commands) async fn cancelled(
     global: &Global,
     account_id: u64,
@@ -147,18 +149,19 @@ pub(in crate::commands) async fn cancelled(
     let who = named(&account);
     let registered = holding(&account, instrument).registered_tco2e;
     let mut effects = vec![format!(
-        "{who} gives up {quantity} t of {instrument} for good, out of {registered} t that are \
-         registered; everybody can read it in the public register"
+        "{who} permanently gives up {quantity} t of {instrument}, out of {registered} t that \
+         are registered; the cancellation appears in the public register"
     )];
     effects.extend(still_owed(&overview.obligations));
     Ok(effects)
 }
 
-/// For whoever is about to give tonnes away that it may need itself.
+/// Lists the open obligations, to warn a holder that is about to give up allowances that it may
+/// need.
 pub(super) fn still_owed(obligations: &[Obligation]) -> impl Iterator<Item = String> {
     obligations.iter().filter(|owed| owed.shortfall_tco2e > 0).map(|owed| {
         let (year, tonnes) = (owed.year, owed.shortfall_tco2e);
-        format!("for {year} it has still to surrender {tonnes} t")
+        format!("for {year} it must still surrender {tonnes} t")
     })
 }
 

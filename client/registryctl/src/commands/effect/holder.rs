@@ -1,4 +1,4 @@
-//! Whose account is bound, freed or ended.
+//! The effects of restricting, limiting and closing an account.
 
 use registry_client::proto::{
     Account, AccountClosure, AccountLimits, AccountRestriction, RestrictionLifting,
@@ -13,7 +13,7 @@ impl Look<'_> {
         let who = named(&self.account(order.account_id).await?);
         let what = restricted(order.scope());
         Ok(vec![format!(
-            "{who} is restricted in {what} from then on, but still receives and surrenders"
+            "{who} will be restricted in {what}, but can still receive and surrender allowances"
         )])
     }
 
@@ -25,10 +25,10 @@ impl Look<'_> {
         let account = self.account(order.account_id).await?;
         let who = named(&account);
         Ok(vec![match &account.limits {
-            None => format!("{who} has no daily limits until then"),
+            None => format!("{who} currently has no daily limits"),
             Some(now) => {
                 let (tonnes, yuan) = (grouped(now.daily_tco2e), grouped(&now.daily_yuan));
-                format!("{who} has daily limits of {tonnes} t and {yuan} yuan until then")
+                format!("{who} currently has daily limits of {tonnes} t and {yuan} yuan")
             }
         }])
     }
@@ -38,7 +38,7 @@ impl Look<'_> {
         if order.successor_account_id != 0 {
             let successor = named(&self.account(order.successor_account_id).await?);
             effects
-                .push(format!("{successor} is named as its successor, and gets nothing by that"));
+                .push(format!("{successor} is recorded as its successor, which transfers no assets"));
         }
         Ok(effects)
     }
@@ -49,13 +49,13 @@ fn lifted(order: &RestrictionLifting, account: &Account) -> Vec<String> {
     let mut standing = account.restrictions.iter();
     let found = standing.find(|of| (of.restriction_id, of.by_exchange) == (id, order.by_exchange));
     let Some(found) = found else {
-        let why = format!("{who} has no restriction {id} of this authority");
+        let why = format!("{who} has no restriction {id} imposed by this institution");
         return vec![format!("as things stand this would be refused: {why}")];
     };
     let (what, reason) = (restricted(found.scope()), &found.reason);
     let mut effects = vec![format!("{who} was restricted in {what} because of {reason}")];
     if let others @ 1.. = account.restrictions.len().saturating_sub(1) {
-        effects.push(format!("other restrictions stay: {others}"));
+        effects.push(format!("other restrictions that remain in force: {others}"));
     }
     effects
 }
@@ -63,12 +63,13 @@ fn lifted(order: &RestrictionLifting, account: &Account) -> Vec<String> {
 fn closed(account: &Account) -> Vec<String> {
     let (who, uscc) = (named(account), &account.uscc);
     let mut effects = vec![format!(
-        "{who} takes nothing any more, and the credit code {uscc} never gets another account"
+        "{who} can no longer receive anything, and the credit code {uscc} can never be used for \
+         another account"
     )];
     let is_money = |yuan: &String| yuan.contains(|digit| matches!(digit, '1'..='9'));
     let mut money = account.cash.iter().flat_map(|of| [&of.available_yuan, &of.pending_out_yuan]);
     if account.holdings.iter().any(|held| held.total_tco2e > 0) || money.any(is_money) {
-        let why = format!("{who} still has tonnes or money");
+        let why = format!("{who} still has allowances or money");
         effects.push(format!("as things stand this would be refused: {why}"));
     }
     effects

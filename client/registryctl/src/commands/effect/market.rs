@@ -1,4 +1,4 @@
-//! What the orders about carry-over and an authority's auction do, firm by firm.
+//! The effects of proposals about carry-overs and provincial auctions.
 
 use registry_client::proto::{
     AuthorityAuction, CarryOverApplication, CarryOverFigures, CarryOverLimits, CarryOverProcessing,
@@ -8,7 +8,8 @@ use registry_client::proto::{
 use super::{Effects, Look, named};
 use crate::words::grouped;
 
-/// The registry checks its own figures; these rest on the document alone.
+/// Lists the figures that only the document supports: imported holdings and individual deadlines.
+/// The registry verifies all other figures itself.
 pub(super) fn limits(order: &CarryOverLimits) -> Vec<String> {
     let mut effects = Vec::new();
     for firm in &order.firms {
@@ -16,11 +17,12 @@ pub(super) fn limits(order: &CarryOverLimits) -> Vec<String> {
         if firm.taken_over {
             let (held, sold) = (grouped(firm.held_tco2e), grouped(firm.net_sold_tco2e));
             effects.push(format!(
-                "only the document says that account {account} held {held} t and sold {sold} t net"
+                "only the document shows that account {account} held {held} t and sold {sold} t \
+                 net"
             ));
         }
         if !day.is_empty() {
-            effects.push(format!("account {account} has a deadline of its own, {day}"));
+            effects.push(format!("account {account} has its own application deadline, {day}"));
         }
     }
     effects
@@ -43,13 +45,14 @@ impl Look<'_> {
             }
             let found = page.iter().find(|found| found.application_id == id);
             let Some(open) = found.filter(|found| found.state() == CarryOverState::Pending) else {
-                let why = format!("no application {id} waits");
+                let why = format!("application {id} is not pending");
                 return Ok(vec![format!("as things stand this would be refused: {why}")]);
             };
             let (account, tonnes) = (open.account_id, grouped(open.quantity_tco2e));
             let (from, to) = (&open.from_instrument, &open.to_instrument);
             effects
-                .push(format!("account {account} gives {tonnes} t of {from} for as many of {to}"));
+                .push(format!("account {account} exchanges {tonnes} t of {from} for the same quantity of \
+                     {to}"));
         }
         Ok(effects)
     }

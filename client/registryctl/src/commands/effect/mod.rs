@@ -1,7 +1,8 @@
-//! What a decision would do to whom, by what the registry holds now.
+//! Describes the effects that a command would have, based on the registry's current state.
 //!
-//! A command names accounts and pledges by their numbers, and one digit takes another firm's
-//! tonnes. Whoever decides is told the names, what they lose, and what speaks against it.
+//! Commands identify accounts and pledges by number, so one wrong digit can take another firm's
+//! allowances. The maker and the checker are therefore shown the holders' names, their losses and
+//! any reason for a rejection.
 
 mod cluster;
 mod day;
@@ -34,18 +35,18 @@ pub(super) use pledge::defaulted;
 pub(super) use rules::changes_for_callers;
 pub(super) use surrender::{helped, surrendered};
 
-/// Sentences, or why there are none.
+/// One sentence for each effect, or the error that prevented the lookup.
 type Effects = Result<Vec<String>, ClientError>;
 
-/// Reads as the caller may make them.
+/// Looks up the effects of a command, with the caller's own permissions.
 struct Look<'a> {
     global: &'a Global,
     reads: ReadClient,
     operator: OperatorClient,
 }
 
-/// The page with the effects of a command that another person has to approve; as it is where
-/// the command itself says it all, or the caller may not look.
+/// Adds the effects of a proposed command to the page. Adds nothing if the command's content is
+/// self-explanatory, or if the caller may not read the affected records.
 pub(super) async fn with_effects(page: Page, global: &Global, command: &Command) -> Page {
     let (Ok(reads), Ok(operator)) = (global.reads(), global.operator()) else { return page };
     let effects = match Box::pin(Look { global, reads, operator }.effects(command)).await {
@@ -55,12 +56,12 @@ pub(super) async fn with_effects(page: Page, global: &Global, command: &Command)
             let why = refused.message;
             vec![format!("as things stand this would be refused: {why}")]
         }
-        Err(error) => vec![format!("what this would do cannot be looked up now: {error}")],
+        Err(error) => vec![format!("the effects cannot be looked up now: {error}")],
     };
     listing(page, effects)
 }
 
-/// The page with these effects, if there are any.
+/// Adds the list of effects to the page, unless the list is empty.
 pub(super) fn listing(page: Page, effects: Vec<String>) -> Page {
     match effects.is_empty() {
         true => page,
@@ -71,7 +72,7 @@ pub(super) fn listing(page: Page, effects: Vec<String>) -> Page {
     }
 }
 
-/// The present name of the holder whom a command would change, if the caller may look.
+/// Returns the holder's current name for an account change, if the caller may read the account.
 pub(super) async fn present_name(global: &Global, command: &Command) -> Option<String> {
     let Command::AccountChange(change) = command else { return None };
     let request =
@@ -119,7 +120,7 @@ impl Look<'_> {
             | Command::AccountSectors(AccountSectors { account_id, .. }) => {
                 self.concerns(*account_id).await
             }
-            // Their content says what they do.
+            // The content of these commands is self-explanatory.
             Command::BookLoading(_)
             | Command::Allocation(_)
             | Command::EmissionsCorrection(_)
@@ -166,7 +167,7 @@ impl Look<'_> {
     }
 }
 
-/// As sentences name an account.
+/// Formats an account's number and name for use in a sentence.
 fn named(account: &Account) -> String {
     let Account { account_id, name, .. } = account;
     format!("account {account_id} ({name})")

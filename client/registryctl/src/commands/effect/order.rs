@@ -1,4 +1,4 @@
-//! What a firm's order commits, where it names only a number.
+//! The effects of a firm's order, with the details of the records that it names only by number.
 
 use registry_client::ClientError;
 use registry_client::proto::firm_order::Order;
@@ -35,7 +35,7 @@ impl Look<'_> {
                 | Order::Lock(_),
             ) => {
                 let who = named(&self.account(account_id).await?);
-                Ok(vec![format!("this commits {who}, and counts against no limit")])
+                Ok(vec![format!("this commits {who}, and does not count towards its daily limits")])
             }
         }
     }

@@ -1,4 +1,4 @@
-//! What a parameter's new value replaces, and whom it does not reach.
+//! The effects of a parameter change: the value that it replaces, and the entries that override it.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::views::parameter::{meaning, measured, scope};
 impl Look<'_> {
     pub(super) async fn parameter_change(&self, change: &ParameterChange) -> Effects {
         let date = match change.name() {
-            // A node answers with the closed days of the date's year.
+            // A node returns the closed days of the year that contains the date.
             ParameterName::ClosedDays => format!("{}-12-31", change.year),
             _ => change.valid_from_date.clone(),
         };
@@ -49,7 +49,7 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     if let Some(stands) = now.in_force.iter().find(|row| row.name == change.name) {
         let (before, after) = (&stands.value, &change.value);
         let [before, after] = [before, after].map(|value| measured(change.name(), value));
-        effects.push(format!("{after} takes the place of {before} as {what}"));
+        effects.push(format!("{after} replaces {before} as {what}"));
     }
     let rows = || now.rows.iter().filter(|row| row.name == change.name);
     let begins =
@@ -57,12 +57,13 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     let later = rows().filter(|row| scope_of(row) == own_scope && row.valid_from_date > *begins);
     if let Some(day) = later.map(|row| &row.valid_from_date).min() {
         effects
-            .push(format!("a row that was entered before begins on {day}, and counts from then"));
+            .push(format!("an entry that was made earlier takes effect on {day}, and replaces this value \
+                 from then on"));
     }
     let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
     if own_scope.is_none() && !apart.is_empty() {
         let apart = Vec::from_iter(apart).join(", ");
-        effects.push(format!("rows of their own go before it for {apart}"));
+        effects.push(format!("more specific entries override this value for {apart}"));
     }
     effects
 }

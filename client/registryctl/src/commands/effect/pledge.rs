@@ -1,4 +1,4 @@
-//! Whose tonnes a bank may have sold, and what a bank gives up.
+//! The effects of commands about pledges, on the pledgor and on the bank.
 
 use registry_client::ClientError;
 use registry_client::proto::{VerifyPledgeReply, VerifyPledgeRequest};
@@ -6,9 +6,9 @@ use registry_client::proto::{VerifyPledgeReply, VerifyPledgeRequest};
 use super::{Effects, Look};
 use crate::args::Global;
 
-/// A pledge as sentences need it.
+/// The details of a pledge, formatted for use in sentences.
 struct Pledged {
-    /// Its tonnes and whose they are.
+    /// The collateral and its owner.
     tonnes: String,
     bank: String,
     principal_yuan: String,
@@ -40,40 +40,42 @@ impl Look<'_> {
     pub(super) async fn activation(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
         Ok(vec![format!(
-            "{tonnes} are security of {bank} for a loan of {principal_yuan} yuan, until the bank or \
-             a court gives them back"
+            "{tonnes} are pledged to {bank} for a loan of {principal_yuan} yuan, until the bank \
+             or a court releases them"
         )])
     }
 
     pub(super) async fn enforcement(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, claim_yuan } = self.pledged(pledge_id).await?;
         Ok(vec![format!(
-            "{tonnes} may be sold from then on, until {bank} has {claim_yuan} yuan; the loan was \
-             {principal_yuan} yuan"
+            "{tonnes} may then be sold until {bank} has recovered {claim_yuan} yuan; the loan \
+             was {principal_yuan} yuan"
         )])
     }
 
     pub(super) async fn court_release(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
         Ok(vec![format!(
-            "{bank} loses its security for a loan of {principal_yuan} yuan: {tonnes} are free again"
+            "{bank} loses its collateral for a loan of {principal_yuan} yuan: {tonnes} are free \
+             again"
         )])
     }
 
-    /// Of an order that names the pledge by its number.
+    /// Describes the current collateral of the pledge that a firm's order names.
     pub(super) async fn security(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!("until then {bank} holds {tonnes} for a loan of {principal_yuan} yuan")])
+        Ok(vec![format!("currently {bank} holds {tonnes} for a loan of {principal_yuan} yuan")])
     }
 
-    /// Of a court that freezes a pledge.
+    /// Describes the effect of a court freeze on a pledge.
     pub(super) async fn stay(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!("{bank} can neither give back nor have sold {tonnes} from then on")])
+        Ok(vec![format!("{bank} can then neither release nor enforce the pledge of {tonnes}")])
     }
 }
 
-/// What a bank says when it declares a default: the claim is what sales will bring it.
+/// Describes a bank's declaration of default. The claim is the amount that the bank may recover
+/// from selling the collateral.
 pub(in crate::commands) async fn defaulted(
     global: &Global,
     pledge_id: u64,
@@ -85,8 +87,8 @@ pub(in crate::commands) async fn defaulted(
     Ok(vec![
         format!("{bank} declares the loan of {principal_yuan} yuan to be in default"),
         format!(
-            "it claims {claim_yuan} yuan: once two registry officers agree, {tonnes} may be sold \
-             until it has them"
+            "it claims {claim_yuan} yuan: once two registry officers agree, {tonnes} may be \
+             sold until the claim is paid"
         ),
     ])
 }

@@ -1,4 +1,4 @@
-//! What changes for callers when a version of the rules is activated.
+//! Describes how activating a rules version affects callers.
 
 /// The changes of each version that can be activated, beginning with version 2.
 const CHANGES: [&[&str]; 12] = [
@@ -74,8 +74,8 @@ const CHANGES: [&[&str]; 12] = [
          not affected until officers require signatures."],
     // Version 12.
     &[
-        "A fee, a repayment to the reserve or the return of a repo cannot take what undelivered \
-         trades need (OWED_FOR_TRADES).",
+        "A fee, a repayment to the reserve or the return of a repo cannot use assets that \
+         undelivered trades need (OWED_FOR_TRADES).",
         "A restriction also blocks the acceptance of a pledge, lock or repo that was offered \
          before it (ACCOUNT_RESTRICTED).",
         "A default is not covered from the registered allowances of a restricted account.",
@@ -97,15 +97,17 @@ const CHANGES: [&[&str]; 12] = [
         "A bank gets an event when a court freezes an account with an open withdrawal.",
         "A late delivery, a province's refusal of help and a late entrusted surrender no longer \
          make a firm late.",
-        "Under strict controls, the proceeds of allowances that the reserve lent are locked, and \
-         an immediate trade cannot take what undelivered trades need (OWED_FOR_TRADES).",
+        "Under strict controls, the proceeds of allowances that the reserve lent are locked, \
+         and an immediate trade cannot use assets that undelivered trades need \
+         (OWED_FOR_TRADES).",
         "Under strict controls, imported accounts bring no money (BANK_MUST_CONFIRM), enforced \
          collateral has a lowest price (PRICE_LIMIT), and declining an accepted pledge needs two \
          officers.",
     ],
 ];
 
-/// Sentences for the maker and the checker of an activation.
+/// Returns the changes of a rules version, as sentences for the maker and the checker of its
+/// activation.
 pub(crate) fn changes_for_callers(version: u32) -> Vec<String> {
     let index = version.checked_sub(2).and_then(|index| usize::try_from(index).ok());
     let mut sentences = match index.and_then(|index| CHANGES.get(index)) {

@@ -1,4 +1,5 @@
-//! Whose tonnes meet whose obligation.
+//! The effects of surrenders: the account that provides the allowances, and the obligation that
+//! they cover.
 
 use registry_client::ClientError;
 use registry_client::proto::{
@@ -19,7 +20,7 @@ impl Look<'_> {
         let own = self.reads.get_province(GetProvinceRequest { province, consistency }).await?;
         let held = own.holdings.iter().find(|held| held.instrument == order.instrument);
         let who = match self.account(account_id).await {
-            // A province sees what its firms owe, but not their accounts.
+            // A province may read its firms' obligations, but not their accounts.
             Err(ClientError::Denied { .. }) => format!("account {account_id}"),
             account => named(&account?),
         };
@@ -47,18 +48,18 @@ fn entrusted(
             "the account of province {province} gives {quantity} t of {instrument}, out of \
              {registered} t that are registered"
         ),
-        format!("{met} t of them meet what {who} owes for {year}, for good"),
+        format!("{met} t of them are permanently surrendered for the {year} obligation of {who}"),
     ];
     if surplus > 0 {
         effects.push(format!("the other {surplus} t go to {who} as its true-up"));
     }
     if gap > 0 {
-        effects.push(format!("for {year} it has still to surrender {tonnes} t", tonnes = gap));
+        effects.push(format!("for {year} it must still surrender {tonnes} t", tonnes = gap));
     }
     effects
 }
 
-/// What a province's approval takes from a firm, or from its helper.
+/// Describes the allowances that a province's approval takes from a firm or from its helper.
 pub(in crate::commands) async fn surrendered(
     global: &Global,
     province: u32,
@@ -73,16 +74,17 @@ fn approved(surrender: &Surrender) -> Option<String> {
         surrender;
     (surrender.state() != SurrenderState::Asked).then(|| match surrender.helper_account_id {
         0 => format!(
-            "account {account} surrenders {quantity} t of {instrument} for {year}, for good"
+            "account {account} permanently surrenders {quantity} t of {instrument} for {year}"
         ),
         helper => format!(
-            "account {helper} loses {quantity} t of {instrument} for good, to meet what account \
-             {account} owes for {year}"
+            "account {helper} permanently loses {quantity} t of {instrument}, to cover the \
+             {year} obligation of account {account}"
         ),
     })
 }
 
-/// What a helper gives and for whom, with the tonnes; none if no such request waits for it.
+/// Returns the effects of giving help, and the quantity. Returns `None` if no such request is
+/// waiting for this helper.
 pub(in crate::commands) async fn helped(
     global: &Global,
     helper: u64,
@@ -101,17 +103,19 @@ pub(in crate::commands) async fn helped(
     let (who, quantity) = (named(&own), asked.quantity_tco2e);
     let registered = holding(&own, instrument).registered_tco2e;
     let mut effects = vec![format!(
-        "{who} gives {quantity} t of {instrument}, out of {registered} t that are registered, to \
-         meet what account {account} owes for {year}"
+        "{who} gives {quantity} t of {instrument}, out of {registered} t that are registered, \
+         to cover the {year} obligation of account {account}"
     )];
     effects.extend(still_owed(&overview.obligations));
     effects.push(format!(
-        "the registry pays nothing for them, and they come back only if province {province} declines"
+        "the registry pays nothing for them, and they are returned only if province {province} \
+         declines"
     ));
     Ok(Some((effects, quantity)))
 }
 
-/// What is not there is the registry's to refuse.
+/// Looks up a surrender. A missing surrender is not an error here, because the registry rejects the
+/// request itself.
 async fn find(
     global: &Global,
     among: ListComplianceRequest,
