@@ -124,9 +124,10 @@ pub(crate) enum ComplianceCommand {
     Province(Province),
     /// Show a firm's obligation for a year (registry, auditor, province, firm).
     Obligation(Obligation),
-    /// Save a signed notice of a firm's obligation (registry, auditor, province, firm).
+    /// Save a firm's signed compliance notice (registry, auditor, province, firm).
     ///
-    /// The notice (履约通知书) is a printable text file in Chinese and English.
+    /// The notice (履约通知书) states the firm's obligation. It is a printable text file in Chinese and
+    /// English.
     Notice(Save),
     /// Save a signed certificate of compliance (registry, auditor, province, firm).
     ///

@@ -131,7 +131,7 @@ fn met(said: &ComplianceStatement) -> String {
     rows.concat()
 }
 
-/// Formats a row. Control characters are removed from the value, so that user-supplied text cannot
+/// Formats a row. Control characters in the value are escaped, so that user-supplied text cannot
 /// start a new line.
 fn row(chinese: &str, english: &str, value: impl ToString) -> String {
     titled(chinese, english, &plain(&value.to_string()))

@@ -44,7 +44,7 @@ const CHANGES: [&[&str]; 12] = [
         "One officer alone cannot cancel a firm's units (SECOND_PERSON_NEEDED). Use `compliance \
          cancel --propose`.",
         "An emitter's merger or division must be proposed by its province (WRONG_DECIDERS), and \
-         must name who is liable for open obligations.",
+         must name the account that is liable for open obligations.",
         "A pledge that is being enforced can be released, and a defaulted claim can be paid.",
     ],
     // Version 9.
