@@ -1,4 +1,4 @@
-//! Who an event's actor is.
+//! Checks on the identity and role of an event's actor.
 
 use super::cluster::ACCOUNTS_LIVE;
 use super::event::Event;
@@ -8,7 +8,8 @@ pub(crate) fn is_officer(actor: &str) -> bool {
     actor.starts_with("registry/")
 }
 
-/// `firm/17` of itself, and of a representative such as `firm/17-a`.
+/// Returns the firm that an actor belongs to: `firm/17` for both `firm/17` and its representative
+/// `firm/17-a`.
 pub(crate) fn firm_of(actor: &str) -> Option<&str> {
     let firm = match actor.split_once('-') {
         Some((firm, person)) if !person.is_empty() => firm,
@@ -21,8 +22,8 @@ pub(crate) fn is_of_firm(actor: &str, account: u64) -> bool {
     firm_of(actor) == Some(&format!("firm/{account}"))
 }
 
-/// In whose name the actor acts: a representative in that of its firm, once the rules
-/// know representatives.
+/// Returns the party in whose name the actor acts. From `ACCOUNTS_LIVE` on, a representative acts
+/// in the name of its firm.
 pub(crate) fn principal(event: &Event, rules_version: u32) -> &str {
     firm_of(&event.actor).filter(|_| rules_version >= ACCOUNTS_LIVE).unwrap_or(&event.actor)
 }
@@ -35,7 +36,8 @@ pub(crate) fn by_officer_or(principal: &str, firms: &[u64]) -> Checked {
     Err(Wrong::new("actor", format!("{} or an officer", firms.join(" or ")), principal))
 }
 
-/// That the firm itself acts, and no officer for it.
+/// Checks that the actor is the firm or one of its representatives, not an officer acting on its
+/// behalf.
 pub(crate) fn by_firm(event: &Event, account: u64) -> Checked {
     match is_of_firm(&event.actor, account) {
         true => Ok(()),
@@ -43,7 +45,7 @@ pub(crate) fn by_firm(event: &Event, account: u64) -> Checked {
     }
 }
 
-/// That the actor has a role, under any name.
+/// Checks that the actor has the given role. The name after the role does not matter.
 pub(crate) fn by_role(event: &Event, role: &str) -> Checked {
     match event.actor.split_once('/') {
         Some((of, _)) if of == role => Ok(()),

@@ -1,4 +1,5 @@
-//! Auctions: who announces them, and that each of their trades keeps to one notice.
+//! Audits auctions: the announcer must be authorized, and each auction trade must comply with
+//! exactly one notice.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ use crate::trade::TradeLine;
 const MAX_OF_A_DAY: u64 = 100;
 const LAST_SECOND: i64 = 86_399;
 
-/// By day, and there by number less one.
+/// The auctions of each day. Auction number `n` is at index `n - 1`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Auctions {
     days: BTreeMap<Date, Vec<Auction>>,
@@ -31,7 +32,7 @@ kept!(Auctions: days);
 struct Auction {
     notice: AuctionNotice,
     hours: Vec<Stretch>,
-    /// By trades that are not voided.
+    /// Quantity traded so far, excluding voided trades.
     traded_tonnes: i64,
 }
 
@@ -50,7 +51,7 @@ impl Auction {
         Ok(Self { notice: notice.clone(), hours, traded_tonnes: 0 })
     }
 
-    /// Whether one trade could be of both.
+    /// Returns whether a single trade could match both auctions.
     fn conflicts_with(&self, other: &Self) -> bool {
         let (one, two) = (&self.notice, &other.notice);
         let overlaps = |(first, last): &Stretch| {
@@ -95,12 +96,13 @@ impl Auctions {
         Ok(())
     }
 
-    /// Days before one that opens take no more trades.
+    /// Drops the auctions before `date`. Once a day opens, earlier days accept no more trades.
     pub(crate) fn forget_before(&mut self, date: Date) {
         self.days = self.days.split_off(&date);
     }
 
-    /// Trades that a day has just taken.
+    /// Checks newly accepted auction trades against their notices and adds them to the traded
+    /// quantities.
     pub(crate) fn add(&mut self, date: Date, trades: &[TradeLine]) -> Checked {
         for trade in trades.iter().filter(|trade| trade.way == TradeWay::Auction) {
             let Auction { notice, traded_tonnes, .. } = self.of(date, trade)?;
@@ -113,7 +115,7 @@ impl Auctions {
         Ok(())
     }
 
-    /// A trade that was taken is replaced or voided.
+    /// Subtracts a replaced or voided trade from its auction's traded quantity.
     pub(crate) fn take_out(&mut self, date: Date, trade: &TradeLine) -> Checked {
         if trade.way == TradeWay::Auction {
             self.of(date, trade)?.traded_tonnes -= trade.tonnes;
@@ -138,7 +140,8 @@ impl Auctions {
 }
 
 impl Auditor {
-    /// Enters a notice; that of an authority needs the approval which it returns.
+    /// Records an auction notice. If the applicant is an authority, returns the approval that must
+    /// follow.
     pub(crate) fn announce_auction(&mut self, event: &Event) -> Checked<Option<Awaited>> {
         let EventKind::AuctionAnnounced { auction, notice } = &event.what else { return Ok(None) };
         let AuctionNotice { date, instrument, applicant, .. } = *notice;
@@ -162,9 +165,9 @@ impl Auditor {
             return must_come_to(event, &[]).map(|()| None);
         }
         self.books.must_be_of_kind(applicant, HolderKind::Province)?;
-        // The kind of a loaded account is compared with the node's word later.
+        // The kind of an imported account is compared later with the kind that the node reports.
         self.compliance.allocators.insert(applicant);
-        same("what an authority does in an auction", AuctionSide::Sells, notice.side)?;
+        same("side of an authority in an auction", AuctionSide::Sells, notice.side)?;
         self.books.must_not_be_frozen(applicant)?;
         let (from, to) =
             ((applicant, PositionPart::Registered), (applicant, PositionPart::Trading));

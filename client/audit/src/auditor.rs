@@ -1,4 +1,4 @@
-//! Takes events in order, adds everything up, and stops at the first that cannot be.
+//! Replays events in order, keeps independent books, and stops at the first invalid event.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,40 +45,41 @@ use super::tree::{Tree, leaf_hash};
 use registry_core::formats::TradeTotals;
 use registry_core::ids::hex;
 
-/// More accounts or trades in one event than any request may have.
+/// Upper bound on the accounts or trades in one event. It exceeds the limit of every request.
 pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
 
-/// Since this version of the rules a province's account that a court froze allocates nothing.
+/// First rules version in which a province cannot allocate from an account under a court freeze.
 const FREEZE_BINDS_PROVINCES: u32 = 4;
-/// Since this version the time for top-ups begins anew when a suspended day is resumed.
+/// First rules version in which the top-up window restarts when a suspended day is resumed.
 const TOPUPS_WAIT_FOR_THE_DAY: u32 = 4;
-/// Since this version a repo does not open when its return fell due while it was on offer.
+/// First rules version in which a repo cannot open if its return leg fell due while it was on
+/// offer.
 const REPO_OPENS_BEFORE_ITS_RETURN: u32 = 4;
-/// Since this version no pledge is accepted or recognised after its loan's maturity.
+/// First rules version in which a pledge cannot be accepted or activated after its loan's maturity.
 const MATURITY_ENDS_OFFERS: u32 = 4;
-/// Since this version a payment is booked once under its bank's reference.
+/// First rules version in which a payment is booked only once per bank reference.
 const PAYMENTS_HAVE_REFERENCES: u32 = 5;
-/// Version of the rules since which an account's name and credit code change.
+/// First rules version in which an account's name and credit code can be changed.
 const HOLDERS_CHANGE: u32 = 6;
-/// Since this version a carry-over counts no days that can still be opened.
+/// First rules version in which a carry-over cannot count sales of days that can still be opened.
 const SALES_CANNOT_CHANGE: u32 = 4;
 
-/// How much was looked at and found right.
+/// Counts of the items that the audit has checked and found correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AuditCounts {
-    /// Events.
+    /// Number of events.
     pub events: u64,
-    /// Events by the name of their kind.
+    /// Number of events of each kind, keyed by the kind's name.
     pub kinds: BTreeMap<&'static str, u64>,
-    /// Postings that the events have.
+    /// Number of postings in the events.
     pub postings: u64,
-    /// Trades whose content agrees with a hash.
+    /// Number of trades whose content was verified against a hash.
     pub trades: u64,
-    /// Trades whose two legs moved, each once.
+    /// Number of trades whose two legs were each delivered exactly once.
     pub delivered: u64,
-    /// Days, and how many of them are final.
+    /// Number of settlement days opened.
     pub days: u64,
-    /// Final days.
+    /// Number of settlement days finalized.
     pub final_days: u64,
 }
 
@@ -89,7 +90,7 @@ impl Wire for AuditCounts {
         for (name, events) in from.read::<Vec<(String, u64)>>()? {
             match EventKind::NAMES.iter().find(|known| **known == name) {
                 Some(known) => kinds.insert(*known, events),
-                None => return from.bad(format!("no kind of event is called {name}")),
+                None => return from.bad(format!("unknown event kind {name}")),
             };
         }
         Ok(Self { events, kinds, postings, trades, delivered, days, final_days })
@@ -102,21 +103,21 @@ impl Wire for AuditCounts {
     }
 }
 
-/// Books and tree that follow from the events taken so far.
+/// The books and the Merkle tree derived from the events processed so far.
 #[derive(Clone, Debug, Default)]
 pub struct Auditor {
     pub(crate) books: Books,
     tree: Tree,
     pub(crate) checkpoint: Option<Checkpoint>,
-    /// Root when as many events as the checkpoint's were taken.
+    /// Root of the tree at the checkpoint's event count, once the audit has reached that count.
     pub(crate) root_then: Option<[u8; 32]>,
     log_index: u64,
     pub(crate) ledger_time_ms: i64,
     pub(crate) holidays: BTreeSet<Date>,
-    /// Of all days only the last can be other than final.
+    /// The settlement day that is not yet final, if any. Only the latest day can be in that state.
     pub(crate) day: Option<Day>,
     pub(crate) last_date: Option<Date>,
-    /// Loaded accounts and the hash of them, in the order of their numbers.
+    /// The batches of imported accounts with their hashes, in order of account number.
     pub(crate) loaded: Vec<Loaded>,
     counts: AuditCounts,
     proposals: Proposals,
@@ -125,7 +126,7 @@ pub struct Auditor {
     pub(crate) compliance: Compliance,
     pub(crate) pledges: Pledges,
     pub(crate) freezes: Freezes,
-    /// Whose tonnes the announced sale sells, and how many.
+    /// The parties and the quantity of an announced enforcement sale whose trade comes next.
     selling: Option<(PledgeParties, i64)>,
     following: Following,
     pub(crate) persons: Persons,
@@ -157,7 +158,7 @@ kept!(
     without checkpoint, root_then, selling, following, just_held
 );
 
-/// Accounts of one [`EventKind::AccountsLoaded`].
+/// The range and hash of the accounts imported by one [`EventKind::AccountsLoaded`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Loaded {
     pub(crate) first: u64,
@@ -168,7 +169,7 @@ pub(crate) struct Loaded {
 kept!(Loaded: first, count, sha256);
 
 impl Event {
-    /// The trades that the event names and that the audit does not have yet.
+    /// Returns the range of trades that must be fetched to audit this event, if any.
     #[must_use]
     pub fn trades_named(&self) -> Option<TradeRange> {
         match &self.what {
@@ -182,18 +183,19 @@ impl Event {
 }
 
 impl Auditor {
-    /// Of a journal that must go on from what was noted of it.
+    /// Creates an auditor for a journal that must be consistent with a previously recorded
+    /// checkpoint.
     pub(crate) fn expecting(checkpoint: Option<Checkpoint>) -> Self {
         Self { checkpoint, ..Self::default() }
     }
 
-    /// Events taken: the number of the last one.
+    /// Returns the number of events processed, which is also the number of the last event.
     #[must_use]
     pub fn event_count(&self) -> u64 {
         self.tree.leaves()
     }
 
-    /// Root of the tree over the events taken.
+    /// Returns the root of the Merkle tree over the events processed.
     #[must_use]
     pub fn root(&self) -> [u8; 32] {
         self.tree.root()
@@ -203,22 +205,22 @@ impl Auditor {
         &self.tree
     }
 
-    /// What was looked at so far.
+    /// Returns the counts of the items checked so far.
     #[must_use]
     pub fn counts(&self) -> &AuditCounts {
         &self.counts
     }
 
-    /// Reads the next event: its bytes are the only ones that say this, and
-    /// its number is next.
+    /// Decodes the next event, and checks that its encoding is canonical and that it is next in
+    /// sequence.
     ///
     /// # Errors
-    /// What is wrong with the bytes.
+    /// Returns a finding if the bytes are not a valid next event.
     pub fn read(&self, bytes: &[u8]) -> Result<Event, Finding> {
         self.read_as(bytes, Event::from_bytes(bytes))
     }
 
-    /// The same for bytes that were read already.
+    /// Performs the checks of [`Auditor::read`] on bytes that have already been decoded.
     pub(super) fn read_as(
         &self,
         bytes: &[u8],
@@ -261,8 +263,8 @@ impl Auditor {
         }
     }
 
-    /// Whether these trades are those of a chunk as it was accepted. If not,
-    /// amendments may have changed them since.
+    /// Returns whether `trades` match the hash of the chunk as it was accepted. A mismatch can mean
+    /// that trades were amended later.
     #[must_use]
     pub fn trades_match(&self, event: &Event, trades: &[TradeLine]) -> bool {
         match (&event.what, &self.day) {
@@ -274,11 +276,11 @@ impl Auditor {
         }
     }
 
-    /// Takes the next event, read by [`Auditor::read`] from `bytes`, with the
-    /// trades that it names. After a finding the auditor is of no more use.
+    /// Audits the next event, which [`Auditor::read`] decoded from `bytes`, together with the
+    /// trades that it refers to. The auditor must not be used again after a finding.
     ///
     /// # Errors
-    /// The first thing that cannot be.
+    /// Returns the first violation found.
     pub fn take(
         &mut self,
         bytes: &[u8],
@@ -379,7 +381,7 @@ impl Auditor {
             EventKind::BankOpened { bank, name } => self.books.open_bank(*bank, name)?,
             EventKind::InstrumentRegistered { instrument, reference_price_fen } => {
                 self.books.register(*instrument, *reference_price_fen)?;
-                // A day that is open takes trades of it, too.
+                // A day that is already open also accepts trades in the new instrument.
                 if let Some(day) = self.day.as_mut().filter(|day| day.state == State::Open) {
                     day.last_closes_fen.insert(*instrument, *reference_price_fen);
                 }
@@ -496,7 +498,7 @@ impl Auditor {
             EventKind::ReserveUsed { .. } => {
                 let follows = self.use_reserve(event, awaited.as_ref(), just_held.as_ref())?;
                 self.counts.delivered += 1;
-                // Its postings are in the books.
+                // `use_reserve` has already booked this event's postings.
                 self.following.add(event, follows);
                 return Ok(());
             }
@@ -658,7 +660,7 @@ impl Auditor {
             EventKind::PolicySet { .. } | EventKind::PolicyHandedOver { .. } => {
                 self.policies.take(event)?
             }
-            // They were taken with the signatures, above.
+            // `signatures.take` has already processed these events, above.
             EventKind::SigningKeyRegistered { .. }
             | EventKind::SigningKeyRevoked { .. }
             | EventKind::SignaturesDemanded { .. }
@@ -713,7 +715,7 @@ impl Auditor {
         self.freezes.check_held(event, &self.books)
     }
 
-    /// Ledger time has come to an event that is not in the books yet.
+    /// Advances the ledger time to that of the next event, before the event is booked.
     fn pass_days(&mut self, ledger_time_ms: i64) {
         let ended = beijing_days(self.ledger_time_ms)..beijing_days(ledger_time_ms);
         self.books.strict_day = Some(ended.end).filter(|today| self.parameters.is_strict(*today));
@@ -725,7 +727,7 @@ impl Auditor {
         }
     }
 
-    /// That no event comes before the rules that bring it.
+    /// Checks that the rules version that introduced this kind of event is in force.
     fn check_in_force(&self, what: &EventKind) -> Checked {
         let since = match what {
             EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
@@ -814,8 +816,8 @@ impl Auditor {
         same(format!("whether version {since} of the rules is in force"), true, is_in_force)
     }
 
-    /// That trades which the day has just taken keep to its prices, sizes and hours, or to
-    /// those of their notices.
+    /// Checks newly accepted trades against the day's price, size and trading-hour limits, or
+    /// against their auction notices.
     fn check_limits(&mut self, trades: &[TradeLine]) -> Checked {
         if let Some(day) = &self.day {
             self.auctions.add(day.date, trades)?;
@@ -828,7 +830,8 @@ impl Auditor {
         }
     }
 
-    /// What only comes after another event has done so, as that one said.
+    /// Checks that an event that needs an earlier event follows it and matches it. Also records an
+    /// announced enforcement sale.
     fn announced(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
         match (&event.what, awaited) {
             (EventKind::PledgedSold { parties, tonnes, .. }, _) => {
@@ -850,7 +853,7 @@ impl Auditor {
         Ok(())
     }
 
-    /// That the events so far end where a log entry ends.
+    /// Checks that the events so far end at a log entry boundary, with no required event missing.
     pub(crate) fn check_complete(&self) -> Checked {
         self.following.nothing()
     }
@@ -883,7 +886,7 @@ impl Auditor {
         Ok(self.day_and_books(date)?.0)
     }
 
-    /// The day that is not final, if it is this one.
+    /// Returns the current non-final day and the books. Fails if `date` is not that day.
     pub(crate) fn day_and_books(&mut self, date: Date) -> Checked<(&mut Day, &mut Books)> {
         let what = format!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());

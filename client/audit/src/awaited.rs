@@ -1,4 +1,4 @@
-//! What has to come next: events that others make necessary.
+//! Tracks the events that must follow an earlier event in the same log entry.
 
 use std::collections::VecDeque;
 
@@ -13,44 +13,46 @@ use super::trade::TradeLine;
 /// An event that must follow.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Awaited {
-    /// A pledge's margin call, or its cure.
+    /// A margin call on a pledge, or the cure of a margin call.
     Margin { pledge: u64, called: bool },
-    /// The trade that sells pledged tonnes.
+    /// The trade that sells pledged allowances.
     Sale { trade: u64 },
-    /// What the sale has brought the pledgee.
+    /// The payment of an enforcement sale's proceeds to the pledgee.
     Proceeds { pledge: u64, fen: i64, disposed: bool },
-    /// Why an offer has ended: a freeze or a release in the same log entry.
+    /// The event that caused an offer to end: a freeze or a release in the same log entry.
     Reason,
-    /// That a checker approved; what a province allocates or entrusts it may have
-    /// proposed itself.
-    /// A decision about the cluster is one of operators.
+    /// A checker's approval. If `province` is set, that province may be the maker, as it may for
+    /// its own allocations and entrusted surrenders. `by_operators` is set for cluster changes,
+    /// which operators decide.
     Approval { province: Option<u8>, by_operators: bool },
-    /// That an officer approved what the exchange or another officer proposed.
+    /// An officer's approval of a proposal made by the exchange or by another officer.
     ApprovalForExchange,
-    /// That an officer approved what this province proposed, and nobody in its place.
+    /// An officer's approval of a proposal made by this province itself, not on its behalf.
     ApprovalForProvince { province: u8 },
-    /// The approval of a deed that one person may not do.
+    /// The approval of a limit-controlled operation that exceeds the limits for one person.
     SecondPerson(Deed),
-    /// That of a deed which one person may do, and which has counted against the limits.
-    /// It need not come.
+    /// An optional approval of a limit-controlled operation that is within the limits for one
+    /// person and has been counted against them.
     MaybeOrder(Deed),
-    /// All tonnes of a pledge whose claim is paid go back.
+    /// The release of all collateral of a pledge whose claim has been paid.
     Release { pledge: u64 },
-    /// A transfer enters the public register.
+    /// The entry of a transfer in the public register.
     Publication { cause: TransferCause, giver: u64, receiver: u64 },
-    /// One more event of this kind in the same order of two officers, or its approval.
+    /// Another event of this kind under the same maker-checker proposal, or the proposal's
+    /// approval.
     RestOfOrder { kind: &'static str },
-    /// The trade whose tonnes were covered is tried.
+    /// The delivery attempt for a trade whose missing allowances were covered.
     Covered { trade: u64 },
-    /// The reserve pays for a trade in default; fees may go into it first.
+    /// The reserve's payment for a trade in default. The reserve may first be topped up from fees.
     Lending { trade: u64, topped_up: bool },
-    /// An item that was refused goes back as a whole.
+    /// The instruction that returns a refused offset item in full.
     Refusal { offset: u64 },
-    /// Tonnes of 2019 become those of 2020 at once.
+    /// The immediate conversion of 2019 allowances into 2020 allowances.
     Conversion { application: u64 },
-    /// The approval of a command that one officer may give, and that two can order.
+    /// An optional approval of a command that an officer may either submit alone or propose to a
+    /// checker.
     MaybeApproval,
-    /// The bank's reference of a payment. `strict` requires it for a receipt.
+    /// The bank's reference for a payment. `strict` requires it for incoming payments.
     Reference { is_required: bool },
     /// The maximum secured amount that an offer states. `strict` requires it.
     Ceiling { pledge: u64, is_required: bool },
@@ -58,20 +60,21 @@ pub(crate) enum Awaited {
     Security { trade: u64 },
     /// The security for a repaid debt is unlocked.
     SecurityRelease { account: u64, bank: u64 },
-    /// A final day's prices for margin calls.
+    /// The prices for margin calls of a day that has become final.
     MarginPrices { date: Date, prices: Vec<(Instrument, i64)> },
     /// An event whose whole content follows from an earlier one, with the tonnes or fen that it
     /// must move.
     Consequence { what: Box<EventKind>, amount: i64 },
-    /// The last day that the order of a freeze may state.
+    /// The expiry date that a freeze order may state.
     Expiry { freeze: u64 },
     /// The approval of an officer's refusal of a pledge, or the freeze that ended the offer.
     ApprovalOrFreeze,
-    /// The freeze that has ended offers. It may end further offers first.
+    /// The freeze that caused offers to end. More offers may end before the freeze event.
     Freeze,
 }
 
-/// The amount of an event that is valid only as the consequence of an earlier event.
+/// Returns the expected amount of an event that is valid only as the consequence of an earlier
+/// event.
 pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> Checked<i64> {
     match awaited {
         Some(Awaited::Consequence { amount, .. }) => Ok(*amount),
@@ -96,7 +99,8 @@ impl Awaited {
     }
 }
 
-/// Everything that must follow, the first first, in one log entry and by one person.
+/// The queue of events that must follow, in order. They must all be in the same log entry and have
+/// the same actor.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Following {
     queue: VecDeque<Awaited>,
@@ -105,13 +109,14 @@ pub(crate) struct Following {
 }
 
 impl Following {
-    /// Adds what this event makes necessary, before what was necessary already.
+    /// Puts the events that `event` requires at the front of the queue.
     pub(crate) fn add(&mut self, event: &Event, awaited: Vec<Awaited>) {
         (self.log_index, self.actor) = (event.log_index, event.actor.clone());
         awaited.into_iter().rev().for_each(|one| self.queue.push_front(one));
     }
 
-    /// That the event is the next that must follow, if one must.
+    /// Checks that `event` matches the next required event, if there is one, and returns that
+    /// requirement.
     pub(crate) fn take(&mut self, event: &Event, trades: &[TradeLine]) -> Checked<Option<Awaited>> {
         let Some(next) = self.queue.pop_front() else { return Ok(None) };
         let comes = match (&next, &event.what) {
@@ -201,7 +206,7 @@ impl Following {
         Ok(Some(next))
     }
 
-    /// That nothing is missing at the end of a log entry.
+    /// Checks that no required event is missing at the end of a log entry.
     pub(crate) fn nothing(&self) -> Checked {
         match self.queue.iter().find(|next| !next.is_optional()) {
             None => Ok(()),
@@ -210,12 +215,12 @@ impl Following {
     }
 }
 
-/// The approval that must follow when what the event says needs a checker. Each of
-/// these events comes by an approval alone; there is no other way to it, not even
-/// while a registry is being set up.
+/// Returns the approval that must follow an event that needs a checker.
+///
+/// Such events can only result from an approved proposal, even while a registry is being set up.
 pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaited> {
     match what {
-        // It follows the publication, which names the province.
+        // The approval follows the publication event, which names the province.
         EventKind::Transferred { cause, .. } if is_published(*cause, rules_version) => None,
         EventKind::Reorganised { province: Some(province), .. } => {
             Some(Awaited::ApprovalForProvince { province: *province })
@@ -237,8 +242,8 @@ pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaite
     }
 }
 
-/// Rules are put in force by officers, all else about the cluster is decided by
-/// operators.
+/// Returns whether operators decide this change. Officers activate rules versions, and operators
+/// decide all other cluster changes.
 fn is_of_operators(what: &EventKind) -> bool {
     matches!(what, EventKind::ClusterChanged { change, .. } if *change != ClusterChange::RulesActivated)
 }
@@ -284,9 +289,11 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::PendingRecallSet { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needed_for(*change),
-        // A court orders it with a document; the pledgee alone needs none.
+        // A release ordered by a court has a document and needs a checker. A release by the pledgee
+        // has neither.
         EventKind::PledgeReleased { document, .. } => !document.is_empty(),
-        // A court's ruling has a document. A term that the offer or the freeze states has none.
+        // A court's ruling has a document and needs a checker. A term stated in the offer or the
+        // freeze itself has no document.
         EventKind::PledgeCeilingSet { document, .. }
         | EventKind::FreezeExpirySet { document, .. } => !document.is_empty(),
         EventKind::CoverSecured { .. }
@@ -299,10 +306,11 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::ProceedsUnlocked { .. }
         | EventKind::SecurityReleased { .. }
         | EventKind::MarginPricesSet { .. } => false,
-        // Who proposes depends on whose restriction it is: `holders` awaits these approvals,
-        // and those of deeds.
+        // The maker depends on which party imposed the restriction, so `holders` requires these
+        // approvals. It also requires those of limit-controlled operations.
         EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,
-        // Many share one approval, or it depends on whose they are: their books await it.
+        // Several of these events share one approval, or the approval depends on the account, so
+        // their own modules require it.
         EventKind::AuctionAnnounced { .. }
         | EventKind::CarryOverLimitFixed { .. }
         | EventKind::CarryOverProcessed { .. } => false,

@@ -1,4 +1,4 @@
-//! What every account, bank and instrument has, added up from postings and trades.
+//! The balances of every account, bank and instrument, computed from postings and trades.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,23 +10,23 @@ use super::kept::kept;
 use super::posting::Posting;
 use super::trade::TradeLine;
 
-/// All books. Every method leaves them with nothing on the wrong side of zero,
-/// or says what is there.
+/// All balances. A method that would leave a balance with the wrong sign returns an error that
+/// names the balance.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Books {
-    /// Account 1 first.
+    /// The books of each account. Account 1 is at index 0.
     accounts: Vec<AccountBooks>,
     pub(crate) instruments: BTreeMap<Instrument, InstrumentBooks>,
     pub(crate) banks: BTreeMap<u64, BankBooks>,
-    /// Accounts that may have something pending in.
+    /// Accounts that may have allowances in the pending-in part.
     pending_in: BTreeSet<u64>,
-    /// Accounts that courts froze, and how often.
+    /// The number of court orders that freeze each account as a whole.
     frozen: BTreeMap<u64, i64>,
     /// Sum of all banks' interbank control accounts.
     interbank_fen: i64,
-    /// The day that trades deliver on.
+    /// The settlement day on which trades currently deliver.
     pub(crate) trading_day: Option<Date>,
-    /// Loaded accounts that have another credit code or name since, as they were loaded.
+    /// The original credit code and name of each imported account that has since been renamed.
     pub(crate) loaded_as: BTreeMap<u64, Called>,
     /// Each instrument's latest price for margin calls under `strict`, with its day.
     pub(crate) margin_prices: BTreeMap<Instrument, (Date, i64)>,
@@ -42,42 +42,42 @@ kept!(
     without strict_day, just_delivered
 );
 
-/// One account.
+/// The balances of one account.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AccountBooks {
-    /// Absent for accounts that were loaded: their event has a hash of them.
+    /// The account holder. `None` for imported accounts, because their event carries only a hash.
     pub(crate) holder: Option<Holder>,
-    /// Six parts, in the order of their codes.
+    /// The six parts of each holding, in the order of their codes.
     pub(crate) holdings: BTreeMap<Instrument, [i64; 6]>,
-    /// Two parts per bank, in the order of their codes.
+    /// The two parts of the cash at each bank, in the order of their codes.
     pub(crate) cash: BTreeMap<u64, [i64; 2]>,
-    /// Tonnes sold less bought, by day and instrument.
+    /// Net tonnes sold (sales minus purchases), by day and instrument.
     sold: Vec<(Date, Instrument, i64)>,
 }
 
 kept!(AccountBooks: holder, holdings, cash, sold);
 
-/// Who an account is.
+/// The identity of an account holder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Holder {
     pub(crate) called: Called,
-    /// Absent where the account was loaded and has another name since.
+    /// The kind of holder. `None` for an imported account that has since been renamed.
     pub(crate) kind: Option<HolderKind>,
 }
 
 kept!(Holder: called, kind);
 
-/// Credit code and name.
+/// A holder's credit code and name.
 pub(crate) type Called = (String, String);
 
-/// One instrument.
+/// The totals of one instrument.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct InstrumentBooks {
-    /// The control account `issued`, never more than nothing.
+    /// The balance of the control account `issued`, which is never positive.
     pub(crate) issued_pot_tonnes: i64,
-    /// The other control accounts: what went for good.
+    /// The other control accounts, which hold permanently retired allowances.
     retired_tonnes: [i64; 4],
-    /// Sum over all accounts and parts.
+    /// Total holdings over all accounts and parts.
     pub(crate) held_tonnes: i64,
     pub(crate) last_close_fen: i64,
     pub(crate) last_close_date: Option<Date>,
@@ -88,15 +88,16 @@ kept!(
     last_close_date
 );
 
-/// One settlement bank.
+/// The totals of one settlement bank.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BankBooks {
     pub(crate) name: String,
     /// All control accounts, in the order of their codes.
     pots_fen: [i64; 7],
-    /// Sum over all accounts and parts.
+    /// Total cash over all accounts and parts.
     pub(crate) money_fen: i64,
-    /// What it said last that it holds: as of a date, fen, and the ledger time.
+    /// The balance that the bank last reported: its as-of date, its amount in fen, and the ledger
+    /// time of the report.
     pub(crate) reported: Option<(Date, i64, i64)>,
 }
 
@@ -107,19 +108,20 @@ impl BankBooks {
         self.pots_fen[pot as usize]
     }
 
-    /// What the bank must hold: the money of all accounts, and the control accounts kept there.
+    /// Returns the balance that the bank must hold: the cash of all accounts plus the control
+    /// accounts held at the bank.
     pub(crate) fn balance_fen(&self) -> i64 {
         let kept = [CashPot::Fees, CashPot::Reserve, CashPot::Suspense, CashPot::Proceeds];
         kept.into_iter().fold(self.money_fen, |sum, pot| sum.saturating_add(self.pot(pot)))
     }
 }
 
-/// Control accounts of goods other than `issued`, in the order of their codes.
+/// The allowance control accounts other than `issued`, in the order of their codes.
 const RETIRED: [GoodsPot; 4] =
     [GoodsPot::Surrendered, GoodsPot::Cancelled, GoodsPot::CarriedOut, GoodsPot::Recalled];
 
 impl InstrumentBooks {
-    /// Tonnes in a control account; those issued as less than nothing.
+    /// Returns the balance of a control account in tonnes. The balance of `issued` is negative.
     pub(crate) fn pot(&self, pot: GoodsPot) -> i64 {
         let place = RETIRED.iter().position(|retired| *retired == pot);
         place.map_or(self.issued_pot_tonnes, |place| self.retired_tonnes[place])
@@ -145,7 +147,7 @@ fn not_less_than_nothing(what: impl Fn() -> String, is: i64) -> Checked {
 }
 
 impl Books {
-    /// Accounts so far: the last one's number.
+    /// Returns the number of accounts, which is also the number of the last account.
     pub(crate) fn account_count(&self) -> u64 {
         self.accounts.len() as u64
     }
@@ -158,18 +160,19 @@ impl Books {
         })
     }
 
-    /// No event tells that of a loaded account.
+    /// Returns the kind of an account's holder, or `None` for an imported account, whose kind no
+    /// event states.
     pub(crate) fn kind(&self, account: u64) -> Option<HolderKind> {
         self.account(account).ok()?.holder.as_ref()?.kind
     }
 
-    /// That an account is of a kind, as far as events tell.
+    /// Checks that an account is of the given kind. Passes if no event states the account's kind.
     pub(crate) fn must_be_of_kind(&self, account: u64, kind: HolderKind) -> Checked {
         self.account(account)?;
         same(format!("kind of account {account}"), kind, self.kind(account).unwrap_or(kind))
     }
 
-    /// All accounts with their numbers.
+    /// Returns all accounts with their numbers.
     pub(crate) fn accounts(&self) -> impl Iterator<Item = (u64, &AccountBooks)> {
         (1..).zip(&self.accounts)
     }
@@ -220,18 +223,18 @@ impl Books {
         Ok(())
     }
 
-    /// An instrument's last close, or its reference price.
+    /// Returns an instrument's last closing price, or its reference price if it has never closed.
     pub(crate) fn last_close_fen(&self, code: Instrument) -> i64 {
         self.instruments.get(&code).map_or(0, |books| books.last_close_fen)
     }
 
-    /// The last close of every instrument, or its reference price.
+    /// Returns each instrument's last closing price, or its reference price if it has never closed.
     pub(crate) fn last_closes_fen(&self) -> BTreeMap<Instrument, i64> {
         let closes = self.instruments.iter();
         closes.map(|(code, books)| (*code, books.last_close_fen)).collect()
     }
 
-    /// Gives an account's holder another credit code or name.
+    /// Changes the credit code or name of an account's holder.
     pub(crate) fn rename(&mut self, account: u64, former: Called, now: Called) -> Checked {
         let books = self.account_mut(account)?;
         if let Some(holder) = &mut books.holder {
@@ -245,7 +248,8 @@ impl Books {
         Ok(())
     }
 
-    /// Adds an event's postings; only their result must be right.
+    /// Books an event's postings. Balances are checked only after all the postings have been
+    /// applied.
     pub(crate) fn post_all(&mut self, postings: &[Posting]) -> Checked {
         postings.iter().try_for_each(|posting| self.post(*posting))?;
         postings.iter().try_for_each(|posting| self.check_place(*posting))?;
@@ -290,7 +294,7 @@ impl Books {
         }
     }
 
-    /// That what a posting changed is on its side of zero.
+    /// Checks that the balance changed by a posting has the correct sign.
     fn check_place(&self, posting: Posting) -> Checked {
         match posting {
             Posting::Goods { account, instrument, part, .. } => not_less_than_nothing(
@@ -328,7 +332,7 @@ impl Books {
     fn check_bank(&self, bank: u64) -> Checked {
         let Some(books) = self.banks.get(&bank) else { return Ok(()) };
         let outside: i128 = books.pots_fen.iter().map(|fen| i128::from(*fen)).sum();
-        let what = format!("money of all accounts at bank {bank} against its pots, fen");
+        let what = format!("money of all accounts at bank {bank} against its control accounts, fen");
         same(what, -outside, books.money_fen.into())
     }
 
@@ -342,7 +346,8 @@ impl Books {
         cash.map_or(0, |parts| parts[part as usize])
     }
 
-    /// Which leg of a trade falls short now; the seller's is looked at first.
+    /// Returns the reason why a trade cannot deliver now, if any. The seller's leg is checked
+    /// before the buyer's.
     pub(crate) fn short_leg(&self, trade: &TradeLine) -> Option<TradeStatus> {
         if self.is_frozen(trade.seller) || self.is_frozen(trade.buyer) {
             return Some(TradeStatus::HeldForFreeze);
@@ -351,7 +356,8 @@ impl Books {
         let has = |part| self.tonnes(trade.seller, trade.instrument, part);
         let lacks = trade.tonnes.saturating_sub(has(PositionPart::Trading));
         if lacks > 0 {
-            // What is encumbered and would be enough says why it is not there.
+            // If pledged or frozen allowances would cover the shortfall, they are the reason for
+            // the hold.
             return Some(if has(PositionPart::Pledged) >= lacks {
                 TradeStatus::HeldForPledge
             } else if has(PositionPart::Frozen) >= lacks {
@@ -372,12 +378,12 @@ impl Books {
         same(format!("account {account} frozen"), false, self.is_frozen(account))
     }
 
-    /// One order more against an account, or one less.
+    /// Adds `more` (1 or -1) to the number of court orders that freeze an account.
     pub(crate) fn freeze(&mut self, account: u64, more: i64) {
         *self.frozen.entry(account).or_default() += more;
     }
 
-    /// That nothing of these postings leaves a frozen account.
+    /// Checks that none of the postings touches a frozen account.
     pub(crate) fn must_be_free(&self, postings: &[Posting]) -> Checked {
         postings.iter().try_for_each(|posting| match *posting {
             Posting::Goods { account, .. } | Posting::Cash { account, .. } => {
@@ -387,7 +393,8 @@ impl Books {
         })
     }
 
-    /// What these postings would take and is not there; goods are looked at first.
+    /// Returns the shortage that would prevent these postings, if any. Allowances are checked
+    /// before cash.
     pub(crate) fn short_of(&self, postings: &[Posting]) -> Option<Shortage> {
         if self.must_be_free(postings).is_err() {
             return Some(Shortage::Frozen);
@@ -405,7 +412,8 @@ impl Books {
         if goods { Some(Shortage::Goods) } else { cash.then_some(Shortage::Cash) }
     }
 
-    /// What the buyer of a trade lacks at its bank.
+    /// Returns the amount in fen by which the buyer's available cash at its bank falls short of the
+    /// trade's amount.
     pub(crate) fn shortfall(&self, trade: &TradeLine) -> i64 {
         let paid = self.fen(trade.buyer, trade.buyer_bank.into(), CashPart::Available);
         trade.amount_fen().map_or(0, |fen| fen.saturating_sub(paid))
@@ -416,7 +424,7 @@ impl Books {
         let what = format!("trade {}", trade.number);
         if trade.tonnes <= 0 || trade.price_fen <= 0 || trade.buyer == trade.seller {
             let found = format!("{} t at {} fen", trade.tonnes, trade.price_fen);
-            return Err(Wrong::new(what, "tonnes and price between two accounts", found));
+            return Err(Wrong::new(what, "positive tonnes and price, and two different accounts", found));
         }
         let Some(fen) = trade.amount_fen() else {
             return Err(Wrong::new(what, "an amount of 64 bits", "more"));
@@ -443,7 +451,7 @@ impl Books {
         self.note_sale(trade.buyer, instrument, -trade.tonnes)
     }
 
-    /// Carry-overs depend on what was sold.
+    /// Records a sale in the day's net sales, from which carry-over limits are computed.
     fn note_sale(&mut self, account: u64, instrument: Instrument, tonnes: i64) -> Checked {
         let Some(day) = self.trading_day else { return Ok(()) };
         let sold = &mut self.account_mut(account)?.sold;
@@ -470,8 +478,8 @@ impl Books {
         Ok(())
     }
 
-    /// What an account sold less what it bought on these days, of vintages
-    /// before one.
+    /// Returns an account's net sales from `from` to `to` inclusive, counting only vintages earlier
+    /// than `before`.
     pub(crate) fn net_sold(&self, account: u64, before: u64, from: Date, to: Date) -> i128 {
         let sold = self.account(account).map_or(&[][..], |books| &books.sold);
         let counts = |(date, code, _): &&(Date, Instrument, i64)| {
@@ -480,7 +488,7 @@ impl Books {
         sold.iter().filter(counts).map(|(.., tonnes)| i128::from(*tonnes)).sum()
     }
 
-    /// A day opens: what was pending in becomes trading.
+    /// Moves all pending-in allowances to the trading part. Called when a day opens.
     pub(crate) fn release_pending_in(&mut self) -> Checked {
         for account in std::mem::take(&mut self.pending_in) {
             for (code, parts) in &mut self.account_mut(account)?.holdings {

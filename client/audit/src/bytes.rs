@@ -1,16 +1,16 @@
-//! Bytes to values and back, strictly: every value has one encoding.
+//! Strict encoding and decoding of values. Every value has exactly one valid encoding.
 
-/// Bytes that are not what `docs/formats.md` says.
+/// An error for bytes that do not follow `docs/formats.md`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("byte {at}: {problem}")]
 pub struct DecodeError {
-    /// Bytes read before the one at fault.
+    /// Offset of the invalid byte.
     pub at: usize,
-    /// What is wrong with it.
+    /// Description of the problem.
     pub problem: String,
 }
 
-/// Reads values from the front of some bytes.
+/// Decodes values sequentially from a byte slice.
 #[derive(Clone, Debug)]
 pub struct Reader<'a> {
     bytes: &'a [u8],
@@ -18,24 +18,24 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Reads from the first byte on.
+    /// Creates a reader positioned at the first byte.
     #[must_use]
     pub fn new(bytes: &'a [u8]) -> Self {
         Self { bytes, at: 0 }
     }
 
-    /// The next value.
+    /// Decodes the next value.
     ///
     /// # Errors
-    /// When the bytes end before it or have no such value.
+    /// Fails if the input ends early or is not a valid encoding of `T`.
     pub fn read<T: Wire>(&mut self) -> Result<T, DecodeError> {
         T::read(self)
     }
 
-    /// That nothing is left.
+    /// Checks that all input has been consumed.
     ///
     /// # Errors
-    /// When something is.
+    /// Fails if any bytes remain.
     pub fn finish(self) -> Result<(), DecodeError> {
         match self.bytes.len() - self.at {
             0 => Ok(()),
@@ -43,7 +43,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// An error at the byte that was read last.
+    /// Returns an error located at the last byte read.
     pub(crate) fn bad<T>(&self, problem: impl Into<String>) -> Result<T, DecodeError> {
         Err(DecodeError { at: self.at.saturating_sub(1), problem: problem.into() })
     }
@@ -64,18 +64,18 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A value with one encoding.
+/// A value with exactly one valid encoding.
 pub trait Wire: Sized {
-    /// Reads it.
+    /// Decodes a value.
     ///
     /// # Errors
-    /// When the bytes are no such value.
+    /// Fails if the bytes are not a valid encoding of this type.
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError>;
-    /// Appends it.
+    /// Appends the value's encoding to `to`.
     fn put(&self, to: &mut Vec<u8>);
 }
 
-/// A value whose bytes are those of its fields, one behind the other.
+/// Implements `Wire` for a struct by concatenating the encodings of its fields.
 macro_rules! wire_struct {
     ($name:ident: $($field:ident),+ $(,)?) => {
         impl $crate::bytes::Wire for $name {
@@ -93,7 +93,7 @@ macro_rules! wire_struct {
 
 pub(crate) use wire_struct;
 
-/// A byte as it is.
+/// A single byte, unchanged.
 impl Wire for u8 {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         Ok(from.take(1)?[0])
@@ -103,8 +103,7 @@ impl Wire for u8 {
     }
 }
 
-/// A short number: seven bits a byte, the least significant first, in its
-/// shortest form.
+/// A varint: seven bits per byte, least significant group first, in its shortest form.
 impl Wire for u64 {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let mut value = 0;
@@ -134,7 +133,7 @@ impl Wire for u64 {
     }
 }
 
-/// A short number of 32 bits.
+/// A varint of at most 32 bits.
 impl Wire for u32 {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let value: u64 = from.read()?;
@@ -145,8 +144,7 @@ impl Wire for u32 {
     }
 }
 
-/// A signed number as a short one: twice the value, or for a negative value
-/// twice its distance from -1, plus 1.
+/// A zigzag varint: `2n` for a value `n >= 0`, and `-2n - 1` for a negative value.
 impl Wire for i64 {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let short: u64 = from.read()?;
@@ -165,7 +163,7 @@ impl Wire for bool {
         match from.read::<u8>()? {
             0 => Ok(false),
             1 => Ok(true),
-            other => from.bad(format!("{other} is no flag")),
+            other => from.bad(format!("{other} is not a valid flag")),
         }
     }
     fn put(&self, to: &mut Vec<u8>) {
@@ -173,7 +171,7 @@ impl Wire for bool {
     }
 }
 
-/// Length in bytes and UTF-8.
+/// The length in bytes, followed by the UTF-8 text.
 impl Wire for String {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let length: u64 = from.read()?;
@@ -190,7 +188,7 @@ impl Wire for String {
     }
 }
 
-/// Bytes of a fixed number, such as a hash.
+/// A fixed number of bytes, such as a hash.
 impl<const N: usize> Wire for [u8; N] {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let mut bytes = [0; N];
@@ -202,7 +200,7 @@ impl<const N: usize> Wire for [u8; N] {
     }
 }
 
-/// 0, or 1 and the value.
+/// The byte 0 for `None`, or the byte 1 followed by the value.
 impl<T: Wire> Wire for Option<T> {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         Ok(if from.read()? { Some(from.read()?) } else { None })
@@ -215,11 +213,11 @@ impl<T: Wire> Wire for Option<T> {
     }
 }
 
-/// A count and the items.
+/// The number of items, followed by the items.
 impl<T: Wire> Wire for Vec<T> {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let count: u64 = from.read()?;
-        // Every item has a byte at least, so a false count ends with the bytes.
+        // Every item takes at least one byte, so an inflated count fails at the end of the input.
         (0..count).map(|_| from.read()).collect()
     }
     fn put(&self, to: &mut Vec<u8>) {

@@ -1,4 +1,5 @@
-//! What was noted of a journal earlier, and must still be so.
+//! Audit checkpoints: a journal root recorded earlier, with which the journal must still be
+//! consistent.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,12 +8,13 @@ use super::auditor::Auditor;
 use super::finding::AuditError;
 use registry_core::ids::{hex, unhex};
 
-/// The root over a journal's first events. Written `45:95f5...`, events and root.
+/// The Merkle root of a prefix of the journal. Its text form is the event count, a colon and the
+/// root, as in `45:95f5...`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
-    /// Events, at least one.
+    /// Number of events in the prefix, at least one.
     pub event_count: u64,
-    /// Of the tree over them.
+    /// Root of the Merkle tree over those events.
     pub root_sha256: [u8; 32],
 }
 
@@ -38,7 +40,8 @@ impl FromStr for Checkpoint {
 }
 
 impl Auditor {
-    /// Once all events were taken: that the first of them are those of the checkpoint.
+    /// Checks, after all events have been processed, that the journal begins with the events of the
+    /// checkpoint.
     pub(crate) fn check_checkpoint(&self) -> Result<(), AuditError> {
         let Some(given) = self.checkpoint else { return Ok(()) };
         let found = match self.root_then {

@@ -1,12 +1,12 @@
-//! The cluster that keeps the ledger, as far as the events tell of it: which city
-//! is out, which recovery epoch and which rules are in force.
+//! Tracks the cluster's state from events: the city that is out of the quorum, the recovery epoch
+//! and the rules version in force.
 
 use super::code::ClusterChange;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::kept::kept;
 
-/// Whether the change takes effect by a checker's approval.
+/// Returns whether this kind of cluster change needs a checker's approval.
 pub(crate) fn needed_for(change: ClusterChange) -> bool {
     match change {
         ClusterChange::CityLeft
@@ -24,83 +24,88 @@ pub(crate) fn needed_for(change: ClusterChange) -> bool {
     }
 }
 
-/// Newest version of the ledger's rules that this audit knows.
+/// Newest rules version that this auditor supports.
 pub(crate) const RULES_KNOWN: u32 = 13;
 
-/// Since this version parameters are dated rows, a year takes the vintages that they name,
-/// a pre-allocation has a limit, and others surrender for a firm.
+/// First rules version with dated parameters, per-year eligible vintages, a limit on
+/// pre-allocation, and surrender by others on a firm's behalf.
 pub(crate) const DATED_PARAMETERS: u32 = 7;
 
-/// Since this version an account has representatives, limits, restrictions and an end, persons
-/// have accounts, mergers are published, and an enforcement can end without a sale.
+/// First rules version with the account lifecycle: representatives, limits, restrictions and
+/// closure.
+///
+/// It also adds accounts for natural persons, published mergers, and enforcement that ends without
+/// a sale.
 pub(crate) const ACCOUNTS_LIVE: u32 = 8;
 
-/// Since this version there are offsets, auctions, a default that is covered, trading fees,
-/// carry-over by application, locks and consents.
+/// First rules version with offsets, auctions, cover of defaults, trading fees, carry-over by
+/// application, locks and consents.
 pub(crate) const WHOLE_MARKET: u32 = 9;
-/// Since this version there are policies, certificates and participants' signatures.
+/// First rules version with policies, proof certificates and participants' signatures.
 pub(crate) const PROOFS: u32 = 11;
 
-/// Since this version, claims on an account block more outflows, and officers can decline offers
-/// of collateral.
+/// First rules version in which claims on an account block more kinds of outflow, and officers can
+/// decline offers of collateral.
 pub(crate) const OUTFLOWS_GATED: u32 = 12;
 
-/// Since this version, the parameter `controls` exists, mistakes can be corrected, a bank's report
-/// has a date, and a firm has periods of grace.
+/// First rules version with the `controls` parameter, corrections of mistakes, dated bank reports
+/// and grace periods for firms.
 pub(crate) const FINANCIAL_CONTROLS: u32 = 12;
 
-/// Since this version, a freeze can hold money, queue and expire, and banks learn that a freeze
-/// holds an open withdrawal.
+/// First rules version in which a freeze can hold money, queue and expire, and banks are notified
+/// when a freeze holds an open withdrawal.
 pub(crate) const FREEZES_HAVE_TERMS: u32 = 13;
-/// Since this version, trades can be reversed, recalls can be pending, and every issuance that is
-/// not reversed keeps its document in use.
+/// First rules version in which trades can be reversed, recalls can be pending, and every
+/// unreversed issuance keeps its document in use.
 pub(crate) const FURTHER_CORRECTIONS: u32 = 13;
-/// Since this version, delays that officers or provinces cause do not count against a firm.
+/// First rules version in which delays caused by officers or provinces do not count against a firm.
 pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
-/// Since this version, `strict` secures debts of allowances, and restricts immediate trades,
-/// enforced sales, imports and an officer's refusal of a pledge.
+/// First rules version in which `strict` secures debts of allowances, and restricts immediate
+/// trades, enforcement sales, imports and an officer's refusal of a pledge.
 pub(crate) const FURTHER_CONTROLS: u32 = 13;
 
-/// Since this version of the rules a city that is on its way back can leave again.
+/// First rules version in which a city that is rejoining the quorum can leave it again.
 const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
 
-/// Since this version a node gets a seat of a city that is out, unless that is on its
-/// way back.
+/// First rules version in which a learner can be promoted to a voter slot of a city that is out of
+/// the quorum, unless that city is rejoining.
 const CITY_OUT_PROMOTES_LEARNERS: u32 = 3;
 
-/// Since this version events have a salt.
+/// First rules version in which events have a salt.
 const SALTED_EVENTS: u32 = 5;
 
 /// A city that is out of the quorum.
 #[derive(Clone, Debug)]
 struct Out {
     city: String,
-    /// It counts again once the voters are confirmed.
+    /// Whether the city is rejoining. It counts towards the quorum again once the voters are
+    /// confirmed.
     returning: bool,
 }
 
 kept!(Out: city, returning);
 
-/// What the events say so far.
+/// The cluster's state according to the events so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cluster {
-    /// Activations of rules; each puts the next version in force.
+    /// Number of rules activations. Each one puts the next version in force.
     activations: u32,
     recovery_epoch: u64,
-    /// Set while a city is out of the quorum.
+    /// The city that is out of the quorum, if any.
     out: Option<Out>,
-    /// Every node added so far.
+    /// The ids of all nodes added so far.
     admitted: Vec<u64>,
-    /// As it was founded.
+    /// The cluster id stated in the `Founded` event.
     cluster_id: String,
-    /// The cluster that must be founded next, on a restored registry.
+    /// After a restore, the cluster id that the next event must bootstrap.
     to_be_founded: Option<String>,
 }
 
 kept!(Cluster: activations, recovery_epoch, out, admitted, cluster_id, to_be_founded);
 
 impl Cluster {
-    /// That a cluster is founded where one must be, and nowhere else.
+    /// Checks that a `Founded` event appears as the first event and directly after a restore, and
+    /// nowhere else.
     pub(crate) fn check_founding(&self, event: &Event) -> Checked {
         let must = event.number == 1 || self.to_be_founded.is_some();
         let founded = matches!(event.what, EventKind::Founded { .. });
@@ -119,8 +124,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// A restored registry begins anew with what is said of its cluster; the rules
-    /// stay in force.
+    /// Resets the cluster's state after a restore. The rules version stays in force.
     pub(crate) fn restore(&mut self, source: (&str, u64), cluster_id: &str) -> Checked {
         same("cluster that was copied", self.cluster_id.as_str(), source.0)?;
         same("recovery epoch", self.recovery_epoch, source.1)?;
@@ -132,13 +136,13 @@ impl Cluster {
         Ok(())
     }
 
-    /// Version of the rules in force; every registry begins with the first.
+    /// Returns the rules version in force. Every registry starts at version 1.
     pub(crate) fn rules_version(&self) -> u32 {
         1 + self.activations
     }
 
-    /// That the event can be guessed by nobody since the rules say so; the one that puts
-    /// them in force goes by them itself.
+    /// Checks that the event has a salt, which makes it unguessable, exactly if the rules require
+    /// one. The event that activates those rules already has a salt.
     pub(crate) fn check_salt(&self, event: &Event) -> Checked {
         let activates = matches!(
             event.what,
@@ -169,7 +173,7 @@ impl Cluster {
         if !out.returning && self.rules_version() >= CITY_OUT_PROMOTES_LEARNERS {
             return Ok(());
         }
-        Err(Wrong::new("city of the node", "one that seats nodes", city))
+        Err(Wrong::new("city of the node", "one whose nodes can become voters", city))
     }
 
     pub(crate) fn take(&mut self, event: &Event) -> Checked {
@@ -186,12 +190,12 @@ impl Cluster {
             }
             ClusterChange::CityReturning => {
                 same("city that is out", city.as_str(), self.city_out())?;
-                same("city that is on its way back", "none", self.city_returning())?;
+                same("city that is rejoining the quorum", "none", self.city_returning())?;
                 self.out = Some(Out { city: city.clone(), returning: true });
             }
             ClusterChange::VotersConfirmed => {
                 let back = if city.is_empty() { "none" } else { city.as_str() };
-                same("city that is on its way back", back, self.city_returning())?;
+                same("city that is rejoining the quorum", back, self.city_returning())?;
                 self.out.take_if(|out| out.returning);
             }
             ClusterChange::NodeSeated => self.check_promotion(city)?,

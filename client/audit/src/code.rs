@@ -1,10 +1,10 @@
-//! Small values of the journal: codes, dates, instruments.
+//! Small value types of the journal: one-byte codes, dates and instruments.
 
 use std::fmt;
 
 use super::bytes::{DecodeError, Reader, Wire};
 
-/// Values that are one byte; any other byte is refused.
+/// Defines enums that are encoded as one byte. Decoding rejects any byte that is not listed.
 macro_rules! codes {
     ($($(#[$doc:meta])+ $name:ident { $($(#[$of:meta])+ $variant:ident = $byte:literal $shown:literal;)+ })+) => {
         $(
@@ -34,32 +34,32 @@ macro_rules! codes {
 }
 
 codes! {
-    /// Where a pledge stands in its certificate.
+    /// The state of a pledge, as shown in its proof certificate.
     PledgeState {
-        /// Offered.
+        /// Offered by the pledgor.
         Proposed = 1 "proposed";
-        /// Agreed on, and not recognised yet.
+        /// Accepted by the pledgee, but not yet active.
         Accepted = 2 "accepted";
-        /// Recognised.
+        /// Active.
         Active = 3 "active";
-        /// Recognised, and below its warning line.
+        /// Active, with collateral worth less than the warning line.
         MarginCall = 4 "margin call";
-        /// The pledgee has declared the default.
+        /// The pledgee has declared a default.
         Defaulted = 5 "defaulted";
-        /// Its tonnes may be sold.
+        /// Enforcement has been ordered, so the collateral may be sold.
         Enforcing = 6 "enforcing";
-        /// They were.
+        /// The enforcement is complete.
         Disposed = 7 "disposed";
-        /// Given back.
+        /// The collateral has been returned to the pledgor.
         Released = 8 "released";
-        /// A party said no.
+        /// The offer was declined.
         Declined = 9 "declined";
-        /// Nobody accepted it in time.
+        /// The offer was not accepted in time.
         Expired = 10 "expired";
     }
-    /// Of whom signatures can be demanded.
+    /// A role whose requests can be required to carry signatures.
     SigningRole {
-        /// Officers.
+        /// Registry officers.
         Registry = 1 "registry";
         /// The exchange.
         Exchange = 2 "exchange";
@@ -68,93 +68,94 @@ codes! {
         /// Firms.
         Firm = 4 "firm";
     }
-    /// Part of an account's holding.
+    /// A part of an account's holding.
     PositionPart {
-        /// 登记可用
+        /// In the registry account and available (登记可用).
         Registered = 1 "registered";
-        /// 交易可用
+        /// Available for trading (交易可用).
         Trading = 2 "trading";
-        /// Bought, and tradable when the next day opens.
+        /// Bought, and tradable once the next day opens.
         PendingIn = 3 "pending in";
-        /// Pledged.
+        /// Pledged as collateral.
         Pledged = 4 "pledged";
-        /// Frozen.
+        /// Under a court freeze.
         Frozen = 5 "frozen";
-        /// A surrender or carry-over that waits, or locked for a clearing house.
+        /// Set aside for a pending surrender or carry-over, or locked for a clearing house.
         PendingOut = 6 "pending out";
     }
-    /// A control account of an instrument: where its tonnes come from and go to.
+    /// A control account of an instrument: the source of new allowances, or a destination of
+    /// retired ones.
     GoodsPot {
-        /// What was created, as less than nothing.
+        /// The total issued, as a negative balance.
         Issued = 1 "issued";
-        /// What met obligations.
+        /// Allowances surrendered against obligations.
         Surrendered = 10 "surrendered";
-        /// What was given up.
+        /// Allowances cancelled voluntarily.
         Cancelled = 11 "cancelled";
-        /// What became a later vintage.
+        /// Allowances carried over into a later vintage.
         CarriedOut = 12 "carried out";
-        /// What was taken back.
+        /// Allowances recalled from firms.
         Recalled = 13 "recalled";
     }
-    /// What an allocation is.
+    /// The kind of an allocation.
     AllocationKind {
-        /// Before emissions are known.
+        /// An allocation made before emissions are verified.
         PreAllocation = 1 "pre-allocation";
-        /// What was missing.
+        /// An additional allocation that makes up the final entitlement.
         TrueUp = 2 "true-up";
-        /// What was too much.
+        /// A recall of allowances allocated in excess.
         Recall = 3 "recall";
     }
-    /// What happened to the cluster that keeps the ledger.
+    /// A change to the cluster that runs the ledger.
     ClusterChange {
-        /// A node gets the log and does not vote.
+        /// A node was added as a learner: it receives the log but does not vote.
         NodeAdmitted = 1 "node admitted";
-        /// A node votes, maybe in the place of another.
+        /// A node was promoted to voter, possibly replacing another voter.
         NodeSeated = 2 "node seated";
-        /// A node was let go.
+        /// A node was removed from the cluster.
         NodeRetired = 3 "node retired";
-        /// A node is found elsewhere.
+        /// A node's address changed.
         NodeMoved = 4 "node moved";
-        /// From now on a commit is durable in one city only.
+        /// A city left the quorum, so commits are durable in one city only.
         CityLeft = 5 "city left";
-        /// A city is on its way back.
+        /// A city started to rejoin the quorum.
         CityReturning = 6 "city returning";
-        /// The voters are those commanded.
+        /// The actual voters match the desired membership.
         VotersConfirmed = 7 "voters confirmed";
-        /// The leader should stand there.
+        /// The preferred city for the leader was set.
         CityPreferred = 8 "city preferred";
-        /// The right to recover alone moved.
+        /// The right to fail over alone moved to another city.
         RecoveryRightMoved = 9 "recovery right moved";
-        /// A city may recover once without it.
+        /// An override was issued, which lets a city without that right fail over once.
         OverrideIssued = 10 "override issued";
-        /// The survivors of a lost city went on.
+        /// The surviving nodes failed over after the loss of a city.
         Recovered = 11 "recovered";
-        /// Other rules are in force.
+        /// The next rules version was activated.
         RulesActivated = 12 "rules activated";
     }
-    /// Why tonnes change hands without a trade.
+    /// The reason for a transfer of allowances without a trade.
     TransferCause {
-        /// 合并
+        /// A merger (合并).
         Merger = 1 "merger";
-        /// 分立
+        /// A division (分立).
         Division = 2 "division";
-        /// 继承
+        /// A succession (继承).
         Succession = 3 "succession";
-        /// 司法扣划
+        /// A transfer by court order (司法扣划).
         Court = 4 "court";
     }
-    /// Part of an account's money at one bank.
+    /// A part of an account's money at one bank.
     CashPart {
-        /// Free to pay with.
+        /// Available for payments.
         Available = 1 "available";
-        /// A withdrawal that waits for the bank, frozen money, or locked proceeds.
+        /// Set aside for a withdrawal that awaits the bank, under a freeze, or locked as proceeds.
         PendingOut = 2 "pending out";
     }
-    /// A control account at a bank: where money is, comes from and goes to.
+    /// A control account for money at one bank.
     CashPot {
-        /// What was paid in, as less than nothing.
+        /// The total deposited, as a negative balance.
         Deposited = 1 "deposited";
-        /// What came from other banks, as less than nothing.
+        /// The net amount received from other banks, as a negative balance.
         Interbank = 2 "interbank";
         /// Fees paid.
         Fees = 3 "fees";
@@ -162,46 +163,46 @@ codes! {
         Reserve = 4 "reserve";
         /// Money whose owner is not known.
         Suspense = 5 "suspense";
-        /// What has left the market.
+        /// The total withdrawn from the market.
         Withdrawn = 6 "withdrawn";
-        /// What sales of pledged tonnes brought the bank as pledgee.
+        /// The proceeds that the bank received as pledgee from sales of collateral.
         Proceeds = 7 "proceeds";
     }
-    /// Where a trade stands.
+    /// The status of a trade.
     TradeStatus {
-        /// Taken.
+        /// Accepted, and not yet delivered.
         Accepted = 1 "accepted";
-        /// Both legs moved.
+        /// Both legs were delivered.
         Delivered = 2 "delivered";
-        /// The seller fell short.
+        /// Held because the seller is short of allowances.
         HeldForGoods = 3 "held for goods";
-        /// The buyer fell short.
+        /// Held because the buyer is short of money.
         HeldForCash = 4 "held for cash";
-        /// Ended after the seller fell short.
+        /// Failed because the seller remained short of allowances.
         FailedForGoods = 5 "failed for goods";
-        /// Ended after the buyer fell short.
+        /// Failed because the buyer remained short of money.
         FailedForCash = 6 "failed for cash";
-        /// Taken out by an amendment.
+        /// Removed by an amendment.
         Voided = 7 "voided";
-        /// Both legs moved, with the reserve's money.
+        /// Both legs were delivered, with money advanced by the reserve.
         Covered = 8 "covered by the reserve";
-        /// A court froze an account of the trade, or the tonnes.
+        /// Held because a court froze one of the trade's accounts, or the seller's allowances.
         HeldForFreeze = 9 "held for a freeze";
-        /// The tonnes that the seller lacks are pledged.
+        /// Held because the allowances that the seller needs are pledged.
         HeldForPledge = 10 "held for pledged tonnes";
-        /// Ended after that.
+        /// Failed after being held for a freeze.
         FailedForFreeze = 11 "failed for a freeze";
-        /// Ended after that.
+        /// Failed after being held for pledged allowances.
         FailedForPledge = 12 "failed for pledged tonnes";
     }
-    /// Where free tonnes lie.
+    /// A part of a holding that contains unencumbered allowances.
     FreePart {
-        /// 登记可用
+        /// In the registry account and available (登记可用).
         Registered = 1 "registered";
-        /// 交易可用
+        /// Available for trading (交易可用).
         Trading = 2 "trading";
     }
-    /// Who holds an account.
+    /// The kind of an account's holder.
     HolderKind {
         /// Key emitting unit.
         Emitter = 1 "emitter";
@@ -212,190 +213,195 @@ codes! {
         /// Natural person.
         Person = 4 "person";
     }
-    /// Whose decision a restriction is.
+    /// The body that imposed a restriction.
     Authority {
-        /// The registry's.
+        /// The registry.
         Registry = 1 "registry";
-        /// The exchange's.
+        /// The exchange.
         Exchange = 2 "exchange";
     }
-    /// What a restriction keeps an account from.
+    /// The operations that a restriction blocks.
     RestrictionScope {
         /// Trades and repos.
         Trading = 1 "trading";
-        /// Giving tonnes away.
+        /// Outflows of allowances.
         Units = 2 "units";
-        /// Giving money away.
+        /// Outflows of money.
         Cash = 3 "cash";
-        /// All of these.
+        /// Trades, repos and all outflows.
         All = 4 "all";
     }
-    /// Where a repo stands.
+    /// The state of a repo.
     RepoState {
-        /// Waits for the buyer.
+        /// Awaiting the buyer's acceptance.
         Proposed = 1 "PROPOSED";
-        /// The return is to come.
+        /// The opening leg has settled, and the return leg has not.
         Open = 2 "OPEN";
-        /// The tonnes are the seller's again.
+        /// The return leg has settled.
         Returned = 3 "RETURNED";
-        /// The return could not be delivered in time.
+        /// The return leg could not be delivered in time.
         Failed = 4 "FAILED";
-        /// A party said no.
+        /// A party declined the offer.
         Declined = 5 "DECLINED";
-        /// The buyer did not answer in time.
+        /// The buyer did not respond in time.
         Expired = 6 "EXPIRED";
     }
-    /// What a leg is short of.
+    /// The reason why a leg cannot be delivered.
     Shortage {
-        /// Tonnes.
+        /// Not enough allowances.
         Goods = 1 "GOODS_SHORT";
-        /// Money.
+        /// Not enough money.
         Cash = 2 "CASH_SHORT";
         /// A court froze one of the accounts.
         Frozen = 3 "ACCOUNT_FROZEN";
     }
-    /// Where a voucher stands.
+    /// The state of a voucher.
     VoucherState {
-        /// Its bank may take it.
+        /// Issued, and redeemable by its bank.
         Issued = 1 "issued";
-        /// Its bank took it.
+        /// Redeemed by its bank.
         Redeemed = 2 "redeemed";
-        /// Its time was over first.
+        /// Expired before it was redeemed.
         Expired = 3 "expired";
     }
-    /// What a dated parameter sets.
+    /// The name of a dated parameter.
     ParameterName {
-        /// How far a listed trade may be from the previous close.
+        /// Maximum deviation of a listed trade's price from the previous close.
         ListedBand = 1 "listed-band";
-        /// How far a block trade may be.
+        /// Maximum deviation of a block trade's price from the previous close.
         BlockBand = 2 "block-band";
-        /// The smallest block trade.
+        /// Minimum quantity of a block trade.
         BlockThreshold = 3 "block-threshold";
-        /// When listed trades are made.
+        /// Trading hours for listed trades.
         ListedHours = 4 "listed-hours";
-        /// When block trades are made.
+        /// Trading hours for block trades.
         BlockHours = 5 "block-hours";
-        /// Days without trading, beside weekends and holidays.
+        /// Days without trading, in addition to weekends and holidays.
         ClosedDays = 6 "closed-days";
-        /// How much of an obligation reductions may meet.
+        /// Maximum share of an obligation that may be offset with CCER.
         CcerShare = 7 "ccer-share";
-        /// After it, what is owed is arrears.
+        /// The surrender deadline, after which any shortfall is in arrears.
         SurrenderDeadline = 8 "surrender-deadline";
-        /// Allowances that a year takes until its deadline.
+        /// Vintages that can be surrendered for a year until its deadline.
         Vintages = 9 "vintages";
-        /// Those that it takes afterwards.
+        /// Vintages that can be surrendered for a year after its deadline.
         ArrearsVintages = 10 "arrears-vintages";
-        /// How much of its last emissions a firm may get in advance.
+        /// Maximum pre-allocation, as a share of a firm's latest verified emissions.
         PreAllocationShare = 11 "pre-allocation-share";
-        /// What may be carried over without having sold.
+        /// Base quantity that a firm may carry over regardless of its sales.
         CarryOverBase = 12 "carry-over-base";
-        /// How much of what was sold net may be, too.
+        /// Additional quantity that a firm may carry over, as a share of its net sales.
         CarryOverShare = 13 "carry-over-share";
-        /// Whether new repos are made.
+        /// Whether new repos are allowed.
         Repos = 14 "repos";
-        /// Whether an account without limits leaves nothing to one person.
+        /// Whether an account without limits needs a second person for every limit-controlled
+        /// operation.
         SecondPerson = 15 "second-person";
-        /// Whether persons open accounts.
+        /// Whether natural persons may open accounts.
         Persons = 16 "persons";
-        /// Whether offsets are taken, and no reductions issued.
+        /// Whether offsets come through the CCER bridge, in which case this registry issues no
+        /// CCER.
         CcerBridge = 17 "ccer-bridge";
-        /// Reductions that a year takes are registered since then.
+        /// Earliest registration date of the CCER that can be used for a year.
         CcerRegisteredFrom = 18 "ccer-registered-from";
-        /// Reductions from before it are old ones.
+        /// CCER registered before this date count as old CCER.
         OldCcerBefore = 19 "old-ccer-before";
-        /// The last day on which old ones are used.
+        /// Last day on which old CCER can be used.
         OldCcerUntil = 20 "old-ccer-until";
-        /// How long a buyer has to pay.
+        /// Time allowed for a buyer to pay.
         BuyerDeadline = 21 "buyer-deadline";
-        /// How long a seller has to deliver.
+        /// Time allowed for a seller to deliver.
         SellerDeadline = 22 "seller-deadline";
-        /// What pays for a buyer, in order.
+        /// Sources that cover a defaulting buyer, in order of use.
         BuyerCover = 23 "buyer-cover";
-        /// What delivers for a seller, in order.
+        /// Sources that cover a defaulting seller, in order of use.
         SellerCover = 24 "seller-cover";
-        /// Who keeps the reserve's tonnes.
+        /// The account that holds the reserve's allowances.
         ReserveAccount = 25 "reserve-account";
-        /// Whether a trade that lacks money waits for the reserve.
+        /// Whether a trade that is short of money waits for cover by the reserve instead of
+        /// failing.
         MustCover = 26 "must-cover";
-        /// What both sides pay of a trade.
+        /// The fee rate that each side of a trade pays.
         TradingFee = 27 "trading-fee";
-        /// The base of steel, cement and aluminium.
+        /// The carry-over base quantity for steel, cement and aluminium.
         CarryOverBaseIndustry = 28 "carry-over-base-industry";
         /// The first day whose trades count for a carry-over.
         CarryOverSalesFrom = 29 "carry-over-sales-from";
-        /// The last one, and that of the holdings.
+        /// The last day whose trades count for a carry-over. Holdings are measured at the end of
+        /// this day.
         CarryOverCutOff = 30 "carry-over-cut-off";
-        /// The last day to apply.
+        /// The last day to apply for a carry-over.
         CarryOverDeadline = 31 "carry-over-deadline";
-        /// Years whose deadlines a firm must have kept.
+        /// Years whose surrender deadlines a firm must have met in order to carry over.
         CarryOverYears = 32 "carry-over-years";
-        /// What the composite index is made of.
+        /// The weights of the instruments in the composite index.
         IndexWeights = 33 "index-weights";
-        /// The fewest firms whose sums are published.
+        /// Minimum number of firms in a group whose totals are published.
         MinimumGroup = 34 "minimum-group";
         /// Whether the stricter procedures apply.
         Controls = 35 "controls";
-        /// Under `strict`, the most that one account may owe the reserve.
+        /// Under `strict`, the maximum debt of one account to the reserve.
         CoverLimit = 36 "cover-limit";
-        /// The days after which the security for a debt can be taken.
+        /// Number of days after which the security for an unpaid debt can be taken.
         RepaymentDays = 37 "repayment-days";
-        /// Under `strict`, the least delivered volume that can cause margin calls.
+        /// Under `strict`, the minimum delivered volume that can trigger margin calls.
         MarginVolume = 38 "margin-volume";
-        /// The days that a firm has after its emissions rose or an application was declined.
+        /// Grace period in days after a firm's emissions were raised or its application was
+        /// declined.
         GraceDays = 39 "grace-days";
         /// The pre-allocation share of steel, cement and aluminium.
         PreAllocationShareIndustry = 40 "pre-allocation-share-industry";
     }
     /// How a trade was made.
     TradeWay {
-        /// 挂牌
+        /// A listed trade (挂牌).
         Listed = 1 "listed";
-        /// 大宗
+        /// A block trade (大宗).
         Block = 2 "block";
-        /// 单向竞价
+        /// A trade in a one-way auction (单向竞价).
         Auction = 3 "auction";
     }
-    /// What the applicant of an auction does.
+    /// The side of an auction's applicant.
     AuctionSide {
-        /// Others bid for its tonnes.
+        /// The applicant sells, and others bid.
         Sells = 1 "sells";
-        /// Others offer it tonnes.
+        /// The applicant buys, and others offer.
         Buys = 2 "buys";
     }
-    /// Why an item of the other registry can never be used.
+    /// The reason why an item from the CCER registry is permanently unusable.
     OffsetRefusal {
-        /// No open emitter has its account number and credit code.
+        /// No open emitter account matches the item's account number and credit code.
         NotBound = 1 "not bound";
         /// The project's owner is an emitter.
         EmittersProject = 2 "an emitter's project";
     }
-    /// What the other registry is to do with tonnes.
+    /// The action that the CCER registry is instructed to take on frozen reductions.
     InstructionKind {
-        /// They are used.
+        /// Cancel them, because they were used as an offset.
         Cancel = 1 "cancel";
-        /// Their holder has them back.
+        /// Return them to their holder.
         Release = 2 "release";
     }
-    /// What an emitter makes.
+    /// An emitter's industry sector.
     Sector {
-        /// 发电
+        /// Power generation (发电).
         Power = 1 "power";
-        /// 钢铁
+        /// Steel (钢铁).
         Steel = 2 "steel";
-        /// 水泥
+        /// Cement (水泥).
         Cement = 3 "cement";
-        /// 铝冶炼
+        /// Aluminium smelting (铝冶炼).
         Aluminium = 4 "aluminium";
     }
 }
 
 impl TradeStatus {
-    /// Whether the trade waits for a top-up.
+    /// Returns whether the trade is held and awaits a top-up.
     pub(crate) fn is_held(self) -> bool {
         self.failed().is_some()
     }
 
-    /// Whether it was held to the end.
+    /// Returns whether the trade failed after being held.
     pub(crate) fn is_failed(self) -> bool {
         matches!(
             self,
@@ -406,7 +412,7 @@ impl TradeStatus {
         )
     }
 
-    /// What a held trade becomes when it ends.
+    /// Returns the status that a held trade gets when it fails, or `None` if the trade is not held.
     pub(crate) fn failed(self) -> Option<Self> {
         match self {
             Self::HeldForGoods => Some(Self::FailedForGoods),
@@ -440,7 +446,7 @@ pub(crate) const BEIJING_MS: i64 = 8 * 3_600_000;
 /// Julian day of 1970-01-01.
 const EPOCH_JULIAN_DAY: i64 = 2_440_588;
 
-/// Days since 1970-01-01 of the day that it is in Beijing.
+/// Converts a Unix time in milliseconds to its day in Beijing, as days since 1970-01-01.
 pub(crate) fn beijing_days(ms: i64) -> i64 {
     ms.saturating_add(BEIJING_MS).div_euclid(DAY_MS)
 }
@@ -450,20 +456,20 @@ pub(crate) fn beijing_days(ms: i64) -> i64 {
 pub struct Date(u32);
 
 impl Date {
-    /// 20211216 for 2021-12-16, if there is such a day.
+    /// Converts a number such as 20211216 to a date. Returns `None` if the date does not exist.
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         calendar_date(number)?;
         Some(Self(number))
     }
 
-    /// `2021-12-16`, written in no other way.
+    /// Parses a date in exactly the form `2021-12-16`.
     pub(crate) fn from_text(text: &str) -> Option<Self> {
         let date = Self::from_number(text.replace('-', "").parse().ok()?)?;
         (date.to_string() == text).then_some(date)
     }
 
-    /// So many days after 1970-01-01.
+    /// Returns the date `days` days after 1970-01-01.
     pub(crate) fn from_days(days: i64) -> Option<Self> {
         let julian = i32::try_from(days.checked_add(EPOCH_JULIAN_DAY)?).ok()?;
         let (year, month, day) = time::Date::from_julian_day(julian).ok()?.to_calendar_date();
@@ -475,18 +481,18 @@ impl Date {
         (self.0 / 10_000).into()
     }
 
-    /// MMDD.
+    /// Returns the month and day as the number MMDD.
     pub(crate) fn month_and_day(self) -> i64 {
         (self.0 % 10_000).into()
     }
 
-    /// Days since 1970-01-01.
+    /// Returns the number of days since 1970-01-01.
     pub(crate) fn days(self) -> i64 {
         let julian = calendar_date(self.0).map_or(0, time::Date::to_julian_day);
         i64::from(julian) - EPOCH_JULIAN_DAY
     }
 
-    /// When the day begins in Beijing.
+    /// Returns the start of the day in Beijing, in Unix milliseconds.
     pub(crate) fn midnight_ms(self) -> i64 {
         self.days() * DAY_MS - BEIJING_MS
     }
@@ -510,7 +516,7 @@ impl Wire for Date {
         let number = u32::from_be_bytes(from.read()?);
         match Self::from_number(number) {
             Some(date) => Ok(date),
-            None => from.bad(format!("{number} is no date")),
+            None => from.bad(format!("{number} is not a valid date")),
         }
     }
     fn put(&self, to: &mut Vec<u8>) {
@@ -518,20 +524,20 @@ impl Wire for Date {
     }
 }
 
-/// An instrument: its ASCII text filled up with zero bytes.
+/// An instrument code: ASCII text padded with zero bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instrument([u8; 8]);
 
 impl Instrument {
-    /// Certified reductions.
+    /// Certified emission reductions (CCER).
     pub(crate) const REDUCTIONS: Self = Self(*b"CCER\0\0\0\0");
 
-    /// Its name, then zeros.
+    /// Returns the code, padded with zero bytes.
     pub(crate) fn bytes(self) -> [u8; 8] {
         self.0
     }
 
-    /// The instrument of this name, if it can be one.
+    /// Parses an instrument code. Returns `None` unless it is 1 to 8 visible ASCII characters.
     #[must_use]
     pub fn from_text(text: &str) -> Option<Self> {
         let mut bytes = [0; 8];
@@ -542,7 +548,7 @@ impl Instrument {
 }
 
 impl Instrument {
-    /// The vintage of an allowance; none for a certified reduction.
+    /// Returns the vintage of an allowance, or `None` for CCER.
     pub(crate) fn vintage(self) -> Option<u64> {
         self.to_string().strip_prefix("CEA-")?.parse().ok()
     }

@@ -1,4 +1,4 @@
-//! What a node says that it holds, beside what the events add up to.
+//! Compares the balances that a node reports with the balances computed from the events.
 
 use std::collections::HashSet;
 
@@ -13,25 +13,26 @@ use super::code::{CashPot, GoodsPot, HolderKind, Instrument};
 use super::finding::{Checked, Wrong, same, same_hash};
 use registry_core::amount::{format_fen, parse_signed_fen};
 
-/// Format of an account's record in [`Loaded`]'s hash.
+/// Format tag of an account's record in [`Loaded`]'s hash.
 const ACCOUNT_RECORD_FORMAT: u8 = 1;
 
-/// All accounts of a node, page by page in order.
+/// The running comparison of a node's accounts, which arrive page by page in order.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Comparison {
     pub(crate) accounts: u64,
     pub(crate) holdings: u64,
     pub(crate) cash_balances: u64,
-    /// Hash of the loaded accounts that began and did not end yet.
+    /// Running hash of the import batch that is being compared.
     loaded: Sha256,
-    /// Of the accounts so far: an entity has one.
+    /// The credit codes seen so far. Each legal entity may have only one account.
     codes: HashSet<[u8; 18]>,
-    /// Loads that were passed.
+    /// Number of import batches compared completely.
     loads: usize,
 }
 
 impl Comparison {
-    /// The next account, at the log index that the auditor has reached.
+    /// Compares the next account, which must have been read at the log index that the auditor has
+    /// reached.
     pub(crate) fn account(&mut self, auditor: &Auditor, found: &Account) -> Checked {
         let id = found.account_id;
         same("next account on the node", self.accounts + 1, id)?;
@@ -91,12 +92,12 @@ impl Comparison {
         Ok(())
     }
 
-    /// After the last page: no account is missing.
+    /// Checks, after the last page, that no account is missing.
     pub(crate) fn finish(&self, auditor: &Auditor) -> Checked {
         same("accounts on the node", auditor.books.account_count(), self.accounts)
     }
 
-    /// Accounts that came in one load have a hash together.
+    /// Adds an imported account to its batch's hash, and checks the hash at the end of the batch.
     fn hash_loaded(&mut self, auditor: &Auditor, found: &Account) -> Checked {
         let Some(Loaded { first, count, sha256 }) = auditor.loaded.get(self.loads) else {
             return Ok(());
@@ -122,7 +123,7 @@ impl Comparison {
 }
 
 impl Auditor {
-    /// All banks of the node.
+    /// Compares the node's complete list of banks with the books.
     pub(crate) fn compare_banks(&self, found: &[Bank]) -> Checked {
         same("settlement banks on the node", self.books.banks.len(), found.len())?;
         for ((id, books), bank) in self.books.banks.iter().zip(found) {
@@ -139,12 +140,12 @@ impl Auditor {
             same(what("fen interbank"), pot(CashPot::Interbank).saturating_neg(), interbank)?;
             same(what("fen withdrawn"), pot(CashPot::Withdrawn), withdrawn)?;
             same(what("fen of proceeds"), pot(CashPot::Proceeds), proceeds)?;
-            same(what("fen of all accounts and pots"), books.balance_fen(), balance)?;
+            same(what("fen of all accounts and control accounts"), books.balance_fen(), balance)?;
         }
         Ok(())
     }
 
-    /// The control accounts of all banks, and what these reported.
+    /// Compares each bank's control accounts and last reported balance with the books.
     pub(crate) fn compare_reconciled(&self, found: &[Reconciliation]) -> Checked {
         same("banks that are reconciled", self.books.banks.len(), found.len())?;
         for ((id, books), bank) in self.books.banks.iter().zip(found) {
@@ -170,7 +171,7 @@ impl Auditor {
         Ok(())
     }
 
-    /// All instruments of the node.
+    /// Compares the node's complete list of instruments with the books.
     pub(crate) fn compare_instruments(&self, found: &[WireInstrument]) -> Checked {
         same("instruments on the node", self.books.instruments.len(), found.len())?;
         for (code, books) in &self.books.instruments {

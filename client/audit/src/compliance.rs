@@ -1,5 +1,5 @@
-//! Yearly compliance from outside: what each firm owes and gave, that nothing is
-//! surrendered twice or by too much, and that carry-overs keep to their limit.
+//! Audits yearly compliance: tracks each firm's obligation and surrenders, and checks that nothing
+//! is surrendered twice or in excess and that carry-overs stay within their limits.
 
 mod allocation;
 mod carry_over;
@@ -35,11 +35,11 @@ use super::goods::in_account;
 use super::kept::kept;
 use super::posting::Posting;
 
-/// What follows from the events taken so far.
+/// The compliance state derived from the events so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Compliance {
     provinces: BTreeMap<u64, u8>,
-    /// Accounts that did what only provinces' own do, such as allocating.
+    /// Accounts that have done something reserved for provincial accounts, such as allocating.
     pub(crate) allocators: BTreeSet<u64>,
     allocations: u64,
     emissions: u64,
@@ -47,31 +47,31 @@ pub(crate) struct Compliance {
     cancellations: u64,
     carry_overs: u64,
     reorganisations: u64,
-    /// By year and account.
+    /// Obligations, by year and account.
     owed: BTreeMap<(u64, u64), Owed>,
-    /// By account and vintage.
+    /// Tonnes carried over, by account and target vintage.
     carried: BTreeMap<(u64, Instrument), i128>,
-    /// By account and vintage, less what was recalled since.
+    /// Tonnes pre-allocated minus later recalls, by account and vintage.
     pre_allocated: BTreeMap<(u64, Instrument), i128>,
-    /// How many requests of a firm wait for helpers.
+    /// Number of each firm's requests that await a helper's response.
     waiting_for_help: BTreeMap<u64, u64>,
-    /// The day on which each surrender was applied for. One that an earlier release audited
-    /// has none, and counts as in time.
+    /// The day on which each surrender was applied for. A surrender audited by an older release has
+    /// no entry and counts as on time.
     applied_on: BTreeMap<u64, i64>,
-    /// Surrenders that were declined, likewise.
+    /// The surrenders that were declined, except those audited by an older release.
     declined: BTreeSet<u64>,
     offsets: Offsets,
     to_carry: Applications,
     sectors: BTreeMap<u64, Vec<Sector>>,
-    /// The province's account behind each entrusted surrender, by the surrender's number.
+    /// The provincial account that paid each entrusted surrender, by surrender number.
     entrusted_from: BTreeMap<u64, u64>,
-    /// The first surrender that was audited with `entrusted_from`.
+    /// The number of the first surrender for which `entrusted_from` is reliable.
     givers_known_from: Option<u64>,
     /// The tonnes that are still to be recalled, by account and instrument.
     pending_recalls: BTreeMap<(u64, Instrument), i64>,
-    /// The day of the delivery, by the date of each settlement day that was delivered late.
+    /// The actual delivery day of each settlement day that was delivered late.
     late_deliveries: BTreeMap<Date, i64>,
-    /// Helpers' surrenders that a province declined since version 13 of the rules.
+    /// Helpers' surrenders that a province declined under version 13 of the rules or later.
     refused_help: BTreeSet<u64>,
 }
 
@@ -83,22 +83,22 @@ kept!(
     lastly pending_recalls, late_deliveries, refused_help
 );
 
-/// Allowances first, then reductions.
+/// A firm's obligation for one year. In each pair, index 0 is allowances and index 1 is CCER.
 #[derive(Clone, Copy, Debug, Default)]
 struct Owed {
     emissions: u64,
     tonnes: i64,
     surrendered: [i128; 2],
     pending: [i128; 2],
-    /// Of the reductions that are pending, those that wait for the other registry.
+    /// The part of the pending CCER that awaits confirmation by the CCER registry.
     confirming: i128,
 }
 
 kept!(Owed: emissions, tonnes, surrendered, pending; added confirming);
 
 impl Compliance {
-    /// The event's postings have the right places already. `open_day` is the
-    /// day that is not final.
+    /// Audits a compliance event. The form of its postings has already been checked. `open_day` is
+    /// the day that is not yet final.
     pub(crate) fn take(
         &mut self,
         event: &Event,
@@ -166,13 +166,13 @@ impl Compliance {
         }
     }
 
-    /// Years for which something was verified.
+    /// Returns the years that have verified emissions.
     pub(crate) fn years(&self) -> BTreeSet<u64> {
         self.owed.keys().map(|(year, _)| *year).collect()
     }
 
-    /// A page of a node's obligations of a year, which begins after an account
-    /// and may be the last one.
+    /// Compares one page of a node's obligations for `year`. The page starts after the account
+    /// `after`. If `is_last` is set, no obligation may remain.
     pub(crate) fn compare(
         &self,
         year: u64,
@@ -258,7 +258,7 @@ impl Compliance {
     }
 }
 
-/// A frozen account gives nothing away by its holder's will.
+/// Checks that a frozen account makes no voluntary outflow.
 fn given_freely(event: &Event, books: &Books) -> Checked {
     let by_will = match &event.what {
         EventKind::SurrenderApplied { .. }
@@ -272,7 +272,8 @@ fn given_freely(event: &Event, books: &Books) -> Checked {
     if by_will { books.must_be_free(&given(event)) } else { Ok(()) }
 }
 
-/// Nor does a frozen province's own. A recall takes from a firm by right.
+/// Checks that a province does not allocate from a frozen account. A recall is compulsory, so it is
+/// exempt.
 pub(crate) fn allocated_freely(event: &Event, books: &Books) -> Checked {
     match &event.what {
         EventKind::Allocated { allocated, .. } if *allocated != AllocationKind::Recall => {
@@ -282,7 +283,7 @@ pub(crate) fn allocated_freely(event: &Event, books: &Books) -> Checked {
     }
 }
 
-/// The postings that take tonnes from an account.
+/// Returns the postings that debit allowances from an account.
 fn given(event: &Event) -> Vec<Posting> {
     let gives =
         |posting: &&Posting| matches!(posting, Posting::Goods { tonnes, .. } if *tonnes < 0);

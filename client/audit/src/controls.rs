@@ -1,4 +1,5 @@
-//! The financial controls since version 12 of the rules: the demands of `strict`, and corrections.
+//! Audits the financial controls added in version 12 of the rules: the requirements of `strict`,
+//! and corrections.
 
 mod balances;
 mod ceilings;
@@ -30,19 +31,19 @@ use crate::event::{Event, EventKind};
 use crate::finding::Checked;
 use crate::kept::kept;
 
-/// What the events have recorded for the financial controls.
+/// The state of the financial controls, derived from the events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Controls {
     reversals: Reversals,
     documents: Documents,
     pub(crate) identities: Identities,
-    /// By account and bank.
+    /// The security for debts to the reserve, by account and bank.
     pub(crate) securities: BTreeMap<(u64, u64), Security>,
     /// The maximum secured amount in fen, by pledge.
     pub(crate) ceilings: BTreeMap<u64, i64>,
     pub(crate) balances: DatedBalances,
     pub(crate) trade_reversals: TradeReversals,
-    /// By account, instrument and bank.
+    /// The locked proceeds, by account, instrument and bank.
     locked_proceeds: BTreeMap<(u64, Instrument, u64), LockedProceeds>,
 }
 
@@ -56,12 +57,13 @@ impl Auditor {
         self.parameters.is_strict(beijing_days(event.ledger_time_ms))
     }
 
-    /// Whether `strict` is in force with the rules that version 13 added to it.
+    /// Returns whether `strict` is in force with the rules that version 13 added to it.
     fn has_further_controls(&self, event: &Event) -> bool {
         self.cluster.rules_version() >= FURTHER_CONTROLS && self.is_strict(event)
     }
 
-    /// Checks one of the events 170 to 179 or 187 to 190, and returns the events that must follow it.
+    /// Checks an event of kinds 170 to 179 or 187 to 190, and returns the events that must follow
+    /// it.
     pub(crate) fn take_control(
         &mut self,
         event: &Event,
@@ -106,7 +108,7 @@ impl Auditor {
         Ok(Vec::new())
     }
 
-    /// Remembers a sound event that a later one may reverse, repeat or be compared with.
+    /// Records a valid event that a later event may reverse, repeat or be compared with.
     pub(crate) fn note_for_controls(&mut self, event: &Event) {
         self.controls.reversals.note(event);
         self.controls.trade_reversals.note(event);

@@ -1,7 +1,7 @@
-//! What emitters held at the end of a day that can be the cut-off of a carry-over.
+//! Records emitters' holdings at the end of each day that can be the cut-off of a carry-over.
 //!
-//! A cut-off that is entered when it is over already is not among them, nor one that was
-//! passed by the audit of an earlier release.
+//! No holdings are recorded for a cut-off that was set after it had passed, or that was passed
+//! while an older release was auditing.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,10 +16,11 @@ type Held = BTreeMap<(u64, u64), i128>;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CutOffs {
-    /// With the first day that ended so, and the first that need not have.
+    /// Snapshots of holdings. Each applies to the ends of the days from its first day up to, but
+    /// excluding, its second.
     passed: Vec<(i64, i64, Held)>,
-    /// For each entry of `passed`, by its first day: the net purchases that were delivered after
-    /// it, by trade date. An entry that an older release made has none here.
+    /// For each entry of `passed`, keyed by its first day: the net purchases that were delivered
+    /// after it, by trade date. Entries made by an older release are missing here.
     delivered_later: BTreeMap<i64, BTreeMap<i64, Held>>,
 }
 
@@ -30,12 +31,12 @@ kept!(CutOffs: passed; added delivered_later);
 pub(crate) struct Holding {
     /// The tonnes that were in the account.
     pub(crate) booked: i128,
-    /// The tonnes if the trades that were made by the cut-off count as delivered.
+    /// The holding if all trades made by the cut-off count as delivered.
     pub(crate) with_late_trades: i128,
 }
 
 impl CutOffs {
-    /// These days have ended with the books as they are.
+    /// Records the current holdings as those at the end of each of `days`.
     pub(crate) fn pass(&mut self, days: Range<i64>, books: &Books, locks: &Locks) {
         let may_emit = |account| books.kind(account).is_none_or(|kind| kind == HolderKind::Emitter);
         let unapplied = books.accounts().flat_map(|(account, of)| {
@@ -57,8 +58,8 @@ impl CutOffs {
         self.delivered_later.insert(days.start, BTreeMap::new());
     }
 
-    /// Takes the trades that an event has delivered, and records those of a day that ended by a
-    /// cut-off.
+    /// Drains the trades that the last event delivered, and records those whose trade date is on or
+    /// before a passed cut-off.
     pub(crate) fn note_deliveries(&mut self, books: &mut Books) {
         let trades = std::mem::take(&mut books.just_delivered);
         let Some(date) = books.trading_day.filter(|_| !trades.is_empty()) else { return };
@@ -73,7 +74,8 @@ impl CutOffs {
         }
     }
 
-    /// Of all vintages before one, if that day's end was remembered.
+    /// Returns an account's holding of all vintages earlier than `before` at the end of `day`, if
+    /// it was recorded.
     pub(crate) fn held(&self, account: u64, before: u64, day: i64) -> Option<Holding> {
         let (first, _, held) =
             self.passed.iter().find(|(first, end, _)| (*first..*end).contains(&day))?;

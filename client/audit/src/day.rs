@@ -1,4 +1,4 @@
-//! A settlement day's states, in their legal order.
+//! The states of a settlement day and the valid transitions between them.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
@@ -11,10 +11,10 @@ use super::kept::kept_variants;
 use super::trade::TradeLine;
 use registry_core::formats::{FormatError, TradesHasher};
 
-/// The least time that the parties have left when a top-up window is shortened.
+/// Minimum time that the parties must have left when a top-up window is shortened.
 const NOTICE_MS: i64 = 30 * 60_000;
 
-/// Where a day stands. A final day is not kept: nothing may be about it again.
+/// The state of a day. There is no final state, because a day is dropped when it becomes final.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
     Open,
@@ -40,12 +40,12 @@ impl fmt::Display for State {
 
 kept_variants!(State: Open, Closed, Cleared, Disputed, Confirmed, Delivered);
 
-/// A trade of the day.
+/// One of the day's trades, with its status.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Slot {
     pub(crate) trade: TradeLine,
     pub(crate) mark: TradeStatus,
-    /// Settled at once: no part of the stream.
+    /// Whether the trade was settled immediately, outside the day's trade stream.
     pub(crate) immediate: bool,
 }
 
@@ -60,7 +60,7 @@ impl Wire for Slot {
     }
 }
 
-/// The day that is not final yet.
+/// The settlement day that is not yet final.
 #[derive(Clone, Debug)]
 pub(crate) struct Day {
     pub(crate) date: Date,
@@ -68,21 +68,21 @@ pub(crate) struct Day {
     suspended: bool,
     topup_window_ms: i64,
     pub(crate) topup_deadline_ms: Option<i64>,
-    /// Of all instruments, before the day.
+    /// The closing price of each instrument before this day.
     pub(crate) last_closes_fen: BTreeMap<Instrument, i64>,
-    /// In the order of acceptance.
+    /// The day's trades, in order of acceptance.
     pub(crate) slots: Vec<Slot>,
-    /// Place in `slots` by trade number.
+    /// Index into `slots`, by trade number.
     pub(crate) places: HashMap<u64, usize>,
     pub(crate) chunks: u64,
-    /// Over the stream as it was accepted.
+    /// Running hash of the trade stream as it was accepted.
     pub(crate) stream: TradesHasher,
-    /// Trades tried so far.
+    /// Number of trades whose delivery has been attempted.
     pub(crate) cursor: u64,
     pub(crate) held: u64,
     clearing_sha256: [u8; 32],
     statements_issued: bool,
-    /// Accounts whose objection waits for an answer.
+    /// Accounts with an unresolved objection.
     objections: BTreeSet<u64>,
 }
 
@@ -104,7 +104,8 @@ impl Wire for Day {
         day.objections = from.read()?;
         day.places = day.slots.iter().map(|slot| slot.trade.number).zip(0..).collect();
         if day.state == State::Open {
-            // Nothing is amended before the stream ends, and nothing is added after.
+            // The hash can be rebuilt: no trade is amended before the stream ends, and none is
+            // added afterwards.
             let stream = day.slots.iter().filter(|slot| !slot.immediate).map(|slot| &slot.trade);
             day.stream =
                 hashed(day.stream, stream).or_else(|wrong| from.bad(format!("{wrong:?}")))?;
@@ -144,7 +145,7 @@ impl Wire for Day {
     }
 }
 
-/// A trade or date without canonical bytes.
+/// Creates the finding for a trade or date that has no canonical encoding.
 pub(crate) fn no_bytes(error: FormatError) -> Wrong {
     Wrong::new("trade", "one that has canonical bytes", error)
 }
@@ -170,7 +171,7 @@ impl Day {
         })
     }
 
-    /// That the day runs and is in one of these states.
+    /// Checks that the day is not suspended and is in one of the `needed` states.
     pub(crate) fn must_be(&self, needed: &[State]) -> Checked {
         let what = format!("state of {}", self.date);
         let named = || needed.iter().map(State::to_string).collect::<Vec<String>>().join(" or ");
@@ -197,7 +198,7 @@ impl Day {
     pub(crate) fn confirmed(&mut self) -> Checked {
         self.step(&[State::Cleared], State::Confirmed)?;
         if self.slots.is_empty() {
-            // There is nothing to deliver, so no event will say that it was.
+            // An empty day has nothing to deliver, so no delivery event will follow.
             self.state = State::Delivered;
         }
         Ok(())
@@ -207,11 +208,11 @@ impl Day {
         self.step(&[State::Cleared], State::Disputed)?;
         match *of_exchange == self.clearing_sha256 {
             false => Ok(()),
-            true => Err(Wrong::new("exchange's clearing hash", "another than cleared", "the same")),
+            true => Err(Wrong::new("exchange's clearing hash", "different from the registry's", "the same")),
         }
     }
 
-    /// All trades were tried at this time.
+    /// Records that delivery of all trades has been attempted, and starts the top-up window.
     pub(crate) fn all_tried(&mut self, ledger_time_ms: i64) {
         self.state = State::Delivered;
         self.begin_topups(ledger_time_ms);
@@ -228,7 +229,7 @@ impl Day {
         parties: &[u64],
     ) -> Checked {
         self.must_be(&[State::Delivered])?;
-        // An empty day has no event that tells when its window began.
+        // An empty day has no event that marks the start of its window.
         let latest = self.topup_deadline_ms.map_or(i64::MAX, |current| current.saturating_sub(1));
         between(
             "end of the top-up window, ms",
@@ -242,13 +243,14 @@ impl Day {
         Ok(())
     }
 
-    /// When the time for top-ups began, if it is over.
+    /// Returns the start of the top-up window, if the window has ended.
     pub(crate) fn overdue_since_ms(&self, now_ms: i64) -> Option<i64> {
         let over = self.topup_deadline_ms.filter(|deadline| now_ms > *deadline);
         over.map(|deadline| deadline.saturating_sub(self.topup_window_ms))
     }
 
-    /// Whether both sides have agreed on its closes, and nobody has stopped it.
+    /// Returns whether the clearing has been confirmed and the day is not suspended, so that its
+    /// closing prices are valid.
     pub(crate) fn stands(&self) -> bool {
         !self.suspended && matches!(self.state, State::Confirmed | State::Delivered)
     }
@@ -280,7 +282,7 @@ impl Day {
             true => Ok(()),
             false => Err(Wrong::new(
                 format!("objections of account {account}"),
-                "one without an answer at most",
+                "at most one unresolved",
                 "two",
             )),
         }
@@ -296,7 +298,7 @@ impl Day {
         }
     }
 
-    /// That the day may become final.
+    /// Checks that the day may become final.
     pub(crate) fn finish(&self) -> Checked {
         self.must_be(&[State::Delivered])?;
         self.must_not_hold_trades()?;
@@ -304,9 +306,8 @@ impl Day {
         same("objections without an answer", 0, self.objections.len())
     }
 
-    /// The day is stopped (`stop`), or goes on.
-    /// The time for top-ups stands still meanwhile where the rules say so, unless it is
-    /// over already.
+    /// Suspends the day. If `topups_wait` is set, a top-up window that has not yet ended is
+    /// stopped, and restarts when the day resumes.
     pub(crate) fn suspend(&mut self, ledger_time_ms: i64, topups_wait: bool) -> Checked {
         same(format!("{} suspended", self.date), false, self.suspended)?;
         self.suspended = true;

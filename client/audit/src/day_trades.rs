@@ -1,4 +1,5 @@
-//! A day's trades: taken, amended, delivered once, held, ended.
+//! Audits the lifecycle of a day's trades: acceptance, amendment, delivery exactly once, holds and
+//! failures.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use super::trade::TradeLine;
 use registry_core::formats::{ClearingHasher, TradeTotals, TradesHasher};
 
 impl Day {
-    /// A chunk of the stream.
+    /// Audits one chunk of the trade stream.
     pub(crate) fn accept(
         &mut self,
         chunk: u64,
@@ -27,7 +28,7 @@ impl Day {
         self.append(first, trades, false)
     }
 
-    /// Single trades, delivered at once.
+    /// Audits single trades that are delivered immediately.
     pub(crate) fn settle(
         &mut self,
         first: u64,
@@ -59,7 +60,8 @@ impl Day {
         TradesHasher::new(&self.date.to_string()).map_err(no_bytes)
     }
 
-    /// The manifest: hash and sums over the stream's trades that are not voided.
+    /// Checks the exchange's manifest against the hash and totals of the streamed trades that are
+    /// not voided.
     pub(crate) fn close(&mut self, totals: TradeTotals, sha256: &[u8; 32]) -> Checked {
         self.step(&[State::Open, State::Disputed], State::Closed)?;
         let counted = |slot: &&Slot| !slot.immediate && slot.mark != TradeStatus::Voided;
@@ -72,8 +74,8 @@ impl Day {
         same_hash("trades_sha256 of the manifest", &hasher.finish(), sha256)
     }
 
-    /// That every instrument closes at the average of its listed trades, rounded half
-    /// up to the fen, or as before without one.
+    /// Checks each closing price: the volume-weighted average of the instrument's listed trades,
+    /// rounded half up to the fen, or the previous close if it had no listed trade.
     pub(crate) fn check_closes(&self, closes: &[(Instrument, i64)]) -> Checked {
         let mut listed: BTreeMap<Instrument, (i128, i128)> = BTreeMap::new();
         let counted =
@@ -96,7 +98,7 @@ impl Day {
         Ok(())
     }
 
-    /// The clearing's hash over all trades that are not voided.
+    /// Checks the clearing hash, which covers all trades that are not voided.
     pub(crate) fn clear(&mut self, sha256: &[u8; 32]) -> Checked {
         self.must_be(&[State::Closed])?;
         let mut hasher = ClearingHasher::new(&self.date.to_string()).map_err(no_bytes)?;
@@ -131,7 +133,7 @@ impl Day {
         found.ok_or_else(|| Wrong::new("trade number", format!("one of {}", self.date), number))
     }
 
-    /// The next trades in turn are tried; says how many delivered.
+    /// Audits the first delivery attempt of the next `count` trades. Returns the number delivered.
     pub(crate) fn deliver(
         &mut self,
         first: u64,
@@ -141,7 +143,7 @@ impl Day {
         books: &mut Books,
     ) -> Checked<u64> {
         self.must_be(&[State::Confirmed])?;
-        same("place where delivery goes on", self.cursor + 1, first)?;
+        same("position where delivery continues", self.cursor + 1, first)?;
         let (last, all) = (self.cursor.saturating_add(count), self.slots.len() as u64);
         if count == 0 || last > all {
             return Err(Wrong::new("places delivered", format!("some up to {all}"), last));
@@ -161,7 +163,7 @@ impl Day {
                     slot.mark = mark;
                     self.held += 1;
                 }
-                // Voided, or settled at once: passed over.
+                // Skip trades that were voided or settled immediately.
                 (_, None) => {}
                 (before, Some(mark)) => {
                     let what = format!("state of trade {} before it is {mark}", slot.trade.number);
@@ -180,8 +182,10 @@ impl Day {
         Ok(delivered)
     }
 
-    /// Held trades are tried again, or ended; says how many delivered. With the terms of a
-    /// `default`, these say what may fail, and a trade is still tried after the deadline.
+    /// Audits the retry or failure of held trades. Returns the number delivered.
+    ///
+    /// If `default` is given, its terms decide which trades may fail, and a trade can still be
+    /// retried after the deadline.
     pub(crate) fn try_held(
         &mut self,
         results: &[(u64, TradeStatus)],
@@ -227,7 +231,7 @@ impl Day {
 }
 
 impl Day {
-    /// The reserve has paid what the buyer of a held trade lacked.
+    /// Delivers a held trade after the reserve has paid the buyer's shortfall.
     pub(crate) fn cover(&mut self, number: u64, books: &mut Books) -> Checked {
         self.must_be(&[State::Delivered])?;
         let slot = self.slot_mut(number)?;
@@ -239,17 +243,17 @@ impl Day {
         Ok(())
     }
 
-    /// Whether a trade of the account is accepted or held.
+    /// Returns whether the account has a trade that is accepted or held.
     pub(crate) fn has_trade_waiting(&self, account: u64) -> bool {
         self.waiting().any(|trade| [trade.buyer, trade.seller].contains(&account))
     }
 
-    /// Trades that are accepted or held.
+    /// Returns the trades that are accepted or held.
     pub(crate) fn waiting(&self) -> impl Iterator<Item = &TradeLine> {
         self.trades(|mark| mark == TradeStatus::Accepted || mark.is_held())
     }
 
-    /// Trades by where they stand.
+    /// Returns the trades whose status satisfies `counts`.
     pub(crate) fn trades(
         &self,
         counts: fn(TradeStatus) -> bool,
@@ -257,13 +261,13 @@ impl Day {
         self.slots.iter().filter(move |slot| counts(slot.mark)).map(|slot| &slot.trade)
     }
 
-    /// A trade of the day.
+    /// Returns the day's trade with this number.
     pub(crate) fn trade(&mut self, number: u64) -> Checked<TradeLine> {
         Ok(self.slot_mut(number)?.trade)
     }
 }
 
-/// A trade is held for no other reason than that it cannot deliver.
+/// Checks that a held trade really cannot deliver, and for the stated reason.
 fn must_be_short(books: &Books, trade: &TradeLine, mark: TradeStatus) -> Checked {
     match books.short_leg(trade) {
         Some(short) if short == mark => Ok(()),

@@ -1,4 +1,5 @@
-//! A default: what covers a held trade once its time is over, and that nothing else fails it.
+//! Audits defaults: how a held trade is covered after its deadline, and that it fails only if it
+//! cannot be covered.
 
 use std::collections::BTreeSet;
 
@@ -20,10 +21,10 @@ use crate::posting::Posting;
 use crate::postings::must_come_to;
 use crate::trade::TradeLine;
 
-/// The document of money that the reserve lends without an order of two officers.
+/// The document stated when the reserve lends automatically on a default, without maker-checker.
 const BY_DEFAULT: &str = "default";
 
-/// What stands for the held trades of a day at one moment.
+/// The default rules that apply to a day's held trades at one moment.
 pub(crate) struct DefaultTerms {
     seller_has_time: bool,
     buyer_has_time: bool,
@@ -31,33 +32,34 @@ pub(crate) struct DefaultTerms {
     buyer_cover: Vec<Source>,
     /// Sellers whose own registered allowances cannot cover a trade.
     restricted_sellers: BTreeSet<u64>,
-    /// `None` if the account is frozen, restricted or closed.
+    /// The account that holds the reserve's allowances. `None` if it is frozen, restricted or
+    /// closed.
     reserve_account: Option<u64>,
     must_cover: bool,
-    /// `None` under `basic`.
+    /// The limits on the reserve's credit. `None` under `basic`.
     credit: Option<CreditTerms>,
 }
 
-/// What becomes of a held trade.
+/// The outcome for a held trade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
     Waits,
     Fails,
-    /// Also one that lacks nothing.
+    /// The trade can be delivered with these amounts, which are zero if it has no shortfall.
     Covered {
         tonnes: Drawn,
         fen: Drawn,
     },
 }
 
-/// How much each source gives.
+/// The amount drawn from each source of cover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Drawn {
     own: i64,
     reserve: i64,
 }
 
-/// The trade that a log entry has just left held for cash.
+/// The trade that the previous event left held for cash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct JustHeld {
     log_index: u64,
@@ -72,7 +74,8 @@ impl JustHeld {
 }
 
 impl Drawn {
-    /// Each source gives what it has before the next is asked; none if that is not enough.
+    /// Draws a shortfall from `sources` in order, exhausting each before the next. Returns `None`
+    /// if they are not enough.
     fn of(mut lacks: i64, sources: &[Source], has: Self) -> Option<Self> {
         let mut drawn = Self::default();
         for source in sources {
@@ -120,8 +123,8 @@ impl DefaultTerms {
         }
     }
 
-    /// That a trade may stay held or fail after the time for top-ups. Its reason is the one
-    /// that it was held for, or something that it lacks now.
+    /// Checks that a trade may stay held or fail after the top-up window. The stated reason must be
+    /// the original reason for the hold or a current shortfall.
     pub(crate) fn check_undelivered(
         &self,
         trade: &TradeLine,
@@ -146,7 +149,8 @@ impl DefaultTerms {
 }
 
 impl Auditor {
-    /// None under earlier rules, and before the time for top-ups is over.
+    /// Returns the default terms, or `None` under older rules or before the top-up window has
+    /// ended.
     fn default_terms(&self, now_ms: i64) -> Option<DefaultTerms> {
         let day = self.day.as_ref().filter(|_| self.cluster.rules_version() >= WHOLE_MARKET)?;
         let waited_ms = now_ms.saturating_sub(day.overdue_since_ms(now_ms)?);
@@ -175,7 +179,8 @@ impl Auditor {
         })
     }
 
-    /// A held trade that can be covered now, and with which tonnes and money.
+    /// Checks that a held trade can be covered now. Returns the trade, and the tonnes and money to
+    /// draw.
     fn coverable(
         &mut self,
         event: &Event,
@@ -198,7 +203,8 @@ impl Auditor {
         }
     }
 
-    /// Held trades are tried again or ended; says how many delivered, and what must follow.
+    /// Audits the retry or failure of held trades. Returns the number delivered and the event that
+    /// must follow.
     pub(crate) fn try_held(
         &mut self,
         event: &Event,
@@ -213,7 +219,7 @@ impl Auditor {
         if let Some((trade, TradeStatus::HeldForCash)) = results.last() {
             self.just_held = Some(JustHeld::of(event, *trade));
         }
-        // Nothing is drawn unless all of it is.
+        // Cover is atomic: once allowances have been drawn, the trade must deliver.
         match (awaited, &results[..]) {
             (Some(Awaited::Covered { trade }), [(_, TradeStatus::HeldForCash)]) => {
                 Ok((delivered, Some(Awaited::Lending { trade: *trade, topped_up: false })))
@@ -277,8 +283,8 @@ impl Auditor {
         }
     }
 
-    /// The reserve pays for a buyer, and the trade delivers. Returns what must follow: the
-    /// security under `strict`, and an approval outside a default.
+    /// Audits the reserve's payment for a buyer, and delivers the trade. Returns the events that
+    /// must follow: the security under `strict`, and an approval unless this is a default.
     pub(crate) fn use_reserve(
         &mut self,
         event: &Event,

@@ -1,4 +1,4 @@
-//! Withdrawals that wait for their bank, and what accounts owe the reserve.
+//! Tracks withdrawals that await their bank, and accounts' debts to the reserve.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -15,10 +15,10 @@ use super::posting::Posting;
 use super::trade::TradeLine;
 use registry_core::amount::format_fen;
 
-/// Account, bank and amount of an event's money in an account.
+/// The account, bank and amount in fen of a cash posting.
 type Money = (u64, u64, i64);
 
-/// A withdrawal, and when it was asked.
+/// An open withdrawal and the time of its request.
 #[derive(Clone, Copy, Debug)]
 struct Asked {
     money: Money,
@@ -27,21 +27,22 @@ struct Asked {
 
 kept!(Asked: money, at_ms);
 
-/// What is open between accounts and banks.
+/// Open withdrawals and outstanding debts to the reserve.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Dues {
     withdrawals: BTreeMap<u64, Asked>,
     asked: u64,
-    /// By account and bank; nothing that was paid back.
+    /// Outstanding debts in fen, by account and bank.
     claims: BTreeMap<(u64, u64), i64>,
-    /// What the reserve delivered for sellers, likewise.
+    /// Outstanding debts of allowances that the reserve delivered for sellers, by account and
+    /// instrument.
     tonnes: BTreeMap<(u64, Instrument), i64>,
 }
 
 kept!(Dues: withdrawals, asked, claims; added tonnes);
 
 impl Dues {
-    /// The event's postings have the right places already.
+    /// Audits a withdrawal or repayment event. The form of its postings has already been checked.
     pub(crate) fn take(&mut self, event: &Event) -> Checked {
         match &event.what {
             EventKind::WithdrawalRequested { withdrawal } => {
@@ -53,7 +54,7 @@ impl Dues {
             }
             EventKind::WithdrawalConfirmed { withdrawal }
             | EventKind::WithdrawalRejected { withdrawal, .. } => {
-                let not_open = || Wrong::new("withdrawal", "one that is open", withdrawal);
+                let not_open = || Wrong::new("withdrawal", "one that awaits its bank", withdrawal);
                 let asked = self.withdrawals.remove(withdrawal).ok_or_else(not_open)?;
                 let (account, bank, fen) = asked.money;
                 let ended = money(event, CashPart::PendingOut)?;
@@ -68,7 +69,7 @@ impl Dues {
         }
     }
 
-    /// The reserve pays exactly what the buyer of a trade lacks.
+    /// Checks that the reserve pays exactly the buyer's shortfall, and records the debt.
     pub(crate) fn lend(&mut self, event: &Event, trade: &TradeLine, shortfall: i64) -> Checked {
         let EventKind::ReserveUsed { claim_fen, .. } = &event.what else { return Ok(()) };
         let (account, bank, fen) = money(event, CashPart::Available)?;
@@ -78,7 +79,7 @@ impl Dues {
         self.owe((account, bank), fen, *claim_fen)
     }
 
-    /// The number and the bank of each open withdrawal of an account, in order.
+    /// Returns the number and the bank of each open withdrawal of an account, in order.
     pub(crate) fn withdrawals_of(&self, account: u64) -> impl Iterator<Item = (u64, u64)> {
         let own = self.withdrawals.iter().filter(move |(_, open)| open.money.0 == account);
         own.map(|(number, open)| (*number, open.money.1))
@@ -93,7 +94,8 @@ impl Dues {
         self.claims.get(&account_and_bank).copied().unwrap_or_default()
     }
 
-    /// What each debtor owes all reserves, with allowances at their last close.
+    /// Returns each debtor's total debt to all reserves, with allowances valued at their last
+    /// close.
     pub(crate) fn debts_fen(&self, books: &Books) -> BTreeMap<u64, i128> {
         let money = self.claims.iter().map(|((account, _), fen)| (*account, i128::from(*fen)));
         let goods = self.tonnes.iter().map(|((account, of), tonnes)| {
@@ -111,7 +113,7 @@ impl Dues {
         self.tonnes.get(&(account, instrument)).copied().unwrap_or_default()
     }
 
-    /// All that an account owes of an instrument from now on.
+    /// Sets an account's total debt in an instrument.
     pub(crate) fn owe_tonnes(&mut self, account: u64, instrument: Instrument, tonnes: i64) {
         match tonnes {
             0 => self.tonnes.remove(&(account, instrument)),
@@ -130,8 +132,8 @@ impl Dues {
         if owed < 0 { Err(Wrong::new(what, "0 or more", owed)) } else { Ok(()) }
     }
 
-    /// A page of a node's open withdrawals, which begins after a number and may be the
-    /// last one.
+    /// Compares one page of a node's open withdrawals. The page starts after the number `after`. If
+    /// `is_last` is set, no withdrawal may remain.
     pub(crate) fn compare_withdrawals(
         &self,
         after: u64,
@@ -151,7 +153,8 @@ impl Dues {
         same_page("open withdrawals on the node", expected, found, is_last)
     }
 
-    /// A page of what accounts owe the reserves, which begins after an account and bank.
+    /// Compares one page of a node's reserve claims. The page starts after the account and bank
+    /// `after`.
     pub(crate) fn compare_claims(
         &self,
         securities: &BTreeMap<(u64, u64), Security>,

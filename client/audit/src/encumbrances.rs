@@ -1,4 +1,4 @@
-//! A node's pledges and freezes, page by page, beside what the events leave of them.
+//! Compares a node's pledges and freezes, page by page, with those derived from the events.
 
 use registry_proto::registry as wire;
 use registry_proto::registry::freeze_target::Target;
@@ -12,7 +12,7 @@ use super::pledges::{Pledge, Stage};
 use super::terms::{FreezeTarget, OtherTonnes, PledgeTerms};
 use registry_core::amount::format_fen;
 
-/// Field by field, so that a difference has a name.
+/// Compares two values field by field, so that a finding names the field that differs.
 macro_rules! same_fields {
     ($what:expr, $expected:expr, $found:expr; $($field:ident)+) => {
         $(same(
@@ -24,8 +24,8 @@ macro_rules! same_fields {
 }
 
 impl Auditor {
-    /// A page of a node's pledges that follows `compared` of them; says how many
-    /// are compared now.
+    /// Compares the page of a node's pledges that follows the first `compared` pledges. Returns the
+    /// new total compared.
     pub(crate) fn compare_pledges(
         &self,
         compared: u64,
@@ -53,13 +53,13 @@ impl Auditor {
         Ok(id)
     }
 
-    /// After the last page.
+    /// Checks, after the last page, that no pledge is missing.
     pub(crate) fn all_pledges(&self, compared: u64) -> Checked {
         same("pledges on the node", self.pledges.all.len() as u64, compared)
     }
 
-    /// A page of a node's freezes that stand, which begins after a number and
-    /// may be the last one.
+    /// Compares one page of a node's active freezes. The page starts after the number `after`. If
+    /// `is_last` is set, no freeze may remain.
     pub(crate) fn compare_freezes(
         &self,
         after: u64,
@@ -85,7 +85,7 @@ impl Auditor {
     }
 }
 
-/// As a node lists it.
+/// Converts a pledge to the form in which a node lists it.
 fn listed(pledge: &Pledge) -> wire::Pledge {
     wire::Pledge {
         pledge_id: pledge.parties.pledge,
@@ -139,14 +139,14 @@ fn substitution(other: &OtherTonnes) -> wire::Substitution {
     }
 }
 
-/// At the last settled close.
+/// Values a pledge at the last settled close.
 fn value(pledge: &Pledge, ceiling_fen: Option<i64>, books: &Books) -> wire::PledgeValue {
     let known = books.instruments.get(&pledge.instrument).copied().unwrap_or_default();
     let value_fen = i128::from(pledge.tonnes) * i128::from(known.last_close_fen);
     let lent = i128::from(pledge.terms.principal_fen) * 10_000;
     let loan_to_value_bp = match value_fen {
         0 => 0,
-        // Rounded up; a share that is no number of 32 bits is not shown.
+        // Rounded up. A ratio that does not fit in 32 bits is shown as 0.
         _ => u32::try_from((lent + value_fen - 1) / value_fen).unwrap_or(0),
     };
     wire::PledgeValue {

@@ -1,6 +1,8 @@
-//! The journal and the trades it names as one file; `docs/formats.md` has
-//! its format. Its bytes are released, so a library would have to be told each field: `binrw` 0.15
-//! would bring four more crates for the 5 lines that frame a record.
+//! Exports the journal and the trades that it refers to as one file, in the format of
+//! `docs/formats.md`.
+//!
+//! Records are framed by hand. The format is released, so a library would need every field spelled
+//! out anyway, and `binrw` 0.15 would add four crates to replace five lines.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -19,26 +21,27 @@ use crate::finding::{AuditError, Wrong};
 use crate::registry::Registry;
 use crate::trade::{TradeLine, TradeRange};
 
-/// What was written.
+/// A summary of an exported file.
 #[derive(Clone, Debug)]
 pub struct ExportReport {
-    /// What the node says of its journal, as the file has it.
+    /// The node's description of its journal, as written to the file.
     pub statement: Statement,
-    /// Trades in the file.
+    /// Number of trades in the file.
     pub trades: u64,
-    /// Its length.
+    /// Length of the file in bytes.
     pub bytes: u64,
-    /// The hash at its end.
+    /// The hash at the end of the file.
     pub sha256: [u8; 32],
 }
 
-/// Writes the whole journal as it stands now. It is not audited here: a
-/// journal that does not add up is exported as it is. `on_progress` is told the
-/// events written and how many there will be.
+/// Exports the whole current journal without auditing it, so an inconsistent journal is exported as
+/// it is.
+///
+/// `on_progress` receives the number of events written and the expected total.
 ///
 /// # Errors
-/// When the registry does not answer, an event cannot be read or the file not
-/// be written.
+/// Fails if the registry does not respond, an event cannot be decoded, or the file cannot be
+/// written.
 pub async fn export(
     reads: &(impl Registry + Clone),
     consistency: Consistency,
@@ -64,8 +67,8 @@ pub async fn export(
             }
             on_progress(wire.event, journal.event_count.max(wire.event));
         }
-        // Trades are written as they are now. An amendment made meanwhile must
-        // be in the file too, for from it the trade before is known.
+        // Trades are written in their current form. An amendment made during the export must be in
+        // the file too, because it records the original trade.
         let now = feed.journal().await?.stamp.unwrap_or_default().log_index;
         if !feed.amends_through(now).await? {
             let statement = statement(&journal)?;
@@ -79,7 +82,7 @@ fn statement(journal: &GetJournalReply) -> Result<Statement, ClientError> {
     let stamp = journal.stamp.unwrap_or_default();
     let root = <[u8; 32]>::try_from(&journal.root_sha256[..]);
     let root_sha256 =
-        root.map_err(|_| ClientError::Protocol("the root has not 32 bytes".to_owned()))?;
+        root.map_err(|_| ClientError::Protocol("the root is not 32 bytes long".to_owned()))?;
     Ok(Statement {
         event_count: journal.event_count,
         root_sha256,
@@ -88,7 +91,7 @@ fn statement(journal: &GetJournalReply) -> Result<Statement, ClientError> {
     })
 }
 
-/// Writes records and hashes them.
+/// Writes the records of an export file and hashes them.
 pub(super) struct ExportWriter<W> {
     to: W,
     sha256: Sha256,
@@ -116,7 +119,8 @@ impl<W: Write> ExportWriter<W> {
         self.record(TRADES, &content)
     }
 
-    /// The node's statement and the hash over everything: length and hash.
+    /// Writes the node's statement and the hash of the whole file. Returns the file's length and
+    /// that hash.
     pub(super) fn finish(mut self, statement: &Statement) -> io::Result<(u64, [u8; 32])> {
         self.record(STATEMENT, &statement.to_bytes())?;
         let sha256: [u8; 32] = self.sha256.clone().finalize().into();
@@ -127,7 +131,7 @@ impl<W: Write> ExportWriter<W> {
 
     fn record(&mut self, tag: u8, content: &[u8]) -> io::Result<()> {
         let length = u32::try_from(content.len())
-            .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "a record of 4 GiB"))?;
+            .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "a record is 4 GiB or larger"))?;
         self.write(&[tag])?;
         self.write(&length.to_be_bytes())?;
         self.write(content)

@@ -12,38 +12,38 @@ use super::finding::{AuditError, Checked, same, same_hash};
 use super::originals::Originals;
 use super::trade::{TradeLine, TradeRange};
 
-/// First bytes of a file.
+/// The first bytes of an export file.
 pub(super) const MAGIC: &[u8] = b"registry.v1.journal\0";
-/// Format of the records behind them.
+/// The format version, which follows the magic bytes.
 pub(super) const FORMAT: u8 = 1;
-/// An event's canonical bytes.
+/// Tag of a record with an event's canonical bytes.
 pub(super) const EVENT: u8 = b'E';
-/// The trades that the event before names.
+/// Tag of a record with the trades that the preceding event refers to.
 pub(super) const TRADES: u8 = b'T';
-/// What the node said of its journal.
+/// Tag of the record with the node's description of its journal.
 pub(super) const STATEMENT: u8 = b'J';
-/// Hash over everything before this record.
+/// Tag of the final record, which holds the hash of all preceding bytes.
 pub(super) const SHA256: u8 = b'S';
-/// More than any record has.
+/// Upper bound on a record's length. No valid record reaches it.
 const LONGEST_RECORD_BYTES: u32 = 256 << 20;
-/// Tag and length.
+/// Size of a record's header: the tag and the length.
 const RECORD_HEAD_BYTES: usize = 5;
 
-/// What a node said of its journal when it was exported.
+/// A node's description of its journal at the time of the export.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Statement {
-    /// Events.
+    /// Number of events.
     pub event_count: u64,
-    /// Root of the tree over them.
+    /// Root of the Merkle tree over the events.
     pub root_sha256: [u8; 32],
-    /// Where the log stood.
+    /// The node's Raft log index at that time.
     pub log_index: u64,
     /// Ledger time at that index, in milliseconds since 1970.
     pub ledger_time_ms: i64,
 }
 
 impl Statement {
-    /// To be noted elsewhere: later journals go on from it.
+    /// Returns the audit checkpoint to store elsewhere. Later journals must be consistent with it.
     #[must_use]
     pub fn checkpoint(&self) -> Checkpoint {
         Checkpoint { event_count: self.event_count, root_sha256: self.root_sha256 }
@@ -70,24 +70,26 @@ impl Statement {
     }
 }
 
-/// A file whose journal adds up.
+/// The result of a successful audit of an exported journal.
 #[derive(Clone, Debug)]
 pub struct FileReport {
-    /// What the events had.
+    /// Counts of the items checked.
     pub counts: AuditCounts,
-    /// What the node said; size and root are those of the events.
+    /// The node's statement, whose size and root match the events.
     pub statement: Statement,
-    /// The hash at the file's end.
+    /// The hash at the end of the file.
     pub sha256: [u8; 32],
 }
 
-/// Audits an exported journal: that the file is whole, every event, that size and root
-/// are what the node said, and that it goes on from `checkpoint`, if one is given.
+/// Audits an exported journal.
+///
+/// Checks that the file is intact, that every event is valid, that the size and root match the
+/// node's statement, and that the journal is consistent with `checkpoint`, if one is given.
 ///
 /// # Errors
-/// [`AuditError::Broken`] with the first thing that cannot be,
-/// [`AuditError::OtherRoot`] when all fits but the checkpoint,
-/// [`AuditError::Damaged`] for a file that is not as it was written.
+/// - [`AuditError::Broken`] with the first violation found.
+/// - [`AuditError::OtherRoot`] if only the checkpoint does not match.
+/// - [`AuditError::Damaged`] if the file was truncated or modified.
 pub fn audit_file(
     mut file: impl Read + Seek,
     checkpoint: Option<Checkpoint>,
@@ -115,7 +117,7 @@ pub fn audit_file(
                 auditor.check_checkpoint()?;
                 return Ok(FileReport { counts: auditor.counts().clone(), statement, sha256 });
             }
-            _ => return Err(AuditError::Damaged(format!("a record {tag} stands by itself"))),
+            _ => return Err(AuditError::Damaged(format!("unexpected record with tag {tag}"))),
         }
     }
 }
@@ -126,7 +128,7 @@ fn compare(auditor: &Auditor, statement: &Statement) -> Checked {
     auditor.check_complete()
 }
 
-/// The record of an event's trades, as they were accepted.
+/// Reads the record of an event's trades, and restores them to their form at acceptance.
 fn trades<R: Read>(
     records: &mut Records<R>,
     range: TradeRange,
@@ -134,13 +136,13 @@ fn trades<R: Read>(
 ) -> Result<Vec<TradeLine>, AuditError> {
     let (tag, content) = records.next()?;
     if tag != TRADES {
-        return Err(AuditError::Damaged(format!("no trades of {} behind their event", range.date)));
+        return Err(AuditError::Damaged(format!("the trades of {} are missing after their event", range.date)));
     }
     let mut from = Reader::new(&content);
     let (date, first) = (from.read().map_err(damaged)?, from.read().map_err(damaged)?);
     let count = u64::from_be_bytes(from.read().map_err(damaged)?);
     if (date, u64::from_be_bytes(first)) != (range.date, range.first) {
-        return Err(AuditError::Damaged(format!("other trades than those of {range:?}")));
+        return Err(AuditError::Damaged(format!("the trades do not match {range:?}")));
     }
     let trades: Result<Vec<TradeLine>, DecodeError> = (0..count).map(|_| from.read()).collect();
     let mut trades = trades.map_err(damaged)?;
@@ -150,10 +152,10 @@ fn trades<R: Read>(
 }
 
 fn damaged(error: DecodeError) -> AuditError {
-    AuditError::Damaged(format!("a record is not what its tag says: {error}"))
+    AuditError::Damaged(format!("a record does not match its tag: {error}"))
 }
 
-/// Reads all of the file: that its hash is right, and which trades are amended.
+/// Reads the whole file to verify its hash and to collect the originals of amended trades.
 fn whole(file: &mut impl Read) -> Result<(Originals, [u8; 32]), AuditError> {
     let mut records = Records::new(file)?;
     let mut originals = Originals::default();
@@ -161,13 +163,13 @@ fn whole(file: &mut impl Read) -> Result<(Originals, [u8; 32]), AuditError> {
         let before = records.sha256.clone();
         let (tag, content) = records.next()?;
         if tag == EVENT {
-            // One that cannot be read is found in its turn.
+            // An event that cannot be decoded is reported later, by the audit pass.
             Event::from_bytes(&content).iter().for_each(|event| originals.note(event));
         }
         if tag == SHA256 {
             let sha256: [u8; 32] = before.finalize().into();
             if content != sha256 {
-                return Err(AuditError::Damaged("its SHA-256 is another".to_owned()));
+                return Err(AuditError::Damaged("its SHA-256 does not match".to_owned()));
             }
             if records.file.read(&mut [0])? != 0 {
                 return Err(AuditError::Damaged("bytes follow its end".to_owned()));
@@ -177,7 +179,7 @@ fn whole(file: &mut impl Read) -> Result<(Originals, [u8; 32]), AuditError> {
     }
 }
 
-/// Records in order, hashed on the way.
+/// Reads the records of an export file in order, and hashes them.
 struct Records<R> {
     file: R,
     sha256: Sha256,
@@ -190,7 +192,7 @@ impl<R: Read> Records<R> {
         match head.strip_prefix(MAGIC) {
             Some([FORMAT]) => Ok(records),
             Some([format, ..]) => Err(AuditError::Damaged(format!("format {format} is unknown"))),
-            _ => Err(AuditError::Damaged("it is no exported journal".to_owned())),
+            _ => Err(AuditError::Damaged("it is not an exported journal".to_owned())),
         }
     }
 
@@ -198,7 +200,7 @@ impl<R: Read> Records<R> {
         let head = self.bytes(RECORD_HEAD_BYTES)?;
         let length = u32::from_be_bytes([head[1], head[2], head[3], head[4]]);
         if length > LONGEST_RECORD_BYTES {
-            return Err(AuditError::Damaged(format!("a record of {length} bytes")));
+            return Err(AuditError::Damaged(format!("a record of {length} bytes is too long")));
         }
         Ok((head[0], self.bytes(usize::try_from(length).unwrap_or(usize::MAX))?))
     }

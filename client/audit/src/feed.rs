@@ -1,5 +1,5 @@
-//! A node's events in order, up to a log index, and what its trades were before they
-//! were amended.
+//! Streams a node's events in order up to a log index, and restores amended trades to their
+//! original form.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -21,19 +21,19 @@ use crate::trade::{TradeLine, TradeRange};
 
 const PAGE_SIZE: u32 = 1_000;
 
-/// Reads a node's events ahead of who takes them.
+/// Prefetches a node's events for a consumer.
 #[derive(Debug)]
 pub(super) struct Feed {
     source: Source,
     pages: Pages,
     ready: VecDeque<Told>,
-    /// Every event up to this log index is in the pages, or was.
+    /// The log index up to which every event has been made available to `pages`.
     complete_at: u64,
     originals: Originals,
 }
 
 impl Feed {
-    /// The events behind one.
+    /// Creates a feed of the events after the event number `event`.
     pub(super) fn behind(reads: &Arc<dyn Registry>, consistency: i32, event: u64) -> Self {
         let source = Source { reads: Arc::clone(reads), consistency };
         Self {
@@ -45,14 +45,15 @@ impl Feed {
         }
     }
 
-    /// Size and root of the node's tree.
+    /// Fetches the size and root of the node's journal, and extends the feed to that size.
     pub(super) async fn journal(&mut self) -> Result<GetJournalReply, ClientError> {
         let Source { reads, consistency } = &self.source;
         let journal = reads.get_journal(GetJournalRequest { consistency: *consistency }).await?;
         let log_index = journal.stamp.unwrap_or_default().log_index;
         if log_index < self.complete_at {
             let at = self.complete_at;
-            let text = format!("a journal of log index {log_index} after one of {at}");
+            let text = format!("the node reported its journal at log index {log_index} after reporting it at \
+                 {at}");
             return Err(ClientError::Protocol(text));
         }
         self.complete_at = log_index;
@@ -60,7 +61,7 @@ impl Feed {
         Ok(journal)
     }
 
-    /// The next event, unless it is of a later log index.
+    /// Returns the next event, or `None` if there is no further event up to `log_index`.
     pub(super) async fn next_through(
         &mut self,
         log_index: u64,
@@ -78,7 +79,7 @@ impl Feed {
         Ok(if due { self.ready.pop_front() } else { None })
     }
 
-    /// Whether a trade was amended by an event that was not handed out yet.
+    /// Returns whether any event that has not been returned yet amends a trade.
     pub(super) async fn amends_through(&mut self, log_index: u64) -> Result<bool, AuditError> {
         self.look(log_index).await?;
         while let Some(page) = self.pages.next().await? {
@@ -92,28 +93,29 @@ impl Feed {
         Ok(self.ready.iter().any(amends))
     }
 
-    /// Sees how many events there are, which must not be older than an answer of before.
+    /// Refreshes the journal's size. Fails if the node is behind `log_index`, which an earlier
+    /// response reported.
     async fn look(&mut self, log_index: u64) -> Result<(), ClientError> {
         let at = self.journal().await?.stamp.unwrap_or_default().log_index;
         if at < log_index {
-            let text = format!("events of log index {at} after an answer of {log_index}");
+            let text = format!("the node returned events as of log index {at} after a response as of {log_index}");
             return Err(ClientError::Protocol(text));
         }
         Ok(())
     }
 
-    /// Undoes what amendments did to trades that this event names, as far as they were read.
+    /// Restores `trades` to their original form, using the amendments read so far.
     pub(super) fn undo_amendments(&self, range: TradeRange, trades: &mut [TradeLine]) {
         self.originals.restore(range, trades);
     }
 
-    /// Reads the amendments of a day behind an event; those read before are known.
+    /// Reads a day's amendments after `event`, skipping those already read.
     pub(super) async fn read_amendments(
         &mut self,
         event: &Event,
         date: Date,
     ) -> Result<(), AuditError> {
-        // A trade is amended after it was accepted.
+        // A trade can be amended only after its acceptance, so start at that event.
         let mut after = self.originals.read_through.get(&date).copied().unwrap_or(event.number);
         loop {
             let request = ListEventsRequest {

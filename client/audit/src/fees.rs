@@ -1,4 +1,4 @@
-//! Trading fees: a share of each day's delivered trades, and each day once.
+//! Audits trading fees: a share of each day's delivered trades, charged once per day.
 
 use std::collections::BTreeMap;
 
@@ -12,15 +12,15 @@ use crate::posting::Posting;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fees {
-    /// Not charged yet, by account and final day.
+    /// Fees not yet charged, by account and final day.
     due_fen: BTreeMap<(u64, Date), i128>,
     /// The last day that each account has paid for.
     charged: BTreeMap<u64, Date>,
-    /// The turnover behind each entry of `due_fen`, without reversed trades. For the day that is
-    /// not final, this is only the negative sum of its reversed trades.
+    /// The turnover on which each entry of `due_fen` is based, excluding reversed trades. For the
+    /// day that is not yet final, this is only the negative sum of its reversed trades.
     turnover_fen: BTreeMap<(u64, Date), i128>,
-    /// Books of an older release lack the turnover, so each reversal can leave the fee of its day
-    /// one fen off by rounding.
+    /// The allowed rounding error per account and day. Books saved by an older release have no
+    /// turnover, so each reversal can leave the day's fee off by one fen.
     tolerance_fen: BTreeMap<(u64, Date), i128>,
 }
 
@@ -32,7 +32,8 @@ fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
 }
 
 impl Fees {
-    /// A day is final. Its rate stands, for no row begins on a day that was opened.
+    /// Computes the fees of a day that has become final. Its rate cannot change, because no
+    /// parameter row can take effect on a day that was opened.
     pub(crate) fn finish(&mut self, day: &Day, fee_bp: i64) {
         if fee_bp == 0 {
             return;
@@ -68,7 +69,7 @@ impl Fees {
         }
     }
 
-    /// What an account has not paid yet, with its fee for a day that is not final.
+    /// Returns an account's unpaid fees, including its fee for the day that is not yet final.
     pub(crate) fn unpaid_fen(&self, account: u64, open: Option<&Day>, fee_bp: i64) -> i128 {
         let mut of_open_day = Self { turnover_fen: self.turnover_fen.clone(), ..Self::default() };
         open.into_iter().for_each(|day| of_open_day.finish(day, fee_bp));
@@ -77,7 +78,8 @@ impl Fees {
         own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0)).sum()
     }
 
-    /// The event's day is final, and its postings have the right places already.
+    /// Audits a charge of trading fees. The caller has checked that the day is final, and the form
+    /// of the postings.
     pub(crate) fn charge(&mut self, event: &Event) -> Checked {
         let EventKind::TradingFeesCharged { account, through, fen } = event.what else {
             return Ok(());
@@ -97,7 +99,7 @@ impl Fees {
             return Err(Wrong::new(format!("{what}, fen"), due, fen));
         }
         event.postings.iter().try_for_each(|posting| match *posting {
-            Posting::Cash { account: payer, .. } => same("who pays trading fees", account, payer),
+            Posting::Cash { account: payer, .. } => same("payer of trading fees", account, payer),
             Posting::CashPot { pot: CashPot::Fees, fen: posted, .. } => {
                 same("fees posted, fen", fen, posted)
             }

@@ -1,23 +1,24 @@
-//! What an audit found wrong, and what kept it from looking.
+//! Audit findings, and the errors that prevent an audit from completing.
 
 use std::fmt;
 
 use super::checkpoint::Checkpoint;
 use registry_core::error::ClientError;
 
-/// The first thing that cannot be.
+/// The first violation that an audit found.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("event {event}{}: {what}: expected {expected}, found {found}", kind_in_brackets(kind))]
 pub struct Finding {
-    /// The event at fault; where the node differs from the journal, the last one audited.
+    /// The number of the invalid event. If the node's state differs from the journal, this is the
+    /// last event audited.
     pub event: u64,
-    /// The event's kind; empty when it has none that can be read.
+    /// The event's kind, or an empty string if the event cannot be decoded.
     pub kind: &'static str,
-    /// What was looked at.
+    /// The item that was checked.
     pub what: String,
-    /// What it must be.
+    /// The expected value.
     pub expected: String,
-    /// What it is.
+    /// The actual value.
     pub found: String,
 }
 
@@ -25,7 +26,7 @@ fn kind_in_brackets(kind: &str) -> String {
     if kind.is_empty() { String::new() } else { format!(" ({})", kind_name(kind)) }
 }
 
-/// A kind of event as the wire names it: `trades_accepted` of `TradesAccepted`.
+/// Converts an event kind to its wire name, such as `TradesAccepted` to `trades_accepted`.
 #[must_use]
 pub fn kind_name(kind: &str) -> String {
     let mut name = String::new();
@@ -38,7 +39,7 @@ pub fn kind_name(kind: &str) -> String {
     name
 }
 
-/// A finding that does not know its event yet.
+/// A finding that is not yet attributed to an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Wrong {
     pub(crate) what: String,
@@ -61,10 +62,10 @@ impl Wrong {
     }
 }
 
-/// What rules of the audit answer.
+/// The result of an audit check.
 pub(crate) type Checked<T = ()> = Result<T, Wrong>;
 
-/// That two values are the same.
+/// Checks that two values are equal.
 pub(crate) fn same<T: PartialEq + fmt::Display>(
     what: impl Into<String>,
     expected: T,
@@ -76,7 +77,7 @@ pub(crate) fn same<T: PartialEq + fmt::Display>(
     }
 }
 
-/// That a number lies between two others, or is one of them.
+/// Checks that a number is within an inclusive range.
 pub(crate) fn between<T: PartialOrd + fmt::Display>(
     what: impl Into<String>,
     (least, most): (T, T),
@@ -88,12 +89,13 @@ pub(crate) fn between<T: PartialOrd + fmt::Display>(
     }
 }
 
-/// That two hashes are the same.
+/// Checks that two hashes are equal.
 pub(crate) fn same_hash(what: impl Into<String>, expected: &[u8], found: &[u8]) -> Checked {
     same(what, registry_core::ids::hex(expected), registry_core::ids::hex(found))
 }
 
-/// That a page has the next of these, and all of them if it is the last.
+/// Checks that a page contains the next `expected` items, and all remaining items if it is the last
+/// page.
 pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
     what: &str,
     mut expected: impl Iterator<Item = T>,
@@ -115,27 +117,27 @@ pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
     }
 }
 
-/// Why an audit did not end well.
+/// The reason why an audit failed.
 #[derive(Debug, thiserror::Error)]
 pub enum AuditError {
-    /// The journal, or what the node holds, cannot be.
+    /// The journal is invalid, or the node's state does not match it.
     #[error("the books are broken at {0}")]
     Broken(Box<Finding>),
-    /// The journal adds up, but does not begin with the events of the checkpoint.
-    #[error("the journal is not that of checkpoint {given}: {found}")]
+    /// The journal is valid, but does not begin with the events of the checkpoint.
+    #[error("the journal does not match checkpoint {given}: {found}")]
     OtherRoot {
-        /// As it was noted earlier.
+        /// The checkpoint that was recorded earlier.
         given: Checkpoint,
-        /// What the journal has instead.
+        /// A description of how the journal differs.
         found: String,
     },
-    /// The registry did not answer.
+    /// A request to the registry failed.
     #[error(transparent)]
     Client(#[from] ClientError),
     /// The file cannot be read or written.
     #[error("journal file: {0}")]
     File(std::io::Error),
-    /// The file is not a journal as it was exported.
+    /// The file was truncated or modified after the export, or is not an exported journal.
     #[error("journal file: {0}; it was cut off or changed, export the journal again")]
     Damaged(String),
 }

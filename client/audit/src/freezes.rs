@@ -1,5 +1,5 @@
-//! Freezes by courts: what they take, whom they stay, and that all of it comes
-//! back but what the court gives to another.
+//! Audits court freezes: the assets that they hold and the pledges that they stay. All frozen
+//! assets must be returned, except those that the court awards to another party.
 
 mod expiry;
 mod money;
@@ -19,7 +19,7 @@ use super::pledges::{Pledges, must_post};
 use super::posting::{Posting, money_set_aside};
 use super::terms::{FreezeTarget, PledgeParties};
 
-/// A freeze that stands.
+/// An active freeze.
 #[derive(Clone, Debug)]
 pub(crate) struct Freeze {
     pub(crate) account: u64,
@@ -42,12 +42,12 @@ kept!(
     added fen, queued, expires_on
 );
 
-/// All freezes that stand.
+/// All active freezes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Freezes {
     standing: BTreeMap<u64, Freeze>,
     imposed: u64,
-    /// Tonnes that they hold.
+    /// The tonnes that freezes hold, by account and instrument.
     held: BTreeMap<(u64, Instrument), i64>,
 }
 
@@ -121,7 +121,7 @@ impl Auditor {
         (freeze, account): (u64, u64),
         stayed: &[PledgeParties],
     ) -> Checked<Vec<Awaited>> {
-        let none = || Wrong::new("freeze", "one that stands", freeze);
+        let none = || Wrong::new("freeze", "one that is in force", freeze);
         let ended = self.freezes.standing.remove(&freeze).ok_or_else(none)?;
         same("whose freeze is lifted", ended.account, account)?;
         let (ours, said) = (format!("{:?}", ended.stayed), format!("{stayed:?}"));
@@ -137,7 +137,7 @@ impl Auditor {
 }
 
 impl Freeze {
-    /// The tonnes or fen that the freeze holds.
+    /// Returns the tonnes or fen that the freeze holds.
     fn amount(&self) -> i64 {
         self.registered + self.trading + self.fen
     }
@@ -168,7 +168,7 @@ impl Freeze {
         }
     }
 
-    /// The postings that return everything to where it came from.
+    /// Returns the postings that move all frozen assets back to their original parts.
     fn release_postings(&self) -> Vec<Posting> {
         if let FreezeTarget::Money { account, bank, .. } = self.target {
             return money_set_aside(account, bank, -self.fen);
@@ -184,21 +184,21 @@ impl Freeze {
 
 impl Freezes {
     fn get_mut(&mut self, (freeze, account): (u64, u64)) -> Checked<&mut Freeze> {
-        let none = || Wrong::new("freeze", "one that stands", freeze);
+        let none = || Wrong::new("freeze", "one that is in force", freeze);
         let found = self.standing.get_mut(&freeze).ok_or_else(none)?;
         same("account of the freeze", found.account, account)?;
         Ok(found)
     }
 
-    /// Those that stand, from the one after a number.
+    /// Returns the active freezes with numbers greater than `after`.
     pub(crate) fn standing_after(&self, after: u64) -> impl Iterator<Item = (&u64, &Freeze)> {
         self.standing.range(after.saturating_add(1)..)
     }
 
-    /// So many tonnes of one freeze to one other account; what came from
-    /// registered goes first.
+    /// Audits the transfer of frozen allowances to another account. Allowances that came from
+    /// `registered` are taken first.
     fn execute(&mut self, event: &Event, freeze: u64, account: u64, books: &Books) -> Checked {
-        let none = || Wrong::new("freeze", "one that stands", freeze);
+        let none = || Wrong::new("freeze", "one that is in force", freeze);
         let standing = self.standing.get_mut(&freeze).ok_or_else(none)?;
         same("whose freeze is executed", standing.account, account)?;
         let FreezeTarget::Tonnes { instrument, .. } = standing.target else {
@@ -230,7 +230,7 @@ impl Freezes {
         Ok(())
     }
 
-    /// Counts a freeze in, or out again.
+    /// Applies a freeze's effects (`sign` 1), or undoes them (`sign` -1).
     fn apply(
         &mut self,
         freeze: &Freeze,
@@ -254,7 +254,7 @@ impl Freezes {
         Ok(())
     }
 
-    /// Once posted: what is frozen is what freezes hold.
+    /// Checks, after booking, that each changed frozen position equals the total held by freezes.
     pub(crate) fn check_held(&self, event: &Event, books: &Books) -> Checked {
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Goods { account, instrument, part: PositionPart::Frozen, .. } => {
@@ -267,8 +267,8 @@ impl Freezes {
     }
 }
 
-/// The freeze that an order must have created. It takes free assets first, then stays pledges, and
-/// queues for the rest, which is at most `queueable`.
+/// Returns the freeze that an order must have created. It takes free assets first, then stays
+/// pledges, and queues for the remainder, which is at most `queueable`.
 fn imposed(
     event: &Event,
     (account, target): (u64, FreezeTarget),
@@ -296,7 +296,7 @@ fn imposed(
         FreezeTarget::Pledge { pledge } => {
             let pledge = pledges.get(pledge)?;
             same("account of the freeze", pledge.parties.pledgor, account)?;
-            same("a recognised pledge", true, pledge.is_recognised())?;
+            same("an active pledge", true, pledge.is_recognised())?;
             freeze.stayed.push(pledge.parties);
         }
         FreezeTarget::Tonnes { account: of, instrument, tonnes } => {

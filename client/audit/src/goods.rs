@@ -1,10 +1,10 @@
-//! What events of yearly compliance may post.
+//! Checks the form of the postings of compliance events.
 
 use super::code::{AllocationKind, GoodsPot, Instrument, PositionPart};
 use super::event::EventKind;
 use super::posting::Posting;
 
-/// Where tonnes lie.
+/// A location of allowances: a part of a holding, or a control account.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Place {
     Account(PositionPart),
@@ -14,7 +14,7 @@ enum Place {
 const REGISTERED: Place = Place::Account(PositionPart::Registered);
 const PENDING_OUT: Place = Place::Account(PositionPart::PendingOut);
 
-/// One line: where, whose, of what, how much.
+/// One allowance posting: its location, account, instrument and quantity.
 #[derive(Clone, Copy)]
 struct Line {
     place: Place,
@@ -23,7 +23,7 @@ struct Line {
     tonnes: i64,
 }
 
-/// Whether the postings are of the kind that the event makes.
+/// Returns whether the postings have the form that this kind of event requires.
 pub(crate) fn fits(what: &EventKind, postings: &[Posting]) -> bool {
     let lines: Option<Vec<Line>> = postings.iter().map(line).collect();
     let Some(lines) = lines else { return false };
@@ -93,8 +93,8 @@ fn line(posting: &Posting) -> Option<Line> {
     }
 }
 
-/// So much of one instrument from one place to another: within one account, or
-/// between two.
+/// Returns whether `lines` move one instrument from `from` to `to`, either within one account or
+/// between two, as `within_one` says.
 fn moves(lines: &[Line], from: Place, to: Place, within_one: bool) -> bool {
     let [one, other] = lines else { return false };
     let (gives, takes) = if one.tonnes < 0 { (one, other) } else { (other, one) };
@@ -110,7 +110,8 @@ fn moves(lines: &[Line], from: Place, to: Place, within_one: bool) -> bool {
         && whose
 }
 
-/// Out of another account's registered: so much surrendered, and maybe a rest for the firm.
+/// Returns whether `lines` debit another account's registered part, surrender `tonnes`, and credit
+/// any remainder to the firm.
 fn entrusts(lines: &[Line], firm: u64, tonnes: i64) -> bool {
     let count = |is: &dyn Fn(&Line) -> bool| lines.iter().filter(|line| is(line)).count();
     let of_firm = |line: &Line| line.account == Some(firm);
@@ -121,7 +122,8 @@ fn entrusts(lines: &[Line], firm: u64, tonnes: i64) -> bool {
     tonnes > 0 && withheld == 1 && surrendered == 1 && rest <= 1 && lines.len() == 2 + rest
 }
 
-/// Tonnes from a position of one account to a position of another, or of the same.
+/// Returns the postings that move tonnes between two positions, of the same account or of different
+/// accounts.
 pub(crate) fn passed(
     instrument: Instrument,
     from: (u64, PositionPart),
@@ -132,7 +134,7 @@ pub(crate) fn passed(
     [line(from, tonnes.saturating_neg()), line(to, tonnes)]
 }
 
-/// Account, instrument and tonnes of the first line in an account.
+/// Returns the account, instrument and tonnes of the first allowance posting to an account.
 pub(crate) fn in_account(postings: &[Posting]) -> Option<(u64, Instrument, i64)> {
     postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, instrument, tonnes, .. } => Some((account, instrument, tonnes)),

@@ -1,4 +1,4 @@
-//! An account's life beside what it holds: restrictions, limits, and its end.
+//! Audits the account lifecycle: restrictions, daily limits and closure.
 
 mod closure;
 mod compare;
@@ -15,7 +15,7 @@ use self::deeds::Limited;
 use self::restrictions::Restriction;
 use super::kept::kept;
 
-/// Each by account, and only of those that have any.
+/// Restrictions, limits and closures by account. Only accounts that have any are listed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Holders {
     restrictions: BTreeMap<u64, Vec<Restriction>>,

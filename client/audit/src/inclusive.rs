@@ -1,4 +1,5 @@
-//! Grams of persons: quotas, accounts, credits and vouchers, added up.
+//! Audits inclusive credits, which are counted in grams: platforms' quotas, persons' accounts,
+//! credits and vouchers.
 
 use registry_proto::registry as wire;
 use sha2::{Digest as _, Sha256};
@@ -9,19 +10,19 @@ use super::finding::{Checked, Wrong, same, same_hash};
 use super::kept::kept;
 use registry_core::amount::format_fen;
 
-/// 1 kg is 2 yuan.
+/// The exchange rate of vouchers: 1 kg is worth 2 yuan.
 const GRAMS_PER_FEN: i64 = 5;
 
-/// What the events say of all platforms.
+/// The inclusive books of all platforms, derived from the events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Persons {
-    /// Platform 1 first.
+    /// The platforms. Platform 1 is at index 0.
     platforms: Vec<PlatformBooks>,
-    /// Persons' accounts: the last one's number.
+    /// Number of persons' accounts, which is also the number of the last account.
     accounts: u64,
-    /// Accounts that were opened together, in the order of their numbers.
+    /// The batches of accounts opened together, in order of account number.
     opened: Vec<Opened>,
-    /// Voucher 1 first.
+    /// The vouchers. Voucher 1 is at index 0.
     vouchers: Vec<VoucherBooks>,
 }
 
@@ -65,7 +66,7 @@ kept!(
     VoucherBooks: account, platform, bank, grams, issued_at_ms, expires_at_ms, mark, closed_at_ms
 );
 
-/// What changes whenever a person's balance does.
+/// A value that changes whenever any person's balance changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Version {
     batches: u64,
@@ -85,13 +86,14 @@ fn at_most(what: String, most: i64, found: i64) -> Checked {
     if found <= most { Ok(()) } else { Err(Wrong::new(what, format!("{most} or less"), found)) }
 }
 
-/// Only the platform itself acts for its persons.
+/// Checks that the actor is the platform, because only the platform acts for its persons.
 fn by_itself(platform: &PlatformBooks, event: &Event) -> Checked {
     same("actor", &format!("platform/{}", platform.name), &event.actor)
 }
 
 impl Persons {
-    /// `bank_exists` says whether a bank was admitted.
+    /// Audits an event about inclusive credits. `bank_exists` returns whether a bank has been
+    /// admitted.
     pub(crate) fn take(&mut self, event: &Event, bank_exists: impl Fn(u64) -> bool) -> Checked {
         match &event.what {
             EventKind::InclusiveQuotaGranted { platform, name, grams, .. } => {
@@ -112,7 +114,7 @@ impl Persons {
                 by_itself(books, event)?;
                 same("number of the batch", books.last_batch + 1, *batch)?;
                 positive("grams of the batch", *grams)?;
-                // Every line has a gram at least.
+                // Every line credits at least one gram.
                 at_most("lines of the batch".to_owned(), *grams, (*count).cast_signed())?;
                 let credited = plus("grams credited", books.credited_grams, *grams)?;
                 at_most(format!("grams credited by {}", books.name), books.quota_grams, credited)?;
@@ -175,7 +177,7 @@ impl Persons {
         let books = self.platform(platform)?;
         by_itself(books, event)?;
         positive("grams of the voucher", grams)?;
-        same("grams that are no whole fen", 0, grams % GRAMS_PER_FEN)?;
+        same("grams that do not make a whole fen", 0, grams % GRAMS_PER_FEN)?;
         same("fen of the voucher", grams / GRAMS_PER_FEN, fen)?;
         let burned = plus("grams burned", books.burned_grams, grams)?;
         at_most(format!("grams burned at {}", books.name), books.credited_grams, burned)?;
@@ -230,7 +232,7 @@ impl Persons {
         self.platforms.len()
     }
 
-    /// All platforms of a node.
+    /// Compares the node's complete list of platforms with the books.
     pub(crate) fn compare_platforms(&self, found: &[wire::Platform]) -> Checked {
         same("platforms on the node", self.platforms.len(), found.len())?;
         for ((id, books), platform) in (1_u32..).zip(&self.platforms).zip(found) {
@@ -246,8 +248,8 @@ impl Persons {
         Ok(())
     }
 
-    /// A page of a node's vouchers that follows `compared` of them; says how many
-    /// are compared now.
+    /// Compares the page of a node's vouchers that follows the first `compared` vouchers. Returns
+    /// the new total compared.
     pub(crate) fn compare_vouchers(&self, compared: u64, found: &[wire::Voucher]) -> Checked<u64> {
         let mut id = compared;
         for voucher in found {
@@ -276,17 +278,17 @@ impl Persons {
         Ok(id)
     }
 
-    /// After the last page.
+    /// Checks, after the last page, that no voucher is missing.
     pub(crate) fn all_vouchers(&self, compared: u64) -> Checked {
         same("vouchers on the node", self.vouchers.len() as u64, compared)
     }
 }
 
-/// All accounts of persons on a node, page by page in order.
+/// The running comparison of a node's inclusive accounts, which arrive page by page in order.
 #[derive(Clone, Debug)]
 pub(crate) struct PersonsCompared {
     pub(crate) accounts: u64,
-    /// Grams by platform.
+    /// Total balance in grams, by platform.
     held: Vec<i128>,
     owners: Sha256,
 }
@@ -297,7 +299,7 @@ impl PersonsCompared {
         Self { accounts: 0, held, owners: Sha256::new() }
     }
 
-    /// The next account: its person is the one whose account was opened.
+    /// Compares the next account, and checks that its owner is the person for whom it was opened.
     pub(crate) fn account(&mut self, persons: &Persons, found: &wire::InclusiveAccount) -> Checked {
         let id = u64::from(found.inclusive_account_id);
         same("next account of a person on the node", self.accounts + 1, id)?;
@@ -323,13 +325,13 @@ impl PersonsCompared {
         Ok(())
     }
 
-    /// No account is missing.
+    /// Checks that no account is missing.
     pub(crate) fn finish(&self, persons: &Persons) -> Checked {
         same("accounts of persons on the node", persons.accounts, self.accounts)
     }
 
-    /// What was credited and not burned is there; right only if nothing was
-    /// credited or burned while the accounts were read.
+    /// Checks that each platform's balances equal the grams credited minus the grams burned. This
+    /// holds only if nothing was credited or burned while the accounts were read.
     pub(crate) fn check_sums(&self, persons: &Persons) -> Checked {
         for (books, held) in persons.platforms.iter().zip(&self.held) {
             let due = i128::from(books.credited_grams) - i128::from(books.burned_grams);

@@ -1,17 +1,24 @@
-//! The books of an audit as bytes, so that the next one goes on from them.
+//! Serializes an audit's books, so that the next audit can resume from them.
 //!
-//! Each struct begins with a mark of its name and fields. A program reads its own marks and
-//! those that its structs had before fields were added; it refuses all others.
+//! Each struct begins with a format tag computed from its name and fields. A release accepts its
+//! own tags and the tags that its structs had before fields were added, and rejects all others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::bytes::{DecodeError, Reader, Wire};
 
-/// Says how a struct of the books is kept: its mark, then these fields. Those behind
-/// `without` are at their defaults between two log entries. Those behind `added` are at their
-/// defaults in books from before version 9 of the rules, so a default must accuse nobody. Those
-/// behind `then` came later still, and those behind `lastly` with version 11, and those behind
-/// `newest` with version 12. A struct that gains its first fields later starts with `added`, too.
+/// Implements `Wire` for a struct of the books: its format tag, then the listed fields.
+///
+/// Keywords separate the groups of fields:
+///
+/// - `added`: missing in books from before version 9 of the rules. A struct that gains its first
+///   new fields later also starts with `added`.
+/// - `then`: added after the `added` fields.
+/// - `lastly`: added with version 11.
+/// - `newest`: added with version 12.
+/// - `without`: not saved, because they have their default values between two log entries.
+///
+/// A missing field gets its default value, so that default must never cause a false finding.
 macro_rules! kept {
     ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
         impl $crate::bytes::Wire for $name {
@@ -75,7 +82,7 @@ macro_rules! kept {
     };
 }
 
-/// Says how an enum without fields is kept: the mark of a variant.
+/// Implements `Wire` for an enum without fields, as the format tag of the variant's name.
 macro_rules! kept_variants {
     ($name:ident: $($variant:ident),+) => {
         impl $crate::bytes::Wire for $name {
@@ -98,12 +105,12 @@ macro_rules! kept_variants {
 
 pub(crate) use {kept, kept_variants};
 
-/// Tells names from others.
+/// A format tag: a short hash of a struct's name and fields, or of a variant's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Mark([u8; 4]);
 
 impl Mark {
-    /// FNV-1a.
+    /// Hashes `names` with 32-bit FNV-1a.
     pub(crate) fn of(names: &str) -> Self {
         let add = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
         Self(names.bytes().fold(0x811c_9dc5, add).to_be_bytes())
@@ -113,11 +120,11 @@ impl Mark {
         Self::one_of(&[self], from).map(drop)
     }
 
-    /// Reads one of these marks.
+    /// Reads a tag, and fails unless it is one of `known`.
     pub(crate) fn one_of(known: &[Self], from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         match from.read::<Self>()? {
             mark if known.contains(&mark) => Ok(mark),
-            _ => from.bad("books with other fields than this program's"),
+            _ => from.bad("the saved books have fields that this release does not know"),
         }
     }
 }
@@ -131,7 +138,7 @@ impl Wire for Mark {
     }
 }
 
-/// 16 bytes, the most significant first.
+/// 16 bytes, big-endian.
 impl Wire for i128 {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         Ok(Self::from_be_bytes(from.read()?))
@@ -143,7 +150,7 @@ impl Wire for i128 {
 
 macro_rules! arrays {
     ($($of:ty)+) => {$(
-        /// The items, of which there is a fixed number.
+        /// A fixed number of items, without a count.
         impl<const N: usize> Wire for [$of; N] {
             fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 let mut items = [0; N];
@@ -172,7 +179,7 @@ impl<A: Wire, B: Wire, C: Wire> Wire for (A, B, C) {
     }
 }
 
-/// A count and the items in their order.
+/// The number of items, followed by the items in order.
 impl<T: Wire + Ord> Wire for BTreeSet<T> {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         Ok(from.read::<Vec<T>>()?.into_iter().collect())
@@ -183,7 +190,7 @@ impl<T: Wire + Ord> Wire for BTreeSet<T> {
     }
 }
 
-/// A count, then each key and its value.
+/// The number of entries, followed by each key and its value.
 impl<K: Wire + Ord, V: Wire> Wire for BTreeMap<K, V> {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         Ok(from.read::<Vec<(K, V)>>()?.into_iter().collect())

@@ -1,17 +1,17 @@
-//! The audit of the registry's journal: events read from their bytes, their tree, and
-//! everything added up again. How a registry is asked is somebody else's business: see
-//! [`Registry`].
+//! Audits the registry's journal: decodes the events, rebuilds their Merkle tree, and recomputes
+//! every balance. The caller provides access to a registry by implementing [`Registry`].
 //!
-//! Written from `docs/formats.md` alone and without the ledger's code, so that two programs
-//! that agree here agree about the page, not about a shared bug. It stays so: nothing is to
-//! be taken from the ledger, nor from the naive model in `chaos-tests`.
+//! This crate is written from `docs/formats.md` alone, without the ledger's code, so agreement
+//! between the two confirms the specification rather than a shared bug. It must stay that way: copy
+//! nothing from the ledger or from the naive model in `chaos-tests`.
 //!
-//! - [`Event`] is what an event's canonical bytes say. A kind of event or of posting is one
-//!   line in `event.rs` or `posting.rs`; what it may post and what it does to the books are
-//!   one arm each in `postings.rs` and `auditor.rs`, which do not compile without them.
-//! - [`Auditor`] takes events in order and stops at the first that cannot be.
-//! - [`audit_node`] audits a registry that runs, also under load, and compares what it holds;
-//!   [`export()`] writes the journal to a file that [`audit_file`] audits without a registry.
+//! - [`Event`] is the decoded form of an event's canonical bytes. Each kind of event or posting is
+//!   one row in `event.rs` or `posting.rs`. Its allowed postings and its effect on the books are
+//!   one match arm each in `postings.rs` and `auditor.rs`, which do not compile without them.
+//! - [`Auditor`] processes events in order and stops at the first invalid event.
+//! - [`audit_node`] audits a running registry, even under load, and compares its state with the
+//!   journal.
+//! - [`export()`] writes the journal to a file that [`audit_file`] audits without a registry.
 
 #![warn(missing_docs)]
 
@@ -81,7 +81,7 @@ pub use code::{
     TradeWay, TransferCause, VoucherState,
 };
 pub use event::{Event, EventKind};
-// The names that programs know them by.
+// Aliases under which existing programs use these types.
 #[doc(no_inline)]
 pub use code::{RepoState as RepoMark, TradeStatus as TradeMark, VoucherState as VoucherMark};
 #[doc(no_inline)]

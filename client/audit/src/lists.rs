@@ -1,8 +1,9 @@
-//! What a node must list of emissions, surrenders, offsets, applications to carry over, locks,
-//! consents and parameters: each row with all its fields, as the events leave it.
+//! Rebuilds from events the rows that a node must list, with all their fields: emissions,
+//! surrenders, offsets, carry-over applications, locks, consents and parameters.
 //!
-//! Only certificates and punctuality are judged by these rows. Books that an earlier program kept have none, so of a row
-//! that was made before them only its place in the list is compared.
+//! Among the audit's rules, only those for proof certificates and punctuality use these rows. Books
+//! saved by an older release have no rows, so for a row created before then only its position in
+//! the list is compared.
 
 mod compliance;
 mod locks;
@@ -33,9 +34,9 @@ pub(crate) struct Lists {
     instructions: Rows<OffsetInstruction>,
     locks: Rows<Lock>,
     parameters: Rows<Parameter>,
-    /// The last day of each that was not ended, by account and bank.
+    /// The last day of each consent that was not withdrawn, by account and bank.
     consents: BTreeMap<(u64, u64), Date>,
-    /// Events that these follow from.
+    /// Number of events from which `consents` was built.
     consents_set: u64,
 }
 
@@ -44,11 +45,11 @@ kept!(
     consents, consents_set
 );
 
-/// Of a list that is numbered from 1 and loses none.
+/// A row of a list that is numbered from 1 and from which no row is ever removed.
 pub(crate) trait Row: Message + Default + PartialEq + Debug {
-    /// What a finding calls the list.
+    /// The list's name in findings.
     const LIST: &'static str;
-    /// Kinds of events that add one.
+    /// The kinds of event that add a row.
     const MADE_BY: &'static [&'static str];
 
     fn number(&self) -> u64;
@@ -85,7 +86,7 @@ rows! {
     Parameter.parameter_id in parameters: "rows of parameters on the node", ParameterSet;
 }
 
-/// By number.
+/// The rows of a list, by number.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rows<T>(BTreeMap<u64, T>);
 
@@ -105,7 +106,7 @@ impl<T: Row> Rows<T> {
     }
 }
 
-/// A count, then the bytes of each as the protos have them.
+/// The number of rows, followed by the protobuf encoding of each row.
 impl<T: Row> Wire for Rows<T> {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let mut rows = Self::default();
@@ -124,7 +125,8 @@ impl<T: Row> Wire for Rows<T> {
 }
 
 impl Lists {
-    /// Of an event that was found sound, and is in the books of compliance.
+    /// Updates the rows for an event that has passed the audit and is already in the compliance
+    /// books.
     pub(crate) fn note(&mut self, event: &Event, compliance: &Compliance) {
         self.note_emissions(event, compliance);
         self.note_surrender(event);
@@ -171,8 +173,8 @@ impl Lists {
 }
 
 impl Auditor {
-    /// A page of a node's list, which begins after so many rows and may be the last one; says
-    /// how many are compared then.
+    /// Compares the page of a node's list that follows the first `compared` rows. If `is_last` is
+    /// set, no row may remain. Returns the new total compared.
     pub(crate) fn compare_rows<T: Row>(
         &self,
         mut compared: u64,
@@ -197,8 +199,8 @@ impl Auditor {
         Ok(compared)
     }
 
-    /// A node's consents of the accounts after one, through a later one. Books that have not
-    /// seen every consent set judge none.
+    /// Compares a node's consents for the accounts after `after`, up to and including `through`.
+    /// Skipped if these books have not recorded every consent event.
     pub(crate) fn compare_consents(&self, after: u64, through: u64, found: &[Consent]) -> Checked {
         if self.lists.consents_set < self.events_of(&["ConsentSet"]) {
             return Ok(());
@@ -218,7 +220,7 @@ impl Auditor {
     }
 }
 
-/// Events and protos give a name the same number.
+/// Converts a parameter name to its proto value, which equals its code in events.
 fn listed_name(name: ParameterName) -> i32 {
     let mut bytes = Vec::new();
     name.put(&mut bytes);

@@ -1,4 +1,4 @@
-//! The audit of a registry that runs, under load or not.
+//! Audits a running registry, even while it is under load.
 
 use registry_proto::registry::{
     Consistency, Event as WireEvent, GetJournalReply, ListAccountsRequest, ListBanksRequest,
@@ -28,67 +28,71 @@ mod cash;
 mod lists;
 
 const PAGE_SIZE: u32 = 1_000;
-/// Persons' accounts are small.
+/// Page size for persons' accounts, which are small.
 const PERSONS_PER_PAGE: u32 = 8_192;
-/// Times that all persons are read before the audit gives up on their sum.
+/// Number of times that all persons' accounts are read before the audit skips the check of their
+/// sum.
 const PERSONS_ATTEMPTS: usize = 3;
 
-/// A registry whose journal adds up to what it holds.
+/// The result of a successful audit of a running registry.
 #[derive(Clone, Debug)]
 pub struct NodeReport {
-    /// What the events had.
+    /// Counts of the items checked in the journal.
     pub counts: AuditCounts,
-    /// Root of the tree, here and at the node.
+    /// Root of the journal's Merkle tree, on which the audit and the node agree.
     pub root_sha256: [u8; 32],
-    /// Accounts compared with the node's.
+    /// Number of accounts compared.
     pub accounts: u64,
-    /// Holdings compared, each with its six parts.
+    /// Number of holdings compared, each with its six parts.
     pub holdings: u64,
-    /// Balances compared, each with its two parts.
+    /// Number of cash balances compared, each with its two parts.
     pub cash_balances: u64,
-    /// Banks compared.
+    /// Number of banks compared.
     pub banks: u64,
-    /// Instruments compared.
+    /// Number of instruments compared.
     pub instruments: u64,
-    /// Obligations of firms and years compared.
+    /// Number of obligations compared, one per firm and year.
     pub obligations: u64,
-    /// Platforms of the inclusive-platform instrument compared.
+    /// Number of inclusive platforms compared.
     pub platforms: u64,
-    /// Accounts of their persons compared.
+    /// Number of persons' inclusive accounts compared.
     pub persons: u64,
-    /// Whether what the persons have was compared with what was credited and not
-    /// burned: false when platforms credited or burned all the while.
+    /// Whether persons' total balances were compared with the grams credited minus the grams
+    /// burned. False if balances changed during every attempt.
     pub persons_summed: bool,
-    /// Vouchers compared.
+    /// Number of vouchers compared.
     pub vouchers: u64,
-    /// Repos compared.
+    /// Number of repos compared.
     pub repos: u64,
-    /// Pledges compared, whatever became of them, each with its value.
+    /// Number of pledges compared, in any state, each with its value.
     pub pledges: u64,
-    /// Freezes that stand compared.
+    /// Number of active freezes compared.
     pub freezes: u64,
-    /// Withdrawals compared that wait for their bank.
+    /// Number of open withdrawals compared.
     pub withdrawals: u64,
-    /// Claims of the banks' reserves compared.
+    /// Number of claims of the banks' reserves compared.
     pub claims: u64,
-    /// Where the last comparison was made.
+    /// The response metadata of the last comparison, including its log index.
     pub stamp: Stamp,
 }
 
-/// Audits the journal of a registry and compares what follows from it with
-/// every account, bank, control account, open withdrawal, instrument, obligation, pledge,
-/// freeze, repo, entry of emissions, surrender, application to carry over, offset, instruction,
-/// lock, consent and row of a parameter. Each page of those is compared at its own log index, so
-/// the registry may go on working. The journal must go on from `checkpoint`, if one is given.
-/// `on_progress` is told the events audited and how many there were at least.
+/// Audits a registry's journal, and compares the state derived from it with the node's state.
 ///
-/// With [`Consistency::StaleOk`] one node is audited as it stands, which is all
-/// that a copy of a data folder can say.
+/// The comparison covers every account, bank, control account, open withdrawal, instrument,
+/// obligation, pledge, freeze, repo, emissions record, surrender, carry-over application, offset,
+/// instruction, lock, consent and parameter row. Each page is compared at its own log index, so the
+/// registry can keep working.
+///
+/// The journal must be consistent with `checkpoint`, if one is given. `on_progress` receives the
+/// number of events audited and a lower bound on the total.
+///
+/// With [`Consistency::StaleOk`], one node's local state is audited. This is the only option for a
+/// copy of a data folder.
 ///
 /// # Errors
-/// [`AuditError::Broken`] with the first thing that cannot be,
-/// [`AuditError::OtherRoot`] when all fits but the checkpoint, or why the registry could
-/// not be asked.
+/// - [`AuditError::Broken`] with the first violation found.
+/// - [`AuditError::OtherRoot`] if only the checkpoint does not match.
+/// - [`AuditError::Client`] if a request to the registry fails.
 pub async fn audit_node(
     reads: &(impl Registry + Clone),
     consistency: Consistency,
@@ -100,12 +104,14 @@ pub async fn audit_node(
     Ok(report)
 }
 
-/// The same from where an earlier audit ended: only later events are read, and all that the
-/// registry holds is compared again. With it comes the state for the next one.
+/// Resumes an audit from the `state` of an earlier audit, and also returns the state for the next
+/// audit.
+///
+/// Only later events are read, but the registry's whole state is compared again.
 ///
 /// # Errors
-/// As [`audit_node`]; [`AuditError::OtherRoot`] as well when the journal does not go on from
-/// the state.
+/// The errors of [`audit_node`]. Also returns [`AuditError::OtherRoot`] if the journal is not
+/// consistent with `state`.
 pub async fn audit_node_from(
     reads: &(impl Registry + Clone),
     consistency: Consistency,
@@ -127,7 +133,7 @@ pub async fn audit_node_from(
     };
     match (Box::pin(audit.run()).await, start) {
         (Ok(report), _) => Ok((report, AuditState::after(passed, audit.auditor))),
-        // The events may be sound, and of another journal.
+        // The events may be valid but belong to a different journal than the saved state.
         (Err(AuditError::Broken(finding)), Some((noted, tree))) => {
             Box::pin(goes_on(reads, consistency, noted, tree)).await?;
             Err(AuditError::Broken(finding))
@@ -136,7 +142,7 @@ pub async fn audit_node_from(
     }
 }
 
-/// That a node's journal goes on from where an earlier audit ended.
+/// Checks that a node's journal extends the journal that an earlier audit ended with.
 async fn goes_on(
     reads: &Arc<dyn Registry>,
     consistency: i32,
@@ -154,8 +160,8 @@ async fn goes_on(
         tree.push(leaf_hash(&told.wire.canonical));
     }
     if tree.root()[..] != journal.root_sha256[..] {
-        let found = "its later events do not lead from there to the root that the node has; \
-                     audit all events, without the state of the earlier audit";
+        let found = "the checkpoint and the later events do not produce the node's root; audit all \
+             events again, without the state of the earlier audit";
         return Err(AuditError::OtherRoot { given: noted, found: found.to_owned() });
     }
     Ok(())
@@ -164,13 +170,13 @@ async fn goes_on(
 struct Audit<'a, P> {
     feed: Feed,
     reads: &'a Arc<dyn Registry>,
-    /// Of every question.
+    /// The consistency level of every request.
     consistency: i32,
     auditor: Auditor,
     on_progress: P,
-    /// Events that the node had when it was last asked.
+    /// Number of events that the node last reported.
     total: u64,
-    /// Log index that the audit stands at.
+    /// The log index that the audit has reached.
     reached: u64,
 }
 
@@ -239,7 +245,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         })
     }
 
-    /// Audits up to the journal's end and compares size and root.
+    /// Audits up to the end of the journal, and compares its size and root with the node's.
     async fn root(&mut self) -> Result<GetJournalReply, AuditError> {
         let journal = self.feed.journal().await?;
         self.total = journal.event_count;
@@ -253,11 +259,11 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         Ok(journal)
     }
 
-    /// Audits every event up to an answer's log index.
+    /// Audits every event up to the log index of a response.
     async fn advance(&mut self, stamp: Option<Stamp>) -> Result<(), AuditError> {
         let log_index = stamp.unwrap_or_default().log_index;
         if log_index < self.reached {
-            let text = format!("an answer of log index {log_index} after one of {}", self.reached);
+            let text = format!("the node responded as of log index {log_index} after a response as of {}", self.reached);
             return Err(ClientError::Protocol(text).into());
         }
         while let Some(told) = self.feed.next_through(log_index).await? {
@@ -267,7 +273,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         Ok(())
     }
 
-    /// Compares pledges; how many there are.
+    /// Compares all pledges, and returns their number.
     async fn pledges(&mut self) -> Result<u64, AuditError> {
         let mut compared = 0;
         loop {
@@ -287,7 +293,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         }
     }
 
-    /// Compares freezes that stand; how many there are.
+    /// Compares all active freezes, and returns their number.
     async fn freezes(&mut self) -> Result<u64, AuditError> {
         let (mut compared, mut after_freeze_id) = (0, 0);
         loop {
@@ -310,7 +316,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         }
     }
 
-    /// Compares repos; how many there are.
+    /// Compares all repos, and returns their number.
     async fn repos(&mut self) -> Result<u64, AuditError> {
         let mut compared = 0;
         loop {
@@ -330,7 +336,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         }
     }
 
-    /// Compares platforms and vouchers; how many there are of each.
+    /// Compares all platforms and vouchers, and returns the number of each.
     async fn platforms(&mut self) -> Result<(u64, u64), AuditError> {
         let consistency = self.consistency;
         let request = ListPlatformsRequest { consistency, ..Default::default() };
@@ -356,8 +362,8 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         }
     }
 
-    /// Compares persons' accounts, and their sum if nothing moves meanwhile; how
-    /// many there are and whether their sum was compared.
+    /// Compares persons' accounts, and their sum if no balance changes meanwhile. Returns the
+    /// number of accounts, and whether the sum was compared.
     async fn persons(&mut self) -> Result<(u64, bool), AuditError> {
         let mut accounts = 0;
         for _ in 0..PERSONS_ATTEMPTS {
@@ -402,7 +408,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         Ok(())
     }
 
-    /// Undoes what amendments after this event did to its trades.
+    /// Restores an event's trades to their form at acceptance, by undoing later amendments.
     async fn as_accepted(
         &mut self,
         event: &Event,
@@ -419,7 +425,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         Ok(())
     }
 
-    /// Compares what firms owe for every year; says how many lines.
+    /// Compares firms' obligations for every year, and returns their number.
     async fn obligations(&mut self) -> Result<u64, AuditError> {
         let mut compared = 0;
         for year in self.auditor.compliance.years() {
@@ -437,7 +443,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
                 let (lines, next) = (&page.obligations, page.next_after_account_id);
                 let compliance = &self.auditor.compliance;
                 self.check(compliance.compare(year, after_account_id, lines, next == 0))?;
-                // Under earlier rules, the node may be of a release that lists no excess.
+                // Under older rules, the node may run a release that does not list the excess.
                 if self.auditor.cluster.rules_version() >= FINANCIAL_CONTROLS {
                     self.check(compliance.compare_excess(year, lines))?;
                 }
@@ -451,13 +457,13 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         Ok(compared)
     }
 
-    /// A finding about the node stands at the last event audited.
+    /// Attributes a finding about the node's state to the last event audited.
     fn check<T>(&self, checked: Checked<T>) -> Result<T, Finding> {
         checked.map_err(|wrong| wrong.at(self.auditor.event_count(), "as the node has it"))
     }
 }
 
-/// What the node lists beside the canonical bytes says the same.
+/// Checks that the decoded fields that the node lists with an event match its canonical bytes.
 fn as_listed(event: &Event, wire: &WireEvent) -> Checked {
     same("listed number", event.number, wire.event)?;
     same("listed log index", event.log_index, wire.log_index)?;

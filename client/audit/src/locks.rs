@@ -1,4 +1,5 @@
-//! Locks: the holder's until the house accepts, then the house's alone.
+//! Audits locks. The holder controls a lock until the clearing house accepts it, and then only the
+//! clearing house does.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use crate::terms::LockParties;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Locks {
     offered: u64,
-    /// Those that still hold tonnes, by number.
+    /// The locks that still hold allowances, by number.
     standing: BTreeMap<u64, Lock>,
 }
 
@@ -72,7 +73,7 @@ impl Locks {
                 self.get(parties)?.must_be_accepted(true)?;
                 let mut accounts = event.postings.iter().filter_map(Posting::account);
                 let none = || {
-                    Wrong::new("who gets the tonnes of a lock", "another than its holder", "none")
+                    Wrong::new("receiver of the tonnes of a lock", "an account other than the holder", "none")
                 };
                 let receiver =
                     accounts.find(|account| *account != parties.holder).ok_or_else(none)?;
@@ -82,12 +83,12 @@ impl Locks {
         }
     }
 
-    /// Whether one holds tonnes for the account as a house.
+    /// Returns whether any lock holds allowances for this clearing house.
     pub(crate) fn has_for(&self, house: u64) -> bool {
         self.standing.values().any(|lock| lock.parties.house == house)
     }
 
-    /// Holder, instrument and tonnes of each.
+    /// Returns the holder, instrument and tonnes of each lock.
     pub(crate) fn held(&self) -> impl Iterator<Item = (u64, Instrument, i64)> {
         self.standing.values().map(|lock| (lock.parties.holder, lock.instrument, lock.tonnes))
     }
@@ -99,7 +100,7 @@ impl Locks {
         })
     }
 
-    /// All but what is `left` becomes the receiver's registered tonnes.
+    /// Moves all of a lock's tonnes except `left` to the receiver's registered part.
     fn give(&mut self, event: &Event, parties: LockParties, left: i64, receiver: u64) -> Checked {
         let lock = self.get(parties)?;
         between(format!("tonnes left of lock {}", parties.lock), (0, lock.tonnes - 1), left)?;

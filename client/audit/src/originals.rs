@@ -1,4 +1,4 @@
-//! What amended trades were when they were accepted.
+//! Restores amended trades to their form at acceptance.
 
 use std::collections::HashMap;
 
@@ -6,11 +6,11 @@ use crate::code::Date;
 use crate::event::{Event, EventKind};
 use crate::trade::{TradeLine, TradeRange};
 
-/// What amended trades were when they were accepted.
+/// The original form of each amended trade.
 #[derive(Debug, Default)]
 pub(crate) struct Originals {
     pub(crate) first_before: HashMap<(Date, u64), TradeLine>,
-    /// Of each day the last event that was looked at.
+    /// For each day, the last event that was scanned for amendments.
     pub(crate) read_through: HashMap<Date, u64>,
 }
 

@@ -42,7 +42,7 @@ impl Auditor {
     }
 
     fn check_not_provincial(&self, seller: u64) -> Checked {
-        // The events do not name the kind of a loaded account until it allocates.
+        // The events do not reveal the kind of an imported account until it allocates.
         let is_provincial = self.books.kind(seller) == Some(HolderKind::Province)
             || self.compliance.allocators.contains(&seller);
         match is_provincial {
@@ -52,7 +52,8 @@ impl Auditor {
     }
 }
 
-/// What a repo's leg is short of, if the parties must keep what the day's trades need.
+/// Returns the shortage that prevents a repo's leg, given that the parties must keep enough for the
+/// day's undelivered trades.
 pub(crate) fn leg_shortage(books: &Books, day: Option<&Day>, leg: &[Posting]) -> Option<Shortage> {
     let Some(day) = day else { return books.short_of(leg) };
     let with_trades = |posting: &Posting| {
@@ -68,7 +69,7 @@ pub(crate) fn leg_shortage(books: &Books, day: Option<&Day>, leg: &[Posting]) ->
     books.short_of(&leg.iter().map(with_trades).collect::<Vec<_>>())
 }
 
-/// How much the day's undelivered trades need of the balance that a posting reduces.
+/// Returns the amount that the day's undelivered trades need of the balance that a posting reduces.
 pub(crate) fn needed_for_trades(day: &Day, posting: &Posting) -> i128 {
     match *posting {
         Posting::Goods { account, instrument, part: PositionPart::Trading, tonnes: ..0 } => {

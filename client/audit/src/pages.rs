@@ -1,5 +1,5 @@
-//! Events as a node tells them, many pages at once: what is asked for is on its way while
-//! what came before is audited. A round trip costs the same for one event as for a page.
+//! Fetches a node's events with several pages in flight, so that later pages arrive while earlier
+//! pages are audited. A round trip costs the same for one event as for a page.
 
 use futures::StreamExt as _;
 use futures::future::try_join_all;
@@ -19,15 +19,16 @@ use crate::finding::AuditError;
 use crate::registry::Registry;
 use crate::trade::{TradeLine, TradeRange};
 
-/// Pages that are on their way at once.
+/// Maximum number of pages in flight.
 const PAGES_AHEAD: usize = 8;
-/// The most that a node gives in one page, of events and of trades.
+/// Maximum number of events or trades that a node returns in one page.
 const PAGE_SIZE: u64 = 1_000;
-/// A page ends before the event that would name more trades than this.
+/// Maximum number of trades that the events of one page may refer to. A page ends before the event
+/// that would exceed it.
 const TRADES_PER_PAGE: u64 = 8_192;
 
-/// An event as the node listed it, what its bytes say, and the trades that it names, as
-/// they are now.
+/// An event as listed by the node, with its decoded form and the current form of the trades that it
+/// refers to.
 #[derive(Debug)]
 pub(super) struct Told {
     pub(super) wire: WireEvent,
@@ -35,21 +36,23 @@ pub(super) struct Told {
     pub(super) trades: Result<Vec<TradeLine>, AuditError>,
 }
 
-/// Pages of events in order.
+/// An ordered stream of pages of events.
 #[derive(Debug)]
 pub(super) struct Pages {
     source: Source,
     coming: FuturesOrdered<JoinHandle<Result<Page, AuditError>>>,
-    /// Every event up to this number is asked for.
+    /// Every event up to this number has been requested.
     asked: u64,
-    /// Events that there are, and the log index that said so.
+    /// The number of events that the node reported, at the log index `as_of`.
     last: u64,
     as_of: u64,
-    /// Events that a page is asked for: so many as the last one had room for.
+    /// Number of events to request per page. It adapts to the number that the previous page could
+    /// hold.
     size: u64,
 }
 
-/// Events after one, where they were to end, and where the node's log stood.
+/// A page of events, with the last event received, the last event requested, and the node's log
+/// index.
 #[derive(Debug)]
 struct Page {
     events: Vec<Told>,
@@ -59,18 +62,18 @@ struct Page {
 }
 
 impl Pages {
-    /// The events behind one, once there are some.
+    /// Creates a stream of the events after `event`. It is empty until `extend_to` is called.
     pub(super) fn behind(source: Source, event: u64) -> Self {
         let coming = FuturesOrdered::new();
         Self { source, coming, asked: event, last: event, as_of: 0, size: PAGE_SIZE }
     }
 
-    /// At a log index there are so many events.
+    /// Records that the journal has `last` events at `log_index`.
     pub(super) fn extend_to(&mut self, last: u64, log_index: u64) {
         (self.last, self.as_of) = (self.last.max(last), log_index);
     }
 
-    /// The next page; none when all events were handed out.
+    /// Returns the next page, or `None` when all known events have been returned.
     pub(super) async fn next(&mut self) -> Result<Option<Vec<Told>>, AuditError> {
         while self.asked < self.last && self.coming.len() < PAGES_AHEAD {
             let until = self.last.min(self.asked + self.size);
@@ -79,16 +82,18 @@ impl Pages {
         }
         let Some(page) = self.coming.next().await else { return Ok(None) };
         let Page { events, reached, until, log_index } = page.map_err(|error| {
-            // It panicked, or the runtime ends.
-            ClientError::Protocol(format!("a page of events was not read: {error}"))
+            // The task panicked, or the runtime is shutting down.
+            ClientError::Protocol(format!("cannot read a page of events: {error}"))
         })??;
         if events.is_empty() {
             let as_of = self.as_of;
             if log_index < as_of {
-                let text = format!("events of log index {log_index} after an answer of {as_of}");
+                let text = format!("the node returned events as of log index {log_index} after a response as \
+                     of {as_of}");
                 return Err(ClientError::Protocol(text).into());
             }
-            // The node has fewer than it said: whoever counts them finds that.
+            // The node has fewer events than it reported. The caller detects this when it compares
+            // the counts.
             (self.coming, self.asked) = (FuturesOrdered::new(), self.last);
             return Ok(None);
         }
@@ -103,7 +108,7 @@ impl Pages {
     }
 }
 
-/// Where events and trades are read.
+/// The registry from which events and trades are read.
 #[derive(Clone, Debug)]
 pub(super) struct Source {
     pub(super) reads: Arc<dyn Registry>,
@@ -111,7 +116,7 @@ pub(super) struct Source {
 }
 
 impl Source {
-    /// Begins to read the events after one and through another.
+    /// Starts fetching the events after `after`, up to and including `until`.
     fn ask(&self, after: u64, until: u64) -> JoinHandle<Result<Page, AuditError>> {
         let source = self.clone();
         tokio::spawn(async move { source.page(after, until).await })
@@ -130,8 +135,8 @@ impl Source {
         for wire in reply.events {
             let event = Event::from_bytes(&wire.canonical);
             let trades = event.as_ref().map_or(0, |event| range_of(event).map_or(0, |it| it.count));
-            // Nodes of earlier programs may leave events out in the middle of a page; asked
-            // for what follows the last good one they have them.
+            // Nodes of older releases may omit events in the middle of a page. They return the
+            // omitted events when the next request starts at the gap.
             let fits = wire.event == reached + 1 && named + trades <= TRADES_PER_PAGE;
             if !events.is_empty() && !fits {
                 break;
@@ -143,7 +148,7 @@ impl Source {
         Ok(Page { events, reached, until, log_index })
     }
 
-    /// Reads what the events name: trades of consecutive places together.
+    /// Fetches the trades that the events refer to. Consecutive ranges are fetched together.
     async fn add_trades(&self, events: &mut [Told]) {
         let ranges: Vec<_> = events
             .iter()
@@ -171,7 +176,7 @@ impl Source {
         }
     }
 
-    /// Trades as they are now; fewer when the node has no more.
+    /// Fetches the current form of the trades in `range`. Returns fewer if the node has no more.
     pub(super) async fn trades(&self, range: TradeRange) -> Result<Vec<TradeLine>, AuditError> {
         let page = |skipped| {
             let (first, count) = (range.first + skipped, PAGE_SIZE.min(range.count - skipped));
@@ -189,7 +194,7 @@ impl Source {
         Ok(trades)
     }
 
-    /// At most [`PAGE_SIZE`] of them.
+    /// Fetches a range of at most [`PAGE_SIZE`] trades.
     async fn trades_of_page(&self, range: TradeRange) -> Result<Vec<TradeLine>, AuditError> {
         let (mut trades, mut after_sequence) = (Vec::new(), range.first.saturating_sub(1));
         while (trades.len() as u64) < range.count {
@@ -211,7 +216,8 @@ impl Source {
                 let line = TradeLine::from_wire(&trade).map_err(ClientError::Protocol)?;
                 if record.sequence != after_sequence {
                     let found = record.sequence;
-                    let text = format!("trade at place {found} where {after_sequence} was due");
+                    let text = format!("the node returned the trade at position {found} instead of \
+                         {after_sequence}");
                     return Err(ClientError::Protocol(text).into());
                 }
                 trades.push(line);
@@ -221,7 +227,7 @@ impl Source {
     }
 }
 
-/// The trades that an event names, if it can name so many.
+/// Returns the trades that an event refers to, unless their count is impossibly large.
 fn range_of(event: &Event) -> Option<TradeRange> {
     event.trades_named().filter(|range| range.count <= IMPOSSIBLE_COUNT)
 }

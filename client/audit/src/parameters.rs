@@ -1,7 +1,7 @@
-//! Dated parameters: the rows that officers entered, and what stands on a day.
+//! Dated parameters: the rows that officers entered, and the values in force on a day.
 //!
-//! Days are counted from 1970-01-01, shares and bands in basis points. Without rows, as
-//! before version 7 of the rules, everything has its default.
+//! Days are counted from 1970-01-01, and shares and bands are in basis points. A parameter without
+//! a row has its default, as all do before version 7 of the rules.
 
 mod controls;
 mod market;
@@ -18,22 +18,22 @@ use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 use super::kept::kept;
 
-/// All of something, in basis points.
+/// 100 per cent, in basis points.
 pub(crate) const WHOLE_BP: i64 = 10_000;
 const MAX_ROWS: u64 = 2_000;
 
-/// An instrument, a year, or neither: all.
+/// The scope of a row: an instrument, a year, or neither, which means all.
 type Scope = (Option<Instrument>, Option<u64>);
 const ALL: Scope = (None, None);
 
-/// Values by name, scope and first day. A later entry for the same day takes the place
-/// of the earlier one, which never counts again.
+/// Values by name, scope and first day. A later entry for the same day permanently replaces the
+/// earlier entry.
 type Rows<T> = BTreeMap<(Name, Scope, i64), T>;
 
-/// First and last, both included.
+/// An inclusive range: its first and last value.
 pub(crate) type Stretch = (i64, i64);
 
-/// The rows so far.
+/// The parameter rows entered so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Parameters {
     entered: u64,
@@ -44,7 +44,7 @@ pub(crate) struct Parameters {
 kept!(Parameters: entered, numbers, stretches);
 
 impl Parameters {
-    /// Enters a row. `last_opened` is the last settlement day.
+    /// Checks and records a row. `last_opened` is the last settlement day that was opened.
     pub(crate) fn take(&mut self, event: &Event, last_opened: Option<Date>) -> Checked {
         let EventKind::ParameterSet {
             parameter, name, instrument, year, value, valid_from, ..
@@ -68,7 +68,7 @@ impl Parameters {
                 self.stretches.insert(key, stretches);
             }
             None => {
-                let expected = "one in its range, written as it is kept";
+                let expected = "one within its range, in canonical form";
                 return Err(Wrong::new(format!("value of {name}"), expected, format!("{value:?}")));
             }
         }
@@ -76,7 +76,7 @@ impl Parameters {
         Ok(())
     }
 
-    /// How far a price may be from the previous close.
+    /// Returns the maximum deviation of a price from the previous close.
     pub(crate) fn band_bp(&self, way: TradeWay, of: Instrument, day: i64) -> i64 {
         let (name, default) = match way {
             TradeWay::Listed => (Name::ListedBand, 1_000),
@@ -85,12 +85,12 @@ impl Parameters {
         self.number(name, (Some(of), None), day).unwrap_or(default)
     }
 
-    /// The smallest block trade.
+    /// Returns the minimum quantity of a block trade.
     pub(crate) fn block_threshold_tonnes(&self, of: Instrument, day: i64) -> i64 {
         self.number(Name::BlockThreshold, (Some(of), None), day).unwrap_or(100_000)
     }
 
-    /// Seconds of the day in Beijing in which trades are made.
+    /// Returns the trading hours, as ranges of seconds of the day in Beijing.
     pub(crate) fn hours(&self, way: TradeWay, of: Instrument, day: i64) -> &[Stretch] {
         let name = match way {
             TradeWay::Listed => Name::ListedHours,
@@ -99,23 +99,23 @@ impl Parameters {
         self.stretches(name, (Some(of), None), day).unwrap_or(&[(0, 86_400)])
     }
 
-    /// Whether the date is among the closed days of its year.
+    /// Returns whether the date is among the closed days of its year.
     pub(crate) fn is_closed(&self, date: Date) -> bool {
         let closed = self.stretches(Name::ClosedDays, (None, Some(date.year())), date.days());
         within(closed.unwrap_or_default(), date.month_and_day())
     }
 
-    /// How much of a year's obligation reductions may meet.
+    /// Returns the maximum share of a year's obligation that may be offset with CCER.
     pub(crate) fn ccer_share_bp(&self, year: u64, today: i64) -> i64 {
         self.number(Name::CcerShare, (None, Some(year)), today).unwrap_or(500)
     }
 
-    /// Whether the year's deadline is over.
+    /// Returns whether the year's surrender deadline has passed.
     pub(crate) fn is_in_arrears(&self, year: u64, today: i64) -> bool {
         self.surrender_deadline(year, today).is_some_and(|deadline| deadline < today)
     }
 
-    /// The last day to surrender for a year.
+    /// Returns the last day to surrender for a year.
     pub(crate) fn surrender_deadline(&self, year: u64, today: i64) -> Option<i64> {
         let default = || {
             let due_in = match year {
@@ -129,7 +129,7 @@ impl Parameters {
         deadline.or_else(default)
     }
 
-    /// The allowances that a year takes today.
+    /// Returns the range of vintages that can be surrendered for `year` today.
     pub(crate) fn vintages(&self, year: u64, today: i64) -> Stretch {
         let (name, default) = match (self.is_in_arrears(year, today), year) {
             (true, ..=2024) => (Name::ArrearsVintages, (2019, 2026)),
@@ -142,7 +142,7 @@ impl Parameters {
         entered.and_then(<[Stretch]>::first).copied().unwrap_or(default)
     }
 
-    /// How much of a firm's last emissions it may get in advance.
+    /// Returns the maximum pre-allocation, as a share of a firm's latest verified emissions.
     pub(crate) fn pre_allocation_share_bp(&self, vintage: u64, sector: Sector, today: i64) -> i64 {
         let (name, last_at_70) = match sector {
             Sector::Power => (Name::PreAllocationShare, 2024),
@@ -154,7 +154,7 @@ impl Parameters {
         self.number(name, (None, Some(vintage)), today).unwrap_or(default)
     }
 
-    /// The most that a firm which sold so much net carries over into a vintage.
+    /// Returns the maximum that a firm with net sales of `sold` may carry over into a vintage.
     pub(crate) fn carry_over_limit_tonnes(
         &self,
         vintage: u64,
@@ -174,7 +174,7 @@ impl Parameters {
             + share_rounded_down(sold.max(0), share_bp)
     }
 
-    /// No repo is offered or opened while they are switched off.
+    /// Checks that no repo is offered or opened while repos are switched off.
     pub(crate) fn check_repo(&self, event: &Event) -> Checked {
         if !matches!(event.what, EventKind::RepoProposed { .. } | EventKind::RepoOpened { .. }) {
             return Ok(());
@@ -183,12 +183,12 @@ impl Parameters {
         same("whether repos are switched off", false, switch == Some(0))
     }
 
-    /// Whether an account without limits has 0 and 0.
+    /// Returns whether an account without limits is treated as having limits of zero.
     pub(crate) fn needs_second_person(&self, today: i64) -> bool {
         self.number(Name::SecondPerson, ALL, today) == Some(1)
     }
 
-    /// Whether accounts are opened for persons.
+    /// Returns whether natural persons may open accounts.
     pub(crate) fn admits_persons(&self, today: i64) -> bool {
         self.number(Name::Persons, ALL, today) == Some(1)
     }
@@ -202,17 +202,18 @@ impl Parameters {
     }
 }
 
-/// A share of tonnes that are not negative.
+/// Returns a share of a non-negative quantity, rounded down.
 pub(crate) fn share_rounded_down(tonnes: i128, share_bp: i64) -> i128 {
     tonnes.saturating_mul(share_bp.into()) / i128::from(WHOLE_BP)
 }
 
-/// Whether one of the stretches has it.
+/// Returns whether any of the ranges contains `at`.
 pub(crate) fn within(stretches: &[Stretch], at: i64) -> bool {
     stretches.iter().any(|(first, last)| (*first..=*last).contains(&at))
 }
 
-/// The scope's own row that began last, else such a row for all.
+/// Returns the value in force on `day`: the latest row for this scope, or else the latest row for
+/// all scopes.
 fn standing<T>(rows: &Rows<T>, name: Name, scope: Scope, day: i64) -> Option<&T> {
     let last = |scope| rows.range((name, scope, i64::MIN)..=(name, scope, day)).next_back();
     last(scope).or_else(|| last(ALL)).map(|(_, value)| value)
@@ -270,7 +271,8 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
     Err(Wrong::new(format!("scope of {name}"), expected, found))
 }
 
-/// No row begins on a day that is decided.
+/// Checks that a row does not take effect on a past day or on a settlement day that was already
+/// opened.
 fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64) -> Checked {
     let goes_by_trade_date = name <= Name::ClosedDays
         || matches!(

@@ -1,4 +1,4 @@
-//! What still matters of days that are final: objections, and gaps before the next one.
+//! Tracks the facts about final days that later checks need: objections, and gaps in trading.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,22 +11,23 @@ use crate::finding::{Checked, Wrong, between, same};
 use crate::kept::kept;
 use crate::terms::EarlierTotals;
 
-/// Of one account to one day.
+/// Maximum number of objections by one account to one day.
 const MAX_OBJECTIONS: u64 = 3;
 
-/// Books of an earlier release know none of this; what they cannot know is not judged.
+/// Facts about final days. Books saved by an older release have none, and the checks that need them
+/// are then skipped.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PastDays {
     /// The first day that was opened.
     pub(crate) first: Option<Date>,
     finals: BTreeSet<Date>,
-    /// Who traded on the last final day.
+    /// The accounts that traded on the last final day.
     traders: Option<BTreeSet<u64>>,
-    /// What had listed trades on it.
+    /// The instruments that had listed trades on the last final day.
     listed: BTreeSet<Instrument>,
-    /// To the last day that was opened, by account.
+    /// Number of objections to the last opened day, by account.
     objections: BTreeMap<u64, u64>,
-    /// Accounts whose objection to the final day waits for an answer.
+    /// Accounts with an unresolved objection to the last final day.
     unanswered: BTreeSet<u64>,
 }
 
@@ -56,7 +57,7 @@ impl PastDays {
         self.finals.insert(day.date);
     }
 
-    /// They end before the registry's own trades begin.
+    /// Checks that earlier trading totals are not negative and end before the registry's first day.
     pub(crate) fn check_totals(&self, totals: &EarlierTotals) -> Checked {
         for (tonnes, fen) in [totals.listed, totals.block, totals.auction] {
             between("earlier tonnes and fen", (0, i64::MAX), tonnes.min(fen))?;
@@ -73,7 +74,7 @@ impl PastDays {
 }
 
 impl Auditor {
-    /// An objection or its answer.
+    /// Audits an objection or its resolution.
     pub(crate) fn objection(&mut self, date: Date, account: u64, is_raised: bool) -> Checked {
         let goes_on = self.cluster.rules_version() >= WHOLE_MARKET;
         let what = format!("objections of account {account}");
@@ -111,7 +112,7 @@ impl Auditor {
         same(format!("whether {date} is a final day"), true, finals.contains(&date) || is_unknown)
     }
 
-    /// Whether there is trading on one of these days, by the calendar as it stands.
+    /// Returns whether any day from `first` to `last` is a trading day in the current calendar.
     pub(crate) fn has_trading_day(&self, first: i64, last: i64) -> bool {
         let is_closed =
             |date: Date| self.holidays.contains(&date) || self.parameters.is_closed(date);
@@ -125,7 +126,7 @@ impl Auditor {
         self.has_trading_day(first, to.days())
     }
 
-    /// Nothing can be sold any more on the days that a carry-over counts.
+    /// Checks that none of the days whose sales count for a carry-over can still be opened.
     pub(crate) fn check_sold_days(&self, from: Date, to: Date) -> Checked {
         same(
             format!("whether a day up to {to} can still be opened"),
@@ -134,7 +135,7 @@ impl Auditor {
         )
     }
 
-    /// It is the open day's alone: the instrument's last close stays what it was.
+    /// Sets the previous close for the open day only. The instrument's last close does not change.
     pub(crate) fn set_previous_close(&mut self, event: &Event) -> Checked {
         let EventKind::PreviousCloseSet { date, instrument, price_fen, .. } = event.what else {
             return Ok(());

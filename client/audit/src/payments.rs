@@ -1,5 +1,5 @@
-//! Payments by their banks' references: each was booked once, and no more of it was given
-//! away than had come.
+//! Audits payments by their banks' references: each is booked once, and no more leaves the suspense
+//! account than the payment brought in.
 
 use std::collections::BTreeMap;
 
@@ -19,16 +19,16 @@ pub(crate) fn reference_tag(reference: &str) -> [u8; 8] {
     Sha256::digest(reference).first_chunk().copied().unwrap_or(NO_REFERENCE)
 }
 
-/// What an event did with money that can be a payment's.
+/// An event's effect on the money of a payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Done {
-    /// It came, and so much of it waits for its owner.
+    /// The payment arrived, and `suspense_fen` of it awaits an owner.
     Came { suspense_fen: i64 },
-    /// So much found its owner, or went back.
+    /// `fen` left the suspense account, for its owner or back to the sender.
     Left { fen: i64 },
 }
 
-/// Where and by whom, in which log entry.
+/// The last event that moved a payment's money: its log index, actor, bank and effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Last {
     log_index: u64,
@@ -37,23 +37,23 @@ struct Last {
     done: Done,
 }
 
-/// Every payment that a bank's reference was given for.
+/// All payments that have a bank reference.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Payments {
-    /// What waits in suspense of each, by bank and reference.
+    /// The amount of each payment that remains in suspense, by bank and reference.
     waiting_fen: BTreeMap<(u64, String), i64>,
-    /// By bank: reversed deposits whose references the books of an older release do not know.
-    /// Each allows one reference to be booked again.
+    /// By bank, the number of reversed deposits whose references are missing from books saved by an
+    /// older release. Each allows one reference to be booked again.
     unknown_freed: BTreeMap<u64, u64>,
     /// The last event, if a reference may follow it.
     last: Option<Last>,
 }
 
-// What follows an event about a payment does so in the same log entry.
+// `last` need not be saved, because a reference always follows its payment in the same log entry.
 kept!(Payments: waiting_fen; added unknown_freed; without last);
 
 impl Payments {
-    /// Keeps in mind what the next event may be about.
+    /// Records the event's payment, in case the next event gives its reference.
     pub(crate) fn note(&mut self, event: &Event) {
         self.last = done(event).map(|(bank, done)| {
             let (log_index, actor) = (event.log_index, event.actor.clone());
@@ -72,11 +72,11 @@ impl Payments {
         }
     }
 
-    /// Takes the reference of the payment that the event before was about.
+    /// Audits the reference of the payment in the previous event.
     pub(crate) fn refer(&mut self, event: &Event, bank: u64, reference: &str) -> Checked {
         let what = format!("payment {reference} of bank {bank}");
         let Some(last) = self.last.take() else {
-            return Err(Wrong::new(what, "behind the event that booked it", "behind another"));
+            return Err(Wrong::new(what, "directly after the event that booked it", "after another event"));
         };
         same("log index of a payment's reference", last.log_index, event.log_index)?;
         same("actor of a payment's reference", &last.actor, &event.actor)?;

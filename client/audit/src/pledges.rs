@@ -1,4 +1,4 @@
-//! Pledges: the legal order of their states, and what each step must be worth.
+//! Audits pledges: the valid state transitions, and the collateral value that each step requires.
 
 mod payment;
 
@@ -17,10 +17,10 @@ use super::terms::{OtherTonnes, PledgeParties, PledgeTerms};
 use super::trade::TradeLine;
 
 const DAY_MS: i64 = 86_400_000;
-/// A settled close counts for a contract for so many days.
+/// Number of days for which a settled close remains valid for a contract.
 const PRICE_LIFE_DAYS: i64 = 10;
 
-/// Where a pledge stands.
+/// The state of a pledge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
     Proposed,
@@ -40,7 +40,7 @@ kept_variants!(
     Declined, Expired
 );
 
-/// One pledge as its events leave it.
+/// A pledge, as derived from its events.
 #[derive(Clone, Debug)]
 pub(crate) struct Pledge {
     pub(crate) parties: PledgeParties,
@@ -50,13 +50,13 @@ pub(crate) struct Pledge {
     pub(crate) from: FreePart,
     pub(crate) terms: PledgeTerms,
     pub(crate) stage: Stage,
-    /// From 1; grows with every change.
+    /// The version, which starts at 1 and increases with every change.
     pub(crate) version: u32,
     pub(crate) expires_at_ms: i64,
     pub(crate) filing_reference: String,
     pub(crate) activated_log_index: u64,
     pub(crate) cure_deadline_ms: Option<i64>,
-    /// Freezes that keep it where it is.
+    /// Number of court freezes that stay the pledge.
     pub(crate) stays: u64,
     pub(crate) claim_fen: i64,
     pub(crate) proceeds_fen: i64,
@@ -69,20 +69,20 @@ kept!(
     proceeds_fen, other
 );
 
-/// All pledges, by number less one.
+/// All pledges. Pledge `n` is at index `n - 1` of `all`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pledges {
     pub(crate) all: Vec<Pledge>,
-    /// Numbers of each account's.
+    /// The numbers of each pledgor's pledges.
     pub(crate) by_pledgor: BTreeMap<u64, Vec<u64>>,
-    /// Tonnes that pledges, offers and the reserve's securities hold.
+    /// Tonnes held by pledges, offers and the reserve's securities, by account and instrument.
     held: BTreeMap<(u64, Instrument), i64>,
     pub(crate) usable_until: BTreeMap<Instrument, Date>,
 }
 
 kept!(Pledges: all, by_pledgor, held, usable_until);
 
-/// Lines of a contract and the close that they were drawn at.
+/// A contract's warning and disposal prices, and the close on which they are based.
 struct Lines {
     reference_fen: i64,
     date: Date,
@@ -91,7 +91,7 @@ struct Lines {
 }
 
 impl Pledge {
-    /// Offered or agreed, and not recognised yet.
+    /// Returns whether the pledge is proposed or accepted, but not yet active.
     pub(crate) fn is_offer(&self) -> bool {
         matches!(self.stage, Stage::Proposed | Stage::Accepted)
     }
@@ -107,7 +107,8 @@ impl Pledge {
         self.claim_fen - self.proceeds_fen
     }
 
-    /// Whether the pledged tonnes are worth less than the contract's at the warning line.
+    /// Returns whether the collateral is worth less than the contract's quantity at the warning
+    /// price.
     fn needs_more(&self, close_fen: i64) -> bool {
         let worth = i128::from(self.tonnes) * i128::from(close_fen);
         worth < i128::from(self.agreed_tonnes) * i128::from(self.terms.warning_price_fen)
@@ -117,12 +118,12 @@ impl Pledge {
         covers(&self.terms, tonnes, price_fen)
     }
 
-    /// From when a default needs no margin call.
+    /// Returns the time from which a default can be declared without a margin call.
     pub(crate) fn matured_ms(&self) -> i64 {
         self.terms.maturity.midnight_ms() + DAY_MS + self.terms.cure_period_ms
     }
 
-    /// From when a default may be declared.
+    /// Returns the time from which a default may be declared.
     fn cure_ends_ms(&self) -> i64 {
         let matured = self.matured_ms();
         self.cure_deadline_ms.map_or(matured, |deadline| deadline.min(matured))
@@ -139,7 +140,7 @@ fn covers(terms: &PledgeTerms, tonnes: i64, price_fen: i64) -> bool {
     i128::from(terms.principal_fen) * 10_000 <= share
 }
 
-/// Tonnes from one part of an account's holding to another.
+/// Returns the postings that move tonnes between two parts of an account's holding.
 pub(crate) fn moved(
     account: u64,
     instrument: Instrument,
@@ -180,7 +181,7 @@ impl Pledges {
         Ok(&mut self.all[place])
     }
 
-    /// The pledge of these parties, in one of these stages.
+    /// Returns the pledge, after checking that it has these parties and is in one of `stages`.
     fn in_stage(&mut self, parties: &PledgeParties, stages: &[Stage]) -> Checked<&mut Pledge> {
         let pledge = self.get_mut(parties.pledge)?;
         let what = format!("pledge {}", parties.pledge);
@@ -197,8 +198,8 @@ impl Pledges {
         }
     }
 
-    /// Checks an event about a pledge, which another may have `awaited`; says what must
-    /// follow it.
+    /// Checks an event about a pledge, and returns the events that must follow it. `awaited` is set
+    /// if an earlier event required this one.
     pub(crate) fn take(
         &mut self,
         event: &Event,
@@ -207,7 +208,7 @@ impl Pledges {
         rules_version: u32,
     ) -> Checked<Vec<Awaited>> {
         let follows = self.change(event, awaited, books, rules_version)?;
-        // A sale is one change, which its proceeds complete.
+        // A sale and its proceeds count as one change, so only the proceeds raise the version.
         if let Some(parties) = changed(&event.what) {
             let pledge = self.get_mut(parties.pledge)?;
             pledge.version = pledge.version.saturating_add(1);
@@ -215,7 +216,7 @@ impl Pledges {
         Ok(follows)
     }
 
-    /// No pledge begins when its loan's day of maturity is over.
+    /// Checks that a pledge is not accepted or activated after its loan's maturity date.
     pub(crate) fn check_maturity(&self, event: &Event) -> Checked {
         let (EventKind::PledgeAccepted { parties } | EventKind::PledgeActivated { parties, .. }) =
             &event.what
@@ -236,7 +237,7 @@ impl Pledges {
         const RUNNING: [Stage; 2] = [Stage::Active, Stage::MarginCall];
         let now_ms = event.ledger_time_ms;
         let principal = principal(event, rules_version);
-        let by = |role: &str, id: u64| same("who does it", &*format!("{role}/{id}"), principal);
+        let by = |role: &str, id: u64| same("acting party", &*format!("{role}/{id}"), principal);
         let may_decline = |parties| {
             is_party(principal, parties)
                 || (is_officer(principal) && rules_version >= OUTFLOWS_GATED)
@@ -299,7 +300,7 @@ impl Pledges {
             EventKind::MarginCalled { parties, price_fen, date, cure_deadline_ms } => {
                 let pledge = self.in_stage(parties, &[Stage::Active])?;
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
-                holds("more needed", pledge.needs_more(*price_fen))?;
+                holds("collateral below the warning line", pledge.needs_more(*price_fen))?;
                 let ends = now_ms.saturating_add(pledge.terms.cure_period_ms);
                 same("end of the time to cure, ms", ends, *cure_deadline_ms)?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::MarginCall, Some(ends));
@@ -308,7 +309,7 @@ impl Pledges {
             EventKind::MarginCured { parties, price_fen, date } => {
                 let pledge = self.in_stage(parties, &[Stage::MarginCall])?;
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
-                holds("enough again", !pledge.needs_more(*price_fen))?;
+                holds("collateral back at the warning line", !pledge.needs_more(*price_fen))?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Active, None);
                 must_post(event, &[])?;
             }
@@ -316,7 +317,7 @@ impl Pledges {
                 by("bank", parties.pledgee)?;
                 let pledge = self.in_stage(parties, &RUNNING)?;
                 holds("time to cure over", now_ms >= pledge.cure_ends_ms())?;
-                holds("other tonnes gone back", pledge.other.is_none())?;
+                holds("no substitute collateral on offer", pledge.other.is_none())?;
                 holds("a claim", *claim_fen > 0)?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Defaulted, None);
                 pledge.claim_fen = *claim_fen;
@@ -369,7 +370,7 @@ impl Pledges {
             }
             EventKind::SubstitutionEnded { parties } => {
                 let pledge = self.in_stage(parties, &RUNNING)?;
-                let none = || Wrong::new("other tonnes on offer", "some", "none");
+                let none = || Wrong::new("substitute collateral on offer", "some", "none");
                 let other = pledge.other.take().ok_or_else(none)?;
                 let way = (PositionPart::Pledged, other.from.into());
                 must_post(event, &moved(parties.pledgor, other.instrument, way, other.tonnes))?;
@@ -404,7 +405,7 @@ impl Pledges {
             return Ok(());
         };
         same("number of a new pledge", self.all.len() as u64 + 1, *id)?;
-        same("who does it", &*format!("firm/{pledgor}"), principal)?;
+        same("acting party", &*format!("firm/{pledgor}"), principal)?;
         holds("a settlement bank as pledgee", books.banks.contains_key(pledgee))?;
         unfrozen(books, *pledgor)?;
         holds("tonnes pledged", *tonnes > 0)?;
@@ -468,7 +469,7 @@ impl Pledges {
             let close_fen = fresh_close(event, books, pledge.instrument)?;
             holds("a loan that is still covered", pledge.covered_by(left, close_fen))?;
         } else {
-            holds("other tonnes gone back", pledge.other.is_none())?;
+            holds("no substitute collateral on offer", pledge.other.is_none())?;
             (pledge.stage, pledge.cure_deadline_ms) = (Stage::Released, None);
         }
         pledge.tonnes = left;
@@ -492,8 +493,8 @@ impl Pledges {
         let pledge = self.in_stage(parties, &[Stage::Active, Stage::MarginCall])?;
         unstayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
-        holds("no other tonnes on offer yet", pledge.other.is_none())?;
-        holds("other tonnes", other.tonnes > 0)?;
+        holds("no substitute collateral on offer", pledge.other.is_none())?;
+        holds("tonnes of substitute collateral", other.tonnes > 0)?;
         let lines = Lines {
             reference_fen: other.reference_price_fen,
             date: other.reference_date,
@@ -521,7 +522,7 @@ impl Pledges {
         let pledge = self.in_stage(parties, &[Stage::Active, Stage::MarginCall])?;
         unstayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
-        let none = || Wrong::new("other tonnes on offer", "some", "none");
+        let none = || Wrong::new("substitute collateral on offer", "some", "none");
         let other = pledge.other.take().ok_or_else(none)?;
         holds("acceptance in time", event.ledger_time_ms < other.expires_at_ms)?;
         let close_fen = fresh_close(event, books, other.instrument)?;
@@ -541,8 +542,8 @@ impl Pledges {
         Ok(follows)
     }
 
-    /// The trade of a sale that was announced, with so many tonnes; says what the
-    /// pledgee must get.
+    /// Checks the trade of an announced sale of `tonnes`, and returns the proceeds that the pledgee
+    /// must receive.
     pub(crate) fn sold(
         &self,
         (parties, tonnes): (&PledgeParties, i64),
@@ -562,7 +563,7 @@ impl Pledges {
         Ok(Awaited::Proceeds { pledge: parties.pledge, fen, disposed })
     }
 
-    /// Which margin calls and cures a day's closes or margin prices demand.
+    /// Returns the margin calls and cures that a day's closes or margin prices require.
     pub(crate) fn watched(&self, prices: &[(Instrument, i64)]) -> Vec<Awaited> {
         let demanded = |pledge: &Pledge| {
             let (_, fen) =
@@ -577,7 +578,8 @@ impl Pledges {
         *held = held.saturating_add(tonnes);
     }
 
-    /// Once posted: what is pledged is what pledges and offers hold.
+    /// Checks, after booking, that each changed pledged position equals the total held by pledges,
+    /// offers and securities.
     pub(crate) fn check_held(&self, event: &Event, books: &Books) -> Checked {
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Goods { account, instrument, part: PositionPart::Pledged, .. } => {
@@ -589,7 +591,8 @@ impl Pledges {
         })
     }
 
-    /// An overdue loan needs tonnes that count on the day of the event.
+    /// Checks that the instrument is usable until the loan's maturity, or until the day of the
+    /// event if the loan is overdue.
     fn check_usable(&self, event: &Event, instrument: Instrument, maturity: Date) -> Checked {
         let needed = maturity.days().max(beijing_days(event.ledger_time_ms));
         let until = self.usable_until.get(&instrument);
@@ -597,8 +600,10 @@ impl Pledges {
     }
 }
 
-/// What the latest price demands of a pledge that has changed. Under `strict`, only a recent
-/// margin price can cause a call, while a cure rests on the latest margin price, or else the close.
+/// Returns the margin call or cure that the latest price requires for a pledge that has changed.
+///
+/// Under `strict`, only a recent margin price can cause a call. A cure uses the latest margin
+/// price, or the close if there is no margin price.
 fn margin(pledge: &Pledge, books: &Books) -> Vec<Awaited> {
     let known = books.instruments.get(&pledge.instrument);
     let close_fen = known.filter(|it| it.last_close_date.is_some()).map(|it| it.last_close_fen);
@@ -619,7 +624,7 @@ fn margin_at(pledge: &Pledge, price_fen: i64) -> Option<Awaited> {
         .then_some(Awaited::Margin { pledge: pledge.parties.pledge, called })
 }
 
-/// The price of a margin call or a cure.
+/// Checks the price stated in a margin call or a cure.
 fn at_watched_price(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> Checked {
     let Some((day, fen)) = books.strict_day.and(books.margin_prices.get(&instrument)) else {
         return at_close(books, instrument, price_fen, date);
@@ -631,7 +636,7 @@ fn at_watched_price(books: &Books, instrument: Instrument, price_fen: i64, date:
     )
 }
 
-/// The pledge whose version an event makes grow.
+/// Returns the parties of the pledge whose version this event increments.
 fn changed(what: &EventKind) -> Option<&PledgeParties> {
     match what {
         EventKind::PledgeAccepted { parties }
@@ -666,7 +671,7 @@ fn unstayed(pledge: &Pledge) -> Checked {
     same(format!("court stays of pledge {}", pledge.parties.pledge), 0, pledge.stays)
 }
 
-/// A price that is the last settled close.
+/// Checks that a price and its date are those of the last settled close.
 fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> Checked {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
     same(format!("last close of {instrument}, fen"), known.last_close_fen, price_fen)?;
@@ -674,7 +679,7 @@ fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -
     same(format!("day of the last close of {instrument}"), expected, date.to_string())
 }
 
-/// The last settled close, which must not be old.
+/// Returns the last settled close, which must be at most `PRICE_LIFE_DAYS` old.
 fn fresh_close(event: &Event, books: &Books, instrument: Instrument) -> Checked<i64> {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
     let today = beijing_days(event.ledger_time_ms);
@@ -692,7 +697,7 @@ fn check_lines(event: &Event, books: &Books, instrument: Instrument, lines: &Lin
     holds("disposal, warning and reference price in order", in_order)
 }
 
-/// An offer stands for 1 ms to 30 days.
+/// Checks that an offer is valid for between 1 ms and 30 days.
 fn check_life(event: &Event, expires_at_ms: i64) -> Checked {
     let life = expires_at_ms.saturating_sub(event.ledger_time_ms);
     holds("an offer of 30 days at most", (1..=30 * DAY_MS).contains(&life))

@@ -1,12 +1,12 @@
-//! Double entry: what an event moved.
+//! Double-entry postings: the movements that an event books.
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
 
-/// Kinds of postings: byte, name, content in the order of its bytes.
+/// Defines the posting kinds. Each has a tag byte, a name, and its fields in encoding order.
 macro_rules! postings {
     ($($(#[$doc:meta])+ $byte:literal $name:ident { $($field:ident: $of:ty,)+ })+) => {
-        /// More, or with a minus less, of something somewhere.
+        /// A change to one balance: positive for an increase, negative for a decrease.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[allow(missing_docs, reason = "the fields are those of docs/formats.md, in its order")]
         pub enum Posting { $($(#[$doc])+ $name { $($field: $of,)+ },)+ }
@@ -34,18 +34,18 @@ macro_rules! postings {
 }
 
 postings! {
-    /// Goods in an account.
+    /// Allowances in an account.
     1 Goods { account: u64, instrument: Instrument, part: PositionPart, tonnes: i64, }
-    /// Goods outside all accounts.
+    /// Allowances in a control account.
     2 GoodsPot { instrument: Instrument, pot: GoodsPot, tonnes: i64, }
-    /// Money of an account.
+    /// Money in an account.
     3 Cash { account: u64, bank: u64, part: CashPart, fen: i64, }
-    /// Money outside all accounts.
+    /// Money in a control account.
     4 CashPot { bank: u64, pot: CashPot, fen: i64, }
 }
 
 impl Posting {
-    /// None of a control account.
+    /// Returns the posting's account, or `None` for a control account.
     pub(crate) fn account(&self) -> Option<u64> {
         match *self {
             Self::Goods { account, .. } | Self::Cash { account, .. } => Some(account),
@@ -53,7 +53,7 @@ impl Posting {
         }
     }
 
-    /// Returns `None` for a posting of goods.
+    /// Returns the posting's bank, or `None` for a posting of allowances.
     pub(crate) fn bank(&self) -> Option<u64> {
         match *self {
             Self::Cash { bank, .. } | Self::CashPot { bank, .. } => Some(bank),
@@ -61,15 +61,15 @@ impl Posting {
         }
     }
 
-    /// The account that it takes from, if it does.
+    /// Returns the posting's account, if the posting debits it.
     pub(crate) fn giver(&self) -> Option<u64> {
         let takes = matches!(self, Self::Goods { tonnes: ..0, .. } | Self::Cash { fen: ..0, .. });
         self.account().filter(|_| takes)
     }
 }
 
-/// Moves money from `available` into `pending_out`, or back if `fen` is negative. The giving side
-/// comes first, and an amount of zero has no postings.
+/// Returns the postings that move money from `available` to `pending_out`, or back if `fen` is
+/// negative. The debit comes first, and an amount of zero has no postings.
 pub(crate) fn money_set_aside(account: u64, bank: u64, fen: i64) -> Vec<Posting> {
     let line = |part, fen| Posting::Cash { account, bank, part, fen };
     let available = line(CashPart::Available, fen.saturating_neg());
@@ -80,7 +80,8 @@ pub(crate) fn money_set_aside(account: u64, bank: u64, fen: i64) -> Vec<Posting>
     }
 }
 
-/// Moves money from `pending_out` into a control account. An amount of zero has no postings.
+/// Returns the postings that move money from `pending_out` to a control account. An amount of zero
+/// has no postings.
 pub(crate) fn money_paid_into(pot: CashPot, account: u64, bank: u64, fen: i64) -> Vec<Posting> {
     if fen == 0 {
         return Vec::new();

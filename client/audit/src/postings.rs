@@ -1,4 +1,4 @@
-//! What an event may post, and that it posts as much as it takes.
+//! Checks that an event's postings sum to zero and have the form that its kind requires.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use super::finding::{Checked, Wrong, same};
 use super::goods;
 use super::posting::Posting;
 
-/// Checks an event's postings by themselves.
+/// Checks an event's postings, without reference to the books.
 pub(crate) fn check(event: &Event) -> Checked {
     sums_are_zero(&event.postings)?;
     let fits = fits(event);
@@ -22,7 +22,8 @@ pub(crate) fn check(event: &Event) -> Checked {
     }
 }
 
-/// That the postings come to these tonnes in every position, where their order is not laid down.
+/// Checks that the postings have the same net effect on every position as `expected`. Used where
+/// the format does not specify their order.
 pub(crate) fn must_come_to(event: &Event, expected: &[Posting]) -> Checked {
     let sums = |postings: &[Posting]| {
         let mut sums = BTreeMap::new();
@@ -72,7 +73,7 @@ fn sums_are_zero(postings: &[Posting]) -> Checked {
     same("sum of the interbank postings over all banks, fen", 0, interbank)
 }
 
-/// Whether the postings are of the kind that the event makes.
+/// Returns whether the postings have the form that this kind of event requires.
 fn fits(event: &Event) -> bool {
     let postings = &event.postings[..];
     match &event.what {
@@ -170,7 +171,8 @@ fn fits(event: &Event) -> bool {
         | EventKind::WithdrawalResumed { .. }
         | EventKind::PendingRecallSet { .. }
         | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
-        // Which exactly follows from the books that judge them.
+        // The exact postings depend on the books, so the modules that audit these events check
+        // them.
         EventKind::TonnesCovered { .. }
         | EventKind::TonnesReturned { .. }
         | EventKind::AuctionAnnounced { .. }
@@ -189,7 +191,7 @@ fn fits(event: &Event) -> bool {
         | EventKind::ProceedsUnlocked { .. }
         | EventKind::LockedProceedsTaken { .. }
         | EventKind::CarryOverDeclined { .. } => true,
-        // Which exactly, `pledges.rs` and `freezes.rs` say.
+        // `pledges.rs` and `freezes.rs` check the exact postings.
         EventKind::PledgeProposed { .. }
         | EventKind::PledgeAccepted { .. }
         | EventKind::PledgeDeclined { .. }
@@ -267,7 +269,7 @@ fn fits(event: &Event) -> bool {
     }
 }
 
-/// Where money lies at a bank.
+/// A location of money at a bank: a part of an account's cash, or a control account.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Place {
     Account(CashPart),
@@ -278,7 +280,8 @@ const AVAILABLE: Place = Place::Account(CashPart::Available);
 const PENDING_OUT: Place = Place::Account(CashPart::PendingOut);
 const OUTSIDE: Place = Place::Pot(CashPot::Deposited);
 
-/// One amount from one place to another, within one account if both are in accounts.
+/// Returns whether the postings move one amount from `from` to `to`. If both are parts of an
+/// account, it must be the same account.
 fn moves(postings: &[Posting], from: Place, to: Place) -> bool {
     let line = |posting: &Posting| match *posting {
         Posting::Cash { account, part, fen, .. } => {
@@ -294,7 +297,8 @@ fn moves(postings: &[Posting], from: Place, to: Place) -> bool {
     gives.0 == from && takes.0 == to && gives.1 < 0 && takes.1 > 0 && one_account
 }
 
-/// Between the registered and the trading part of one account.
+/// Returns whether the postings move allowances between the registered and trading parts of one
+/// account.
 fn is_move(postings: &[Posting]) -> bool {
     let [
         Posting::Goods { account: giver, part: from, tonnes, .. },

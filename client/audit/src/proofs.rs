@@ -1,4 +1,4 @@
-//! Policies, certificates and participants' signatures.
+//! Audits policies, proof certificates and participants' signatures.
 
 mod certificates;
 mod signatures;
@@ -14,7 +14,7 @@ use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
 use crate::kept::kept;
 
-/// The texts, by their events.
+/// The text of each policy, by the number of the event that set it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Policies {
     texts: BTreeMap<u64, String>,

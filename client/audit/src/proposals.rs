@@ -1,4 +1,4 @@
-//! What waits for a checker, and who that is.
+//! Audits maker-checker: the open proposals, and the identities of their makers and checkers.
 
 use std::collections::BTreeMap;
 
@@ -7,19 +7,20 @@ use super::awaited::Awaited;
 use super::event::{Event, EventKind};
 use super::finding::{Checked, Wrong, same};
 
-/// Open proposals: who made each, and until when it can be approved.
+/// The open proposals, each with its maker and its expiry time.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Proposals {
     open: BTreeMap<u64, (String, i64)>,
     made: u64,
-    /// Of the open ones, but those of books that an earlier program kept.
+    /// The content hash of each open proposal, except those in books saved by an older release.
     contents: BTreeMap<u64, [u8; 32]>,
 }
 
 super::kept::kept!(Proposals: open, made; added contents);
 
 impl Proposals {
-    /// Checks an approval and what it has carried out: `awaited` by it.
+    /// Checks an approval against the operation that it executed. `awaited` is the approval that
+    /// the operation required.
     pub(crate) fn approve(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
         let EventKind::Approved { maker, .. } = &event.what else { return Ok(()) };
         let Some(awaited) = awaited else { return self.approve_what_stands(event) };
@@ -55,7 +56,7 @@ impl Proposals {
             Awaited::SecondPerson(deed) | Awaited::MaybeOrder(deed) => {
                 deed.check_pair(maker, checker)
             }
-            // No approval is taken for one of these.
+            // An approval never matches one of these requirements.
             Awaited::Margin { .. }
             | Awaited::Sale { .. }
             | Awaited::Proceeds { .. }
@@ -81,7 +82,8 @@ impl Proposals {
         self.contents.get(&proposal).copied()
     }
 
-    /// A firm declines only orders of its account, which it or an officer proposed.
+    /// Checks that a firm declines only proposals for its own account, which the firm or an officer
+    /// must have made.
     pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> Checked {
         match (self.open.get(&proposal), firm_of(decliner)) {
             (Some((maker, _)), Some(firm))
@@ -93,15 +95,15 @@ impl Proposals {
         }
     }
 
-    /// Operators may decide of the cluster what stands already: the right to recover
-    /// goes to the city that has it. Nothing changed then, and no event says so.
+    /// Accepts operators' approval of a cluster change that changed nothing, and so has no event.
+    /// An example is moving the right to fail over to the city that already has it.
     fn approve_what_stands(&mut self, event: &Event) -> Checked {
         let of_operators = |maker: &str| [maker, &event.actor].map(is_operator) == [true; 2];
         match &event.what {
             EventKind::Approved { maker, .. } if of_operators(maker) => self.take(event),
             _ => {
                 let expected = "the event of what was approved";
-                Err(Wrong::new("what an approval follows", expected, "nothing"))
+                Err(Wrong::new("event before an approval", expected, "nothing"))
             }
         }
     }
@@ -150,7 +152,7 @@ impl Proposals {
 fn other_person(maker: &str, event: &Event) -> Checked {
     match maker == event.actor {
         false => Ok(()),
-        true => Err(Wrong::new("second person", format!("another than {maker}"), maker)),
+        true => Err(Wrong::new("second person", format!("someone other than {maker}"), maker)),
     }
 }
 

@@ -1,4 +1,5 @@
-//! What version 9 of the rules refuses of earlier operations, for whoever would lose by them.
+//! Checks the restrictions that version 9 of the rules added to existing operations, to protect the
+//! parties that those operations could harm.
 
 use crate::auditor::Auditor;
 use crate::cluster::OUTFLOWS_GATED;
@@ -9,11 +10,11 @@ use crate::finding::{Checked, Wrong, same};
 use crate::outflows::needed_for_trades;
 use crate::posting::Posting;
 
-/// Is part of the next one.
+/// The first vintage. Its allowances are part of the instrument of the following vintage.
 pub(crate) const FIRST_VINTAGE: u64 = 2019;
 
 impl Auditor {
-    /// Looks at an event before anything has taken it.
+    /// Checks an event before it changes any of the books.
     pub(crate) fn check_not_refused(&self, event: &Event) -> Checked {
         let today = beijing_days(event.ledger_time_ms);
         match &event.what {
@@ -42,7 +43,7 @@ impl Auditor {
                     .iter()
                     .filter_map(Posting::giver)
                     .any(|of| self.dues.owes_reserve(of));
-                same("whether who withdraws owes the reserve", false, owes)
+                same("whether the withdrawing account owes the reserve", false, owes)
             }
             EventKind::PledgeAccepted { parties } | EventKind::PledgeActivated { parties, .. } => {
                 let pledge = self.pledges.get(parties.pledge)?;
@@ -50,14 +51,14 @@ impl Auditor {
                     .day_of_last_close(pledge.instrument)
                     .is_some_and(|day| day.state == State::Disputed);
                 same("whether the last close is disputed", false, is_disputed)?;
-                // A loan that is overdue is refused by itself.
+                // An overdue loan is rejected by a separate check.
                 self.check_usable_on(pledge.instrument, pledge.terms.maturity)
             }
             EventKind::PledgeDefaulted { parties, .. } => {
                 let pledge = self.pledges.get(parties.pledge)?;
                 let stands = self.day_of_last_close(pledge.instrument).is_none_or(Day::stands);
                 let has_matured = event.ledger_time_ms >= pledge.matured_ms();
-                same("whether the close behind a default stands", true, stands || has_matured)
+                same("whether the close that a default is based on is confirmed", true, stands || has_matured)
             }
             EventKind::RepoProposed { terms, .. } => {
                 self.check_usable_on(terms.instrument, terms.return_date)
@@ -70,7 +71,7 @@ impl Auditor {
         }
     }
 
-    /// That an event which is in the books has left what trades that wait need.
+    /// Checks, after an event is booked, that it left enough for the account's undelivered trades.
     pub(crate) fn check_deliverable(&self, event: &Event) -> Checked {
         let is_bound = matches!(
             event.what,
@@ -111,7 +112,7 @@ impl Auditor {
         Ok(())
     }
 
-    /// Unless that is final.
+    /// Returns the day of the instrument's last close, unless that day is final.
     fn day_of_last_close(&self, instrument: Instrument) -> Option<&Day> {
         let closed_on = self.books.instruments.get(&instrument)?.last_close_date;
         self.day.as_ref().filter(|day| Some(day.date) == closed_on)

@@ -1,4 +1,4 @@
-//! What the audit asks of a registry, whoever carries the questions there.
+//! The RPCs that the audit needs from a registry, independent of the transport.
 
 use std::fmt::Debug;
 
@@ -19,70 +19,70 @@ use registry_proto::registry::{
     ListWithdrawalsRequest,
 };
 
-/// An answer, or why there is none.
+/// The future response to an RPC, or its error.
 pub type Answer<'a, T> = BoxFuture<'a, Result<T, ClientError>>;
 
-/// A registry that answers the RPCs of the audit.
+/// A client for the RPCs that the audit uses.
 pub trait Registry: Debug + Send + Sync + 'static {
-    /// `GetJournal`.
+    /// Calls `GetJournal`.
     fn get_journal(&self, request: GetJournalRequest) -> Answer<'_, GetJournalReply>;
-    /// `GetReconciliation`.
+    /// Calls `GetReconciliation`.
     fn get_reconciliation(
         &self,
         request: GetReconciliationRequest,
     ) -> Answer<'_, GetReconciliationReply>;
-    /// `ListAccounts`.
+    /// Calls `ListAccounts`.
     fn list_accounts(&self, request: ListAccountsRequest) -> Answer<'_, ListAccountsReply>;
-    /// `ListBanks`.
+    /// Calls `ListBanks`.
     fn list_banks(&self, request: ListBanksRequest) -> Answer<'_, ListBanksReply>;
-    /// `ListCarryOverApplications`.
+    /// Calls `ListCarryOverApplications`.
     fn list_carry_over_applications(
         &self,
         request: ListCarryOverApplicationsRequest,
     ) -> Answer<'_, ListCarryOverApplicationsReply>;
-    /// `ListConsents`.
+    /// Calls `ListConsents`.
     fn list_consents(&self, request: ListConsentsRequest) -> Answer<'_, ListConsentsReply>;
-    /// `ListEmissions`.
+    /// Calls `ListEmissions`.
     fn list_emissions(&self, request: ListComplianceRequest) -> Answer<'_, ListEmissionsReply>;
-    /// `ListEvents`.
+    /// Calls `ListEvents`.
     fn list_events(&self, request: ListEventsRequest) -> Answer<'_, ListEventsReply>;
-    /// `ListFreezes`.
+    /// Calls `ListFreezes`.
     fn list_freezes(&self, request: ListFreezesRequest) -> Answer<'_, ListFreezesReply>;
-    /// `ListInclusiveAccounts`.
+    /// Calls `ListInclusiveAccounts`.
     fn list_inclusive_accounts(
         &self,
         request: ListInclusiveAccountsRequest,
     ) -> Answer<'_, ListInclusiveAccountsReply>;
-    /// `ListInstruments`.
+    /// Calls `ListInstruments`.
     fn list_instruments(&self, request: ListInstrumentsRequest)
     -> Answer<'_, ListInstrumentsReply>;
-    /// `ListLocks`.
+    /// Calls `ListLocks`.
     fn list_locks(&self, request: ListLocksRequest) -> Answer<'_, ListLocksReply>;
-    /// `ListObligations`.
+    /// Calls `ListObligations`.
     fn list_obligations(&self, request: ListObligationsRequest)
     -> Answer<'_, ListObligationsReply>;
-    /// `ListOffsetInstructions`.
+    /// Calls `ListOffsetInstructions`.
     fn list_offset_instructions(
         &self,
         request: ListOffsetInstructionsRequest,
     ) -> Answer<'_, ListOffsetInstructionsReply>;
-    /// `ListOffsets`.
+    /// Calls `ListOffsets`.
     fn list_offsets(&self, request: ListOffsetsRequest) -> Answer<'_, ListOffsetsReply>;
-    /// `ListParameters`.
+    /// Calls `ListParameters`.
     fn list_parameters(&self, request: ListParametersRequest) -> Answer<'_, ListParametersReply>;
-    /// `ListPlatforms`.
+    /// Calls `ListPlatforms`.
     fn list_platforms(&self, request: ListPlatformsRequest) -> Answer<'_, ListPlatformsReply>;
-    /// `ListPledges`.
+    /// Calls `ListPledges`.
     fn list_pledges(&self, request: ListPledgesRequest) -> Answer<'_, ListPledgesReply>;
-    /// `ListRepos`.
+    /// Calls `ListRepos`.
     fn list_repos(&self, request: ListReposRequest) -> Answer<'_, ListReposReply>;
-    /// `ListSurrenders`.
+    /// Calls `ListSurrenders`.
     fn list_surrenders(&self, request: ListComplianceRequest) -> Answer<'_, ListSurrendersReply>;
-    /// `ListTrades`.
+    /// Calls `ListTrades`.
     fn list_trades(&self, request: ListTradesRequest) -> Answer<'_, ListTradesReply>;
-    /// `ListVouchers`.
+    /// Calls `ListVouchers`.
     fn list_vouchers(&self, request: ListVouchersRequest) -> Answer<'_, ListVouchersReply>;
-    /// `ListWithdrawals`.
+    /// Calls `ListWithdrawals`.
     fn list_withdrawals(&self, request: ListWithdrawalsRequest)
     -> Answer<'_, ListWithdrawalsReply>;
 }

@@ -1,4 +1,4 @@
-//! Repos: both legs as the contract says, each once, in time.
+//! Audits repos: each leg must match the contract, and settle once and on time.
 
 use registry_proto::registry as wire;
 
@@ -13,28 +13,29 @@ const DAY_MS: i64 = 86_400_000;
 /// Beijing is eight hours ahead of UTC.
 const BEIJING_MS: i64 = 8 * 3_600_000;
 
-/// A contract, field by field as events have it.
+/// The terms of a repo, with the fields in the order in which events encode them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RepoTerms {
-    /// Sells now and buys back.
+    /// The account that sells in the opening leg and buys back in the return leg.
     pub seller: u64,
-    /// Buys now and gives back.
+    /// The account that buys in the opening leg and sells back in the return leg.
     pub buyer: u64,
-    /// Where the seller is paid, and pays.
+    /// The seller's settlement bank for both legs.
     pub seller_bank: u64,
-    /// Where the buyer pays, and is paid.
+    /// The buyer's settlement bank for both legs.
     pub buyer_bank: u64,
-    /// What is sold and bought back.
+    /// The instrument that is sold and bought back.
     pub instrument: Instrument,
-    /// How much, both ways.
+    /// The quantity of each leg.
     pub tonnes: i64,
     /// Fen per tonne of the opening leg.
     pub opening_price_fen: i64,
     /// Fen per tonne of the return leg.
     pub return_price_fen: i64,
-    /// From its beginning on the return is due.
+    /// The return date. The return leg is due from the start of this day.
     pub return_date: Date,
-    /// How long after that beginning it may succeed.
+    /// Grace period after the start of the return date, during which the return leg can still
+    /// settle.
     pub grace_ms: i64,
 }
 
@@ -42,7 +43,7 @@ super::bytes::wire_struct!(RepoTerms:
     seller, buyer, seller_bank, buyer_bank, instrument, tonnes, opening_price_fen,
     return_price_fen, return_date, grace_ms);
 
-/// All repos; repo 1 first.
+/// All repos. Repo 1 is at index 0.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Repos(Vec<RepoBooks>);
 
@@ -87,14 +88,14 @@ impl RepoTerms {
         self.return_price_fen.checked_mul(self.tonnes)
     }
 
-    /// What a leg must post, in this order.
+    /// Returns the postings of the opening or return leg, in the required order.
     fn leg(&self, opening: bool) -> Vec<Posting> {
         let (seller, buyer) = ((self.seller, self.seller_bank), (self.buyer, self.buyer_bank));
         let (giver, taker, fen) = match opening {
             true => (seller, buyer, self.opening_fen()),
             false => (buyer, seller, self.return_fen()),
         };
-        // Checked when it was proposed.
+        // Overflow was ruled out when the repo was proposed.
         let fen = fen.unwrap_or_default();
         let (instrument, part) = (self.instrument, PositionPart::Trading);
         let goods = |account, tonnes| Posting::Goods { account, instrument, part, tonnes };
@@ -115,9 +116,12 @@ impl RepoTerms {
 }
 
 impl Repos {
-    /// The actor acts in the name of `principal`. With `return_ahead` none opens whose
-    /// return fell due while it was on offer.
-    /// `short_of` says what is short of a leg now, if anything.
+    /// Audits an event about a repo.
+    ///
+    /// - `principal` is the party in whose name the actor acts.
+    /// - If `return_ahead` is set, a repo may not open if its return fell due while it was on
+    ///   offer.
+    /// - `short_of` returns the shortage that currently prevents a leg, if any.
     pub(crate) fn take(
         &mut self,
         event: &Event,
@@ -205,8 +209,8 @@ impl Repos {
         Some(&self.0.get(usize::try_from(repo.checked_sub(1)?).ok()?)?.terms)
     }
 
-    /// The tonnes of earlier vintages that a buyer had not returned at the end of a period. A failed
-    /// repo counts only if it opened within the period.
+    /// Returns the tonnes of vintages earlier than `before` that a buyer had not returned at the
+    /// end of a period. A failed repo counts only if it opened within the period.
     pub(crate) fn held_by(&self, buyer: u64, before: u64, (first, last): (Date, Date)) -> i128 {
         let end_ms = last.midnight_ms() + DAY_MS;
         let is_held = |repo: &&RepoBooks| {
@@ -224,7 +228,7 @@ impl Repos {
         self.0.iter().filter(is_held).map(|repo| i128::from(repo.terms.tonnes)).sum()
     }
 
-    /// Whether a repo of the account is offered or open.
+    /// Returns whether the account is a party to an offered or open repo.
     pub(crate) fn has_running(&self, account: u64) -> bool {
         self.0.iter().any(|RepoBooks { terms, mark, .. }| {
             [terms.seller, terms.buyer].contains(&account)
@@ -232,7 +236,7 @@ impl Repos {
         })
     }
 
-    /// An open repo of these parties in a state.
+    /// Returns the repo, after checking that it has these parties and is in the state `mark`.
     fn in_state(
         &mut self,
         repo: u64,
@@ -248,8 +252,8 @@ impl Repos {
         Ok(books)
     }
 
-    /// A page of a node's repos that follows `compared` of them; says how many
-    /// are compared now.
+    /// Compares the page of a node's repos that follows the first `compared` repos. Returns the new
+    /// total compared.
     pub(crate) fn compare(&self, compared: u64, found: &[wire::Repo]) -> Checked<u64> {
         let mut id = compared;
         for repo in found {
@@ -265,7 +269,7 @@ impl Repos {
         Ok(id)
     }
 
-    /// After the last page.
+    /// Checks, after the last page, that no repo is missing.
     pub(crate) fn all(&self, compared: u64) -> Checked {
         same("repos on the node", self.0.len() as u64, compared)
     }
@@ -276,7 +280,7 @@ impl RepoBooks {
         (self.mark, self.closed_at_ms) = (mark, now);
     }
 
-    /// As a node lists it.
+    /// Converts the repo to the form in which a node lists it.
     fn listed(&self, repo_id: u64) -> wire::Repo {
         let terms = &self.terms;
         let bank = |bank: u64| u32::try_from(bank).unwrap_or(u32::MAX);

@@ -1,4 +1,4 @@
-//! What an audit keeps for the next one, which then reads only what happened since.
+//! The state that an audit saves, so that the next audit reads only newer events.
 
 use std::io::{self, Read, Write};
 
@@ -9,52 +9,56 @@ use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
 use registry_core::ids::hex;
 
-/// First bytes of a file.
+/// The first bytes of a state file.
 const MAGIC: &[u8] = b"registry.v1.audit\0";
-/// Raised when the same fields begin to mean something else.
+/// The format version, which must be raised when the meaning of existing fields changes.
 const FORMAT: u8 = 1;
 const HASH_BYTES: usize = 32;
 
-/// The books, and all else that follows from the events of a journal up to one of them.
-/// The default is that of no event.
+/// The books and all other state derived from a prefix of the journal. The default is the state
+/// before the first event.
 #[derive(Clone, Debug, Default)]
 pub struct AuditState {
     pub(super) auditor: Auditor,
-    /// What the journal went on from, the earliest first.
+    /// The checkpoints with which the journal was found consistent, earliest first.
     passed: Vec<Checkpoint>,
 }
 
-/// Why an audit cannot go on from a state.
+/// The reason why an audit cannot resume from a saved state.
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
     /// The file cannot be read.
     #[error("audit state: {0}")]
     File(#[from] io::Error),
-    /// The file is something else, or not as it was written.
+    /// The file is not an audit state, is damaged, or is from an incompatible release.
     #[error(
         "audit state: {0}; move the file away and audit again: that reads all events once and writes a new one"
     )]
     Unfit(String),
-    /// The journal that was audited did not go on from the checkpoint.
+    /// The journal that was audited is not consistent with the checkpoint.
     #[error(
-        "audit state: it is of a journal whose first {} events have the root {}, not that of checkpoint {given}; compare the checkpoint with its source digit by digit",
+        "audit state: it belongs to a journal whose first {} events have the root {}, which \
+         does not match checkpoint {given}; compare the checkpoint with its source digit by \
+         digit",
         found.event_count,
         hex(&found.root_sha256)
     )]
     OtherRoot {
-        /// As it was noted.
+        /// The checkpoint that the caller gave.
         given: Checkpoint,
-        /// What was audited instead.
+        /// The checkpoint of the audited journal at the same event count.
         found: Checkpoint,
     },
-    /// Nothing is known of the events up to the checkpoint by themselves.
+    /// The state is already past the checkpoint and did not record the root at that point.
     #[error(
-        "audit state: it goes on behind event {events} and was never compared with checkpoint {given}; give one that it was compared with, or a later one, or audit all events once without it"
+        "audit state: it resumes after event {events} and was never compared with checkpoint \
+         {given}; give a checkpoint that it was compared with or a later one, or audit all \
+         events once without the state"
     )]
     Behind {
-        /// As it was noted.
+        /// The checkpoint that the caller gave.
         given: Checkpoint,
-        /// Events of the state.
+        /// Number of events that the state includes.
         events: u64,
     },
 }
@@ -70,22 +74,22 @@ impl Wire for Checkpoint {
 }
 
 impl AuditState {
-    /// Of no event, for a journal that must go on from what was noted of it.
+    /// Creates an empty state for a journal that must be consistent with `checkpoint`.
     pub(crate) fn expecting_all(checkpoint: Option<Checkpoint>) -> Self {
         Self { auditor: Auditor::expecting(checkpoint), passed: Vec::new() }
     }
 
-    /// Reads what [`Self::write`] wrote.
+    /// Reads a state written by [`Self::write`].
     ///
     /// # Errors
-    /// [`StateError::File`], or [`StateError::Unfit`] for a file that is cut off, changed,
-    /// something else, or of a program that keeps other books.
+    /// [`StateError::File`] if reading fails. [`StateError::Unfit`] if the file is truncated,
+    /// modified, not an audit state, or from a release with different books.
     pub fn read(mut from: impl Read) -> Result<Self, StateError> {
         let mut bytes = Vec::new();
         from.read_to_end(&mut bytes)?;
         let unfit = |why: &str| StateError::Unfit(why.to_owned());
         let content =
-            bytes.strip_prefix(MAGIC).ok_or_else(|| unfit("the file is no such state"))?;
+            bytes.strip_prefix(MAGIC).ok_or_else(|| unfit("the file is not an audit state"))?;
         let Some((content, sha256)) = content.split_last_chunk::<HASH_BYTES>() else {
             return Err(unfit("it was cut off"));
         };
@@ -109,10 +113,10 @@ impl AuditState {
         Ok(state)
     }
 
-    /// Writes it with a hash at the end; says how many bytes.
+    /// Writes the state followed by its hash, and returns the number of bytes written.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// Fails if the state cannot be written.
     pub fn write(&self, mut to: impl Write) -> io::Result<u64> {
         let mut bytes = MAGIC.to_vec();
         bytes.push(FORMAT);
@@ -125,24 +129,24 @@ impl AuditState {
         Ok(bytes.len() as u64)
     }
 
-    /// Events that need not be read again.
+    /// Returns the number of events that the state includes, which need not be read again.
     #[must_use]
     pub fn event_count(&self) -> u64 {
         self.auditor.event_count()
     }
 
-    /// Where the events that need not be read again end; none for no event.
+    /// Returns the checkpoint at the end of the included events, or `None` if there are no events.
     #[must_use]
     pub fn checkpoint(&self) -> Option<Checkpoint> {
         let (event_count, root_sha256) = (self.auditor.event_count(), self.auditor.root());
         (event_count > 0).then_some(Checkpoint { event_count, root_sha256 })
     }
 
-    /// The journal must go on from what was noted of it, as well.
+    /// Additionally requires the journal to be consistent with the checkpoint `given`.
     ///
     /// # Errors
-    /// [`StateError::OtherRoot`] or [`StateError::Behind`] for a checkpoint within the
-    /// events of the state that is none of those it was compared with.
+    /// If the checkpoint is within the state's events: [`StateError::OtherRoot`] if the state has a
+    /// different root there, or [`StateError::Behind`] if it recorded no root there.
     pub fn expecting(mut self, given: Checkpoint) -> Result<Self, StateError> {
         let known = self.passed.iter().find(|known| known.event_count == given.event_count);
         match known {
@@ -155,7 +159,8 @@ impl AuditState {
         Ok(self)
     }
 
-    /// After a good audit: what it was compared with counts for the next one.
+    /// Creates the state after a successful audit, and records the checkpoints that it verified for
+    /// the next audit.
     pub(crate) fn after(passed: Vec<Checkpoint>, auditor: Auditor) -> Self {
         let mut state = Self { passed, auditor };
         let compared = state.auditor.checkpoint.take();

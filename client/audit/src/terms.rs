@@ -1,9 +1,9 @@
-//! What the events of pledges, freezes, limits, offsets, auctions and locks are about.
+//! Compound values in the events of pledges, freezes, limits, offsets, auctions and locks.
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{AuctionSide, Date, FreePart, Instrument, Sector};
 
-/// Values that are their fields in order.
+/// Defines structs that are encoded as their fields in order.
 macro_rules! fields {
     ($($(#[$doc:meta])+ $(+ $derive:ident)? $name:ident { $($field:ident: $of:ty,)+ })+) => {$(
         $(#[$doc])+
@@ -23,45 +23,45 @@ macro_rules! fields {
 }
 
 fields! {
-    /// An account over a period: tonnes by instrument, fen by bank.
+    /// An account's movements over a period: tonnes by instrument, and fen by bank.
     StatementFigures {
         from: Date, to: Date, after_event: u64, through_event: u64, entries: u64,
         goods: Vec<(Instrument, Movement)>, cash: Vec<(u64, Movement)>,
     }
-    /// What was there, what came, what went and what is left.
+    /// The opening balance, credits, debits and closing balance of a period.
     + Copy Movement { opening: i64, added: i64, taken: i64, closing: i64, }
     /// A pledge and its two parties.
     + Copy PledgeParties { pledge: u64, pledgor: u64, pledgee: u64, }
-    /// The contract of a pledge.
+    /// The contract terms of a pledge.
     PledgeTerms {
         contract: String, principal_fen: i64, maturity: Date, reference_price_fen: i64,
         reference_date: Date, loan_to_value_bp: u64, warning_price_fen: i64,
         disposal_price_fen: i64, cure_period_ms: i64,
     }
-    /// Other tonnes for a pledge.
+    /// Substitute collateral offered for a pledge.
     + Copy OtherTonnes {
         instrument: Instrument, tonnes: i64, from: FreePart, reference_price_fen: i64,
         reference_date: Date, warning_price_fen: i64, disposal_price_fen: i64, expires_at_ms: i64,
     }
-    /// What all who act alone may commit of an account in a day.
+    /// The daily totals of an account that its representatives may commit without a checker.
     + Copy DailyLimits { tonnes: i64, fen: i64, }
-    /// Tonnes of one project that the other registry has frozen for a firm.
+    /// Reductions from one project that the CCER registry has frozen for a firm.
     OffsetItem {
         reference: String, account: u64, uscc: String, project: String, project_name: String,
         project_type: String, owner_uscc: String, registered_on: Date, tonnes: i64,
     }
-    /// What the trades of an auction keep to.
+    /// The notice of an auction, with which its trades must comply.
     AuctionNotice {
         reference: String, date: Date, instrument: Instrument, side: AuctionSide, applicant: u64,
         tonnes: i64, lowest_price_fen: i64, highest_price_fen: Option<i64>, hours: String,
     }
-    /// How much a firm may carry over into a vintage, and what that follows from.
+    /// A firm's limit for carry-over into a vintage, and the figures from which it was computed.
     CarryOverLimit {
         account: u64, sector: Sector, held_tonnes: i64, net_sold_tonnes: i64, taken_over: bool,
         own_deadline: Option<Date>, instrument: Instrument, sold_from: Date, cut_off: Date,
         limit_tonnes: i64, document: String,
     }
-    /// Tonnes and fen that were traded in each way before the registry's first day.
+    /// The tonnes and fen of each kind of trade before the registry's first day.
     EarlierTotals {
         instrument: Instrument, through: Date, listed: (i64, i64), block: (i64, i64),
         auction: (i64, i64), document: String,
@@ -70,15 +70,15 @@ fields! {
     + Copy LockParties { lock: u64, holder: u64, house: u64, }
 }
 
-/// What a court freezes.
+/// The target of a court freeze.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the fields are those of docs/formats.md, in its order")]
 pub enum FreezeTarget {
-    /// All that leaves an account.
+    /// A whole account. Nothing may leave it.
     Account { account: u64 },
-    /// Tonnes of an account.
+    /// A quantity of an account's allowances.
     Tonnes { account: u64, instrument: Instrument, tonnes: i64 },
-    /// A recognised pledge.
+    /// An active pledge.
     Pledge { pledge: u64 },
     /// An amount of an account's money at one bank.
     Money { account: u64, bank: u64, fen: i64 },
@@ -95,7 +95,7 @@ impl Wire for FreezeTarget {
             }),
             3 => Ok(Self::Pledge { pledge: from.read()? }),
             4 => Ok(Self::Money { account: from.read()?, bank: from.read()?, fen: from.read()? }),
-            other => from.bad(format!("{other} is nothing that a court freezes")),
+            other => from.bad(format!("{other} is not a valid freeze target")),
         }
     }
     fn put(&self, to: &mut Vec<u8>) {

@@ -1,4 +1,4 @@
-//! A trade as the journal's 65 bytes.
+//! A trade in its 65-byte canonical encoding.
 
 use registry_proto::registry::{Trade, TradeKind};
 
@@ -7,42 +7,42 @@ use super::code::{Date, Instrument, TradeWay};
 use registry_core::amount::{format_fen, parse_fen};
 use registry_core::formats::ReadTrade;
 
-/// A trade with everything that its canonical bytes have.
+/// A trade, with every field of its canonical encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeLine {
-    /// The exchange's number.
+    /// The trade number assigned by the exchange.
     pub number: u64,
     /// Listed, block or auction.
     pub way: TradeWay,
-    /// What is traded.
+    /// The instrument traded.
     pub instrument: Instrument,
     /// Buyer's account.
     pub buyer: u64,
     /// Seller's account.
     pub seller: u64,
-    /// Where the buyer pays.
+    /// The buyer's settlement bank.
     pub buyer_bank: u32,
-    /// Where the seller is paid.
+    /// The seller's settlement bank.
     pub seller_bank: u32,
-    /// Whole tonnes.
+    /// The quantity in whole tonnes.
     pub tonnes: i64,
-    /// Per tonne.
+    /// The price in fen per tonne.
     pub price_fen: i64,
-    /// Milliseconds since 1970, UTC.
+    /// The time of the trade in Unix milliseconds.
     pub traded_at_ms: i64,
 }
 
 impl TradeLine {
-    /// Price times tonnes, unless it is out of range.
+    /// Returns the price times the quantity, or `None` on overflow.
     #[must_use]
     pub fn amount_fen(&self) -> Option<i64> {
         self.price_fen.checked_mul(self.tonnes)
     }
 
-    /// As a node sends it.
+    /// Converts a trade from the form in which a node sends it.
     ///
     /// # Errors
-    /// What keeps it from having canonical bytes.
+    /// Returns a message if the trade cannot be encoded canonically.
     pub fn from_wire(trade: &Trade) -> Result<Self, String> {
         let bad = |what: &str| format!("trade {}: {what}", trade.trade_number);
         Ok(Self {
@@ -65,7 +65,8 @@ impl TradeLine {
         })
     }
 
-    /// For the hashes of [`registry_core::formats`], without texts on the way.
+    /// Converts the trade for the hashers of [`registry_core::formats`], without formatting and
+    /// parsing text.
     pub(crate) fn to_hash(self) -> ReadTrade {
         ReadTrade {
             trade_number: self.number,
@@ -85,7 +86,7 @@ impl TradeLine {
         }
     }
 
-    /// As a node sends it.
+    /// Converts the trade to the form in which a node sends it.
     #[must_use]
     pub fn to_wire(&self) -> Trade {
         Trade {
@@ -136,13 +137,14 @@ impl Wire for TradeLine {
     }
 }
 
-/// Places of a day's trades, from 1, in the order of acceptance.
+/// A range of positions among a day's trades. Positions start at 1 and follow the order of
+/// acceptance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeRange {
     /// The settlement day.
     pub date: Date,
-    /// The first place.
+    /// The first position.
     pub first: u64,
-    /// Trades in a row from that place on.
+    /// Number of consecutive trades from that position on.
     pub count: u64,
 }

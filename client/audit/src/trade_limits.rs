@@ -1,4 +1,4 @@
-//! What a day allows its trades: prices around the previous close, sizes, and hours.
+//! Checks a day's trades against its price bands, size limits and trading hours.
 
 use std::ops::RangeInclusive;
 
@@ -10,7 +10,7 @@ use super::trade::TradeLine;
 
 const DAY_SECONDS: i64 = 86_400;
 
-/// Of one instrument, traded in one way.
+/// The limits for one instrument and one kind of trade.
 struct Limits<'p> {
     of: (Instrument, TradeWay),
     price_fen: RangeInclusive<i64>,
@@ -18,8 +18,11 @@ struct Limits<'p> {
     hours: &'p [Stretch],
 }
 
-/// Holds trades against their day. Limits are looked up once for all trades that share
-/// them, so that a trade costs a few comparisons. Those of an auction have its notice instead.
+/// Checks trades against their day's limits. Auction trades are skipped, because their notice
+/// applies instead.
+///
+/// Limits are looked up once for all trades that share them, so each trade costs only a few
+/// comparisons.
 pub(crate) fn check(day: &Day, parameters: &Parameters, trades: &[TradeLine]) -> Checked {
     let midnight_ms = day.date.midnight_ms();
     let mut known: Vec<Limits<'_>> = Vec::new();
@@ -75,7 +78,7 @@ impl<'p> Limits<'p> {
     }
 }
 
-/// A share of a price, to the fen.
+/// Returns a share of a price, rounded half up to the fen.
 pub(crate) fn rounded_half_up(fen: i64, share_bp: i64) -> i64 {
     let whole = i128::from(WHOLE_BP);
     let rounded = (i128::from(fen) * i128::from(share_bp) + whole / 2) / whole;

@@ -1,18 +1,18 @@
-//! The Merkle tree over all events as RFC 6962 builds it.
+//! The Merkle tree over all events, as specified in RFC 6962.
 
 use sha2::{Digest as _, Sha256};
 
-/// A tree that grows leaf by leaf and remembers no leaf.
+/// An append-only Merkle tree that stores only the roots of its complete subtrees.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tree {
     leaves: u64,
-    /// Complete subtrees, the largest first: one per bit of `leaves`.
+    /// The roots of the complete subtrees, largest first: one per set bit of `leaves`.
     complete: Vec<[u8; 32]>,
 }
 
 super::kept::kept!(Tree: leaves, complete);
 
-/// Hash of an event as a leaf.
+/// Returns the leaf hash of an event.
 #[must_use]
 pub fn leaf_hash(event: &[u8]) -> [u8; 32] {
     Sha256::new().chain_update([0]).chain_update(event).finalize().into()
@@ -23,16 +23,16 @@ fn node_hash(left: &[u8; 32], right: &[u8; 32]) -> [u8; 32] {
 }
 
 impl Tree {
-    /// Leaves so far.
+    /// Returns the number of leaves.
     #[must_use]
     pub fn leaves(&self) -> u64 {
         self.leaves
     }
 
-    /// Adds the next leaf's hash.
+    /// Appends a leaf hash.
     pub fn push(&mut self, leaf: [u8; 32]) {
         let mut right = leaf;
-        // As a carry runs through the ones of a binary counter.
+        // Merge subtrees of equal size, as a carry propagates in a binary counter.
         for _ in 0..self.leaves.trailing_ones() {
             if let Some(left) = self.complete.pop() {
                 right = node_hash(&left, &right);
@@ -42,7 +42,7 @@ impl Tree {
         self.leaves += 1;
     }
 
-    /// The root; of no leaf it is the hash of nothing.
+    /// Returns the root. The root of an empty tree is the hash of the empty string.
     #[must_use]
     pub fn root(&self) -> [u8; 32] {
         let smallest_first = self.complete.iter().rev();

@@ -1,4 +1,5 @@
-//! Allocations: from a province's own account to its firms, and in advance only a share.
+//! Audits allocations: they go from a province's own account to its firms, and pre-allocations are
+//! capped.
 
 use super::{Compliance, InForce, next};
 use crate::books::Books;
@@ -25,7 +26,8 @@ impl Compliance {
             self.check_province(account, province, allocated)?;
             match allocated {
                 AllocationKind::Recall => {
-                    // What is recalled beyond them makes no room for later pre-allocations.
+                    // A recall larger than the pre-allocations does not raise the limit for later
+                    // pre-allocations.
                     let pre_allocated = self.pre_allocated.entry((account, instrument));
                     pre_allocated.and_modify(|sum| *sum = (*sum + i128::from(tonnes)).max(0));
                     self.collect_pending_recall((account, instrument), tonnes.saturating_neg());
@@ -50,15 +52,16 @@ impl Compliance {
         same(format!("province of account {account} in a {kind}"), province, of)
     }
 
-    /// Only a province's own account does. The kind of a loaded one is compared with the
-    /// node's word later.
+    /// Checks that the allocating account belongs to a province. The kind of an imported account is
+    /// compared later with the kind that the node reports.
     pub(super) fn allocates(&mut self, account: u64, books: &Books) -> Checked {
         self.allocators.insert(account);
         let kind = books.account(account)?.holder.as_ref().and_then(|holder| holder.kind);
-        same("who allocates", HolderKind::Province, kind.unwrap_or(HolderKind::Province))
+        same("kind of the allocating account", HolderKind::Province, kind.unwrap_or(HolderKind::Province))
     }
 
-    /// Those under earlier rules had no limit, but count for later ones.
+    /// Records a pre-allocation and checks its limit. Pre-allocations under older rules had no
+    /// limit, but count towards the limit of later ones.
     fn pre_allocate(
         &mut self,
         account: u64,
@@ -72,7 +75,7 @@ impl Compliance {
         let limited = instrument.vintage().filter(|_| in_force.rules_version >= DATED_PARAMETERS);
         let Some(vintage) = limited else { return Ok(()) };
         let Some(emitted) = self.last_emissions_before(vintage, account) else { return Ok(()) };
-        // A firm in several sectors has the highest of their shares.
+        // A firm in several sectors gets the highest share among its sectors.
         let share =
             |sector| in_force.parameters.pre_allocation_share_bp(vintage, sector, in_force.today);
         let share_bp =

@@ -1,4 +1,5 @@
-//! Carry-over by application: limits by their formula, and applications within them.
+//! Audits carry-over by application: limits must follow the formula, and applications must stay
+//! within them.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +20,12 @@ use crate::postings::must_come_to;
 use crate::refusals::FIRST_VINTAGE;
 use crate::terms::CarryOverLimit;
 
-/// The document of tonnes of 2019 that became those of 2020.
+/// The document number stated when 2019 allowances are converted into 2020 allowances.
 const CONVERTED: &str = "CEA";
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Applications {
-    /// Tonnes, and the firm's own deadline, by account and later vintage.
+    /// The limit in tonnes and the firm's individual deadline, by account and target vintage.
     limits: BTreeMap<(u64, Instrument), (i64, Option<Date>)>,
     made: u64,
     pending: BTreeMap<u64, Pending>,
@@ -43,7 +44,7 @@ struct Pending {
 kept!(Pending: account, from, to, tonnes);
 
 impl Pending {
-    /// The later vintage.
+    /// Returns the target vintage, which must be later than the source vintage.
     fn vintage(&self) -> Checked<u64> {
         let later = self.from.vintage().zip(self.to.vintage()).filter(|(old, new)| old < new);
         let none = || Wrong::new("vintage", format!("one later than {}", self.from), self.to);
@@ -101,7 +102,8 @@ impl Auditor {
         } else {
             let own = self.books.net_sold(account, vintage, sold_from, cut_off);
             same(format!("tonnes that account {account} sold net"), own, sold)?;
-            // Nodes of releases before version 13 of the rules ignored the late trades.
+            // Releases before version 13 of the rules ignored trades that were delivered after the
+            // cut-off.
             let may_ignore_them = in_force.rules_version < DELAYS_ARE_EXCUSED;
             if let Some(own) = self.cut_offs.held(account, vintage, cut_off.days())
                 && !(may_ignore_them && own.booked == held)
@@ -126,8 +128,8 @@ impl Auditor {
 }
 
 impl Compliance {
-    /// Checks an event about an application, which another may have `awaited`; says what must
-    /// follow it.
+    /// Checks an event about a carry-over application, and returns the event that must follow it.
+    /// `awaited` is set if an earlier event required this one.
     pub(crate) fn take_application(
         &mut self,
         event: &Event,
@@ -164,7 +166,8 @@ impl Compliance {
                 }
                 books.must_not_be_frozen(asked.account)?;
                 self.check_may_carry(asked.account, asked.vintage()?, books, in_force)?;
-                // A limit that was lowered binds what is processed, not what else waits.
+                // If the limit was lowered, it applies to the application being processed. Other
+                // pending applications do not count.
                 self.check_carried((asked.account, asked.to), asked.tonnes.into())?;
                 *self.carried.entry((asked.account, asked.to)).or_default() +=
                     i128::from(asked.tonnes);
@@ -183,7 +186,8 @@ impl Compliance {
         }
     }
 
-    /// Only emitters do, and none that missed a deadline.
+    /// Checks that the account may carry over: it must be an emitter that has missed no relevant
+    /// surrender deadline.
     pub(super) fn check_may_carry(
         &self,
         account: u64,
@@ -206,7 +210,8 @@ impl Compliance {
         }
     }
 
-    /// That a limit, if one is fixed, has room for these tonnes and all that are applied for.
+    /// Checks that `tonnes` plus all pending applications fit within the limit, if a limit has been
+    /// set.
     pub(super) fn check_within_limit(&self, of: (u64, Instrument), tonnes: i64) -> Checked {
         let waiting = self.to_carry.pending.values().filter(|one| (one.account, one.to) == of);
         let waiting: i128 = waiting.map(|one| i128::from(one.tonnes)).sum();

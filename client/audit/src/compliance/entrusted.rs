@@ -1,4 +1,5 @@
-//! A surrender from the province's account: all that is open, and the rest for the firm.
+//! Audits entrusted surrenders: allowances from the province's account first cover the firm's open
+//! obligation, and the firm receives the remainder.
 
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce, given, goods_of, next};

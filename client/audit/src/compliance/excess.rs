@@ -1,4 +1,4 @@
-//! Allowances that were surrendered beyond the corrected emissions go back to their holder.
+//! Audits the return of allowances that were surrendered in excess of corrected emissions.
 
 use registry_proto::registry::Obligation;
 
@@ -29,7 +29,8 @@ impl Compliance {
         let (receiver, _, tonnes) = goods_of(&event.postings)?;
         let account = match self.entrusted_from.get(&number) {
             Some(province) => *province,
-            // Books of an older release do not know from which account a surrender was entrusted.
+            // Audit books saved by an older release do not record the source account of an
+            // entrusted surrender.
             None if self.allocators.contains(&receiver) && self.may_be_entrusted(number) => {
                 receiver
             }

@@ -1,4 +1,5 @@
-//! A surrender with another holder's tonnes: who takes which step, and in which order.
+//! Audits surrenders made with another holder's allowances: the order of the steps, and the actor
+//! of each step.
 
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce};
@@ -9,7 +10,7 @@ use crate::code::HolderKind;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
 
-/// Requests of one firm that wait for helpers.
+/// Maximum number of one firm's requests that may await helpers.
 const MAX_WAITING: u64 = 16;
 
 impl Compliance {
@@ -73,12 +74,13 @@ impl Compliance {
         }
     }
 
-    /// The kind of a loaded account is known only once it has allocated.
+    /// Checks that the helper is neither the firm itself nor a province. An imported account is
+    /// known to be a province's only after it has allocated.
     fn check_helper(&self, helper: u64, firm: u64, books: &Books) -> Checked {
         let kind = books.account(helper)?.holder.as_ref().and_then(|holder| holder.kind);
         let is_province = kind == Some(HolderKind::Province) || self.allocators.contains(&helper);
         match helper == firm || is_province {
-            true => Err(Wrong::new("helper", "another holder, and no province", helper)),
+            true => Err(Wrong::new("helper", "another holder that is not a province", helper)),
             false => Ok(()),
         }
     }
@@ -98,7 +100,7 @@ impl Compliance {
     }
 }
 
-/// The helper of a surrender, which is one for this firm.
+/// Returns the helper of a surrender, after checking that the surrender is for `firm`.
 fn helper_of(asked: &Application, number: u64, firm: u64) -> Checked<u64> {
     same(format!("who owes surrender {number}"), asked.account, firm)?;
     asked.helper.ok_or_else(|| Wrong::new("surrender", "one that has a helper", number))

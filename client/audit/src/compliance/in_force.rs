@@ -1,4 +1,5 @@
-//! What is in force when an event of yearly compliance is decided, and which units serve.
+//! The rules and parameters in force for a compliance event, and the eligibility of instruments for
+//! surrender.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +12,12 @@ use crate::lists::Lists;
 use crate::parameters::Parameters;
 use crate::repos::Repos;
 
-/// Since this version of the rules a last usable day binds surrenders and carry-overs.
+/// First rules version in which an instrument's last usable day also applies to surrenders and
+/// carry-overs.
 const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
 
-/// Rules, parameters and last usable days on a day, with the entries and repos until then.
+/// The rules, parameters and last usable days in force on one day, with the records and repos up to
+/// that day.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct InForce<'a> {
     pub(crate) rules_version: u32,
@@ -23,14 +26,14 @@ pub(crate) struct InForce<'a> {
     pub(crate) lists: &'a Lists,
     pub(crate) repos: &'a Repos,
     pub(crate) books: &'a Books,
-    /// The settlement day that is not final.
+    /// The settlement day that is not yet final.
     pub(crate) day: Option<&'a Day>,
-    /// In Beijing, since 1970-01-01.
+    /// The current day in Beijing, as days since 1970-01-01.
     pub(crate) today: i64,
 }
 
-/// What is in force at an event. This is a macro so that it borrows only these parts of the
-/// auditor, and the books of compliance can change meanwhile.
+/// Builds the `InForce` for an event. This is a macro so that it borrows only these fields of the
+/// auditor, which leaves the compliance books free to change.
 macro_rules! in_force {
     ($auditor:ident, $event:ident) => {
         $crate::compliance::InForce {
@@ -49,7 +52,7 @@ macro_rules! in_force {
 pub(crate) use in_force;
 
 impl InForce<'_> {
-    /// That the instrument's last usable day is not over.
+    /// Checks that the instrument's last usable day has not passed.
     pub(super) fn check_usable(&self, instrument: Instrument) -> Checked {
         let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;
         match self.usable_until.get(&instrument) {
@@ -60,7 +63,7 @@ impl InForce<'_> {
         }
     }
 
-    /// That a year takes the instrument today.
+    /// Checks that the instrument can be surrendered for `year` today.
     pub(super) fn check_serves(&self, instrument: Instrument, year: u64) -> Checked {
         let Some(vintage) = instrument.vintage() else { return self.check_usable(instrument) };
         if self.rules_version < DATED_PARAMETERS {
@@ -77,11 +80,12 @@ impl InForce<'_> {
         if in_arrears { Ok(()) } else { self.check_usable(instrument) }
     }
 
-    /// That it is an allowance, too: nobody gives reductions for another.
+    /// Checks that the instrument is an allowance that can be surrendered for `year`. CCER cannot
+    /// be surrendered on another firm's behalf.
     pub(super) fn check_allowance_serves(&self, instrument: Instrument, year: u64) -> Checked {
         match instrument.vintage() {
             Some(_) => self.check_serves(instrument, year),
-            None => Err(Wrong::new("what is given for a firm", "an allowance", instrument)),
+            None => Err(Wrong::new("instrument that is given for a firm", "an allowance", instrument)),
         }
     }
 }

@@ -20,8 +20,8 @@ pub(super) struct LatePurchase {
 }
 
 impl Auditor {
-    /// Records a day whose last trades were tried, or whose held trade was settled, after its date
-    /// but within `grace-days`.
+    /// Records a late delivery: a day whose last trades were attempted, or whose held trade was
+    /// settled, after its date but within `grace-days`.
     pub(crate) fn note_delivery(&mut self, event: &Event) {
         let date = match &event.what {
             EventKind::TradesDelivered { date, .. } | EventKind::ReserveUsed { date, .. } => *date,
@@ -65,7 +65,8 @@ impl Compliance {
 }
 
 impl InForce<'_> {
-    /// Whether trades that were made by a due day can still be delivered within `grace-days`.
+    /// Returns whether trades made on or before `due_day` can still be delivered within
+    /// `grace-days`.
     pub(super) fn awaits_delivery(&self, due_day: i64) -> bool {
         self.rules_version >= DELAYS_ARE_EXCUSED
             && self.day.is_some_and(|day| {

@@ -1,5 +1,5 @@
-//! Offsets: each tonne of an item goes one way once, and counts when the other registry has
-//! cancelled it.
+//! Audits offsets: each tonne of an item is used or released only once, and counts as surrendered
+//! only after the CCER registry has cancelled it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,12 +19,13 @@ use crate::terms::OffsetItem;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Offsets {
     items: BTreeMap<u64, Offset>,
-    /// The other registry's, of all items.
+    /// The CCER registry's references of all items.
     references: BTreeSet<String>,
-    /// The offset of each surrender that has one.
+    /// The offset used by each surrender that uses one.
     surrenders: BTreeMap<u64, u64>,
     instructed: u64,
-    /// Instructions without an answer: their account, and the surrender that they would meet.
+    /// Instructions that await a response, each with its account and the surrender that it would
+    /// complete.
     open: BTreeMap<u64, (Option<u64>, Option<u64>)>,
 }
 
@@ -32,7 +33,7 @@ kept!(Offsets: items, references, surrenders, instructed, open);
 
 #[derive(Clone, Debug)]
 struct Offset {
-    /// None if it is not bound.
+    /// The account that the item is bound to, or `None` if it is not bound.
     account: Option<u64>,
     owner_uscc: String,
     registered_on: Date,
@@ -61,7 +62,8 @@ impl Offsets {
     }
 }
 
-/// Who is an emitter, as far as events tell: of a loaded account they have no more than a hash.
+/// Identifies emitters as far as events allow. For an imported account, the events carry only a
+/// hash.
 #[derive(Clone, Copy)]
 struct Emitters<'a> {
     books: &'a Books,
@@ -69,7 +71,8 @@ struct Emitters<'a> {
 }
 
 impl Emitters<'_> {
-    /// Whether an account is the open one of an emitter with a credit code.
+    /// Returns whether the account is an open emitter account with the credit code `uscc`, or
+    /// `None` if the events do not say.
     fn is(self, (number, account): (u64, &AccountBooks), uscc: &str) -> Option<bool> {
         if self.holders.is_closed(number) {
             return Some(false);
@@ -81,7 +84,8 @@ impl Emitters<'_> {
         holder.kind.map(|kind| kind == HolderKind::Emitter)
     }
 
-    /// Whether any account is.
+    /// Returns whether any open emitter account has the credit code `uscc`, or `None` if the events
+    /// do not say.
     fn have(self, uscc: &str) -> Option<bool> {
         let mut answers = self.books.accounts().map(|account| self.is(account, uscc));
         let mut is_known = true;
@@ -107,8 +111,8 @@ impl Emitters<'_> {
 }
 
 impl Compliance {
-    /// Checks an event about an offset, which another may have `awaited`; says what must
-    /// follow it.
+    /// Checks an event about an offset, and returns the event that must follow it. `awaited` is set
+    /// if an earlier event required this one.
     pub(crate) fn take_offset(
         &mut self,
         event: &Event,
@@ -240,7 +244,8 @@ impl Compliance {
         Ok(())
     }
 
-    /// What the other registry has cancelled counts, whatever has changed since the approval.
+    /// Applies the CCER registry's response. Reductions that it has cancelled count as surrendered,
+    /// even if the obligation has changed since the approval.
     fn confirm(&mut self, surrender: u64, refused: bool) -> Checked {
         let asked = self.advance(surrender, Stage::Confirming, Stage::Decided)?;
         let (owed, tonnes) = (self.owed_for(&asked)?, i128::from(asked.tonnes));

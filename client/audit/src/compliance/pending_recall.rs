@@ -1,5 +1,5 @@
-//! A pending recall is a claim on a firm. It keeps the firm's allowances where a recall can take
-//! them, until recalls have collected the claim.
+//! Audits pending recalls. A pending recall is a claim on a firm that blocks outflows of the firm's
+//! allowances until recalls have collected it.
 
 use super::Compliance;
 use crate::books::Books;
@@ -37,7 +37,7 @@ impl Compliance {
         };
     }
 
-    /// The account of each pending recall.
+    /// Returns the account of each pending recall.
     pub(crate) fn recall_debtors(&self) -> impl Iterator<Item = u64> {
         self.pending_recalls.keys().map(|(account, _)| *account)
     }
@@ -57,7 +57,7 @@ impl Compliance {
     }
 }
 
-/// The account whose pending recall would block an event.
+/// Returns the account whose pending recall would block this event.
 fn blockable_account(event: &Event) -> Option<u64> {
     match &event.what {
         EventKind::HoldingMoved {} => event.postings.iter().find_map(|posting| match *posting {

@@ -1,6 +1,7 @@
-//! Since version 12 of the rules, a firm is judged by what it could do in time. An increase of its
-//! emissions and a declined application each give it a period of grace. Since version 13, so does
-//! a late delivery.
+//! Decides whether a firm surrendered on time, allowing for delays outside its control.
+//!
+//! From version 12 of the rules, an increase in emissions and a declined application each give the
+//! firm a grace period. From version 13, so does a late delivery.
 
 use registry_proto::registry::{Surrender, SurrenderState};
 
@@ -8,7 +9,7 @@ use super::{Compliance, InForce};
 use crate::cluster::DELAYS_ARE_EXCUSED;
 use crate::code::{BEIJING_MS, DAY_MS, beijing_days};
 
-/// An application, with the time from which and before which it counts.
+/// A surrender application, with the interval during which it counts.
 struct Span {
     tonnes: i128,
     applied_ms: i64,
@@ -16,15 +17,16 @@ struct Span {
 }
 
 impl Compliance {
-    /// Whether a firm fell short on a day before today. The answer is `None` if the books come from
-    /// an older release and lack some of the firm's entries.
+    /// Returns whether a firm fell short on any due day before today. Returns `None` if the books
+    /// were saved by an older release and are missing some of the firm's records.
     pub(crate) fn was_late(&self, account: u64, year: u64, in_force: InForce<'_>) -> Option<bool> {
         let InForce { parameters, lists, today, .. } = in_force;
         let deadline = parameters.surrender_deadline(year, today).filter(|last| *last < today);
         let Some((owed, deadline)) = self.owed.get(&(year, account)).zip(deadline) else {
             return Some(false);
         };
-        // From the latest entry of emissions back to the first: due day, and tonnes still owed.
+        // Walk from the latest emissions record back to the first, collecting each record's due day
+        // and the part of its tonnes that is still owed.
         let (mut demands, mut next, mut least) = (Vec::new(), owed.emissions, i128::MAX);
         while next > 0 {
             let entry = lists.emissions(next)?;
@@ -66,7 +68,7 @@ impl Compliance {
                 span.applied_ms <= last_ms && span.declined_ms.is_none_or(|at| day < grace_ends(at))
             };
             let mut applied = spans.iter().filter(counts).map(|span| span.tonnes).sum::<i128>();
-            // The first demand cannot be met by an application together with its replacement.
+            // An application and its replacement must not both count towards the first demand.
             if demands.iter().all(|(due, _)| day <= *due) {
                 let before_declines =
                     declines().filter(|at| *at <= last_ms).map(|at| tonnes_applied(&spans, at, at));
@@ -81,8 +83,8 @@ impl Compliance {
 }
 
 impl Span {
-    /// Help counts only while the helper's allowances are set aside or surrendered, unless
-    /// the province's refusal of the help `is_excused`.
+    /// Converts a surrender to a span, if it counts. A helper's surrender counts only while the
+    /// allowances are set aside or surrendered, unless the province's refusal `is_excused`.
     fn of(row: &Surrender, is_excused: bool) -> Option<Self> {
         let is_declined = row.state() == SurrenderState::Declined;
         let is_void = row.state() == SurrenderState::Asked
@@ -95,7 +97,7 @@ impl Span {
     }
 }
 
-/// The applications that were made by one time and not declined before another.
+/// Returns the tonnes applied for by `made_by_ms` and not declined before `valid_ms`.
 fn tonnes_applied(spans: &[Span], made_by_ms: i64, valid_ms: i64) -> i128 {
     let counts = |span: &&Span| {
         span.applied_ms <= made_by_ms && span.declined_ms.is_none_or(|at| at >= valid_ms)

@@ -1,5 +1,5 @@
-//! Mergers, divisions and successions: each is published, with the province that decided
-//! and who answers for what the giver still owes.
+//! Audits mergers, divisions and successions. Each must be published, with the approving province
+//! and the account that is liable for the transferor's outstanding obligations.
 
 use super::{Compliance, next};
 use crate::awaited::Awaited;
@@ -9,7 +9,8 @@ use crate::code::TransferCause;
 use crate::event::{Event, EventKind};
 use crate::finding::{Checked, Wrong, same};
 
-/// The publication that must follow a transfer, whose postings have the right places already.
+/// Returns the publication that must follow a transfer. The form of the transfer's postings has
+/// already been checked.
 pub(crate) fn publication_of(event: &Event, rules_version: u32) -> Option<Awaited> {
     match (&event.what, &event.postings[..]) {
         (EventKind::Transferred { cause, .. }, [gives, takes, ..])
@@ -27,7 +28,7 @@ pub(crate) fn is_published(cause: TransferCause, rules_version: u32) -> bool {
 }
 
 impl Compliance {
-    /// Checks a publication, `awaited` by its transfer.
+    /// Checks a publication, which must follow its transfer (`awaited`).
     pub(crate) fn publish(
         &mut self,
         event: &Event,
@@ -48,8 +49,8 @@ impl Compliance {
         let is_firm = !self.is_provinces_own(giver, books);
         let decides = self.provinces.get(&giver).copied().filter(|_| is_reviewed && is_firm);
         if decides.is_some() && province.is_none() && books.kind(giver).is_none() {
-            // Right only for a province's own account. The kind of a loaded one is compared
-            // with the node's word later.
+            // This is valid only for a province's own account. The kind of an imported account is
+            // compared later with the kind that the node reports.
             self.allocators.insert(giver);
         } else {
             same(

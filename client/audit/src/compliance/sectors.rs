@@ -1,4 +1,4 @@
-//! A firm's sectors decide its share of a pre-allocation and the base of its carry-over.
+//! A firm's sectors determine its pre-allocation share and its carry-over base.
 
 use registry_proto::registry::Account;
 
@@ -18,8 +18,8 @@ impl Compliance {
         self.sectors.get(&account).cloned().unwrap_or_else(|| vec![otherwise])
     }
 
-    /// The limit of a carry-over before the holding bounds it. Under `strict`, allowances that the
-    /// firm took back by repo reduce its net sales.
+    /// Returns the carry-over limit before it is capped at the holding. Under `strict`, allowances
+    /// that the firm holds through repos reduce its net sales.
     pub(super) fn carry_over_limit(
         &self,
         (account, named): (u64, Sector),

@@ -1,5 +1,4 @@
-//! How an account stands with yearly compliance, for those who would end or divide it, or
-//! carry its tonnes over.
+//! Queries on an account's compliance status, used for closures, reorganisations and carry-overs.
 
 use super::Compliance;
 use super::surrender::Stage;
@@ -9,13 +8,14 @@ use crate::event::{Event, EventKind};
 use crate::parameters::Parameters;
 
 impl Compliance {
-    /// What is only applied for meets none.
+    /// Returns whether the account has an unmet obligation in any year. Pending applications do not
+    /// count.
     pub(crate) fn has_unmet_obligation(&self, account: u64) -> bool {
         let mut of_account = self.owed.iter().filter(|((_, of), _)| *of == account);
         of_account.any(|(_, owed)| owed.surrendered.iter().sum::<i128>() < owed.tonnes.into())
     }
 
-    /// What a firm must surrender for a year, and what it has.
+    /// Returns a firm's verified emissions for a year and the tonnes that it has surrendered.
     pub(crate) fn verified_and_surrendered(&self, account: u64, year: u64) -> Option<(i64, i128)> {
         self.owed.get(&(year, account)).map(|owed| (owed.tonnes, owed.surrendered.iter().sum()))
     }
@@ -24,13 +24,13 @@ impl Compliance {
         (1..=self.surrenders.len() as u64).contains(&number)
     }
 
-    /// One of its own, or one that it helps with or is asked to.
+    /// Returns whether the account is the firm or the helper of an undecided surrender.
     pub(crate) fn has_surrender_waiting(&self, account: u64) -> bool {
         let mut waiting = self.surrenders.iter().filter(|one| one.stage != Stage::Decided);
         waiting.any(|one| one.account == account || one.helper == Some(account))
     }
 
-    /// Keeps in mind when a surrender is applied for, and that it is declined.
+    /// Records the day on which a surrender is applied for, and whether it is declined.
     pub(super) fn note_timing(&mut self, event: &Event, today: i64) {
         match event.what {
             EventKind::SurrenderApplied { surrender, .. }
@@ -46,7 +46,8 @@ impl Compliance {
         }
     }
 
-    /// Whether a year's deadline is over, and less than the emissions was applied for by then.
+    /// Returns whether a year's deadline has passed and the firm had applied for less than its
+    /// emissions by then.
     pub(super) fn has_missed(
         &self,
         account: u64,
@@ -67,7 +68,8 @@ impl Compliance {
         in_time.map(|(_, one)| i128::from(one.tonnes)).sum::<i128>() < owed.tonnes.into()
     }
 
-    /// The kind of a loaded account is known only once it has acted as a province's.
+    /// Returns whether the account is a province's own. For an imported account, this is known only
+    /// after it has acted as one.
     pub(crate) fn is_provinces_own(&self, account: u64, books: &Books) -> bool {
         self.provinces.contains_key(&account)
             && (books.kind(account) == Some(HolderKind::Province)

@@ -1,4 +1,5 @@
-//! Surrenders: each is decided once, with what was set aside, and never more than is owed.
+//! Audits surrenders: each is decided once, uses exactly the allowances set aside for it, and never
+//! exceeds the obligation.
 
 use super::{Compliance, InForce, Owed};
 use crate::auditor::Auditor;
@@ -11,14 +12,14 @@ use crate::kept::{kept, kept_variants};
 use crate::parameters::share_rounded_down;
 use crate::posting::Posting;
 
-/// Where a surrender stands.
+/// The stage of a surrender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Waits for its helper; nothing is counted.
+    /// Awaiting the helper. Nothing counts towards the obligation yet.
     Asked,
-    /// Waits for its province.
+    /// Awaiting the province's decision.
     Pending,
-    /// Of an offset: waits for the other registry.
+    /// Awaiting confirmation by the CCER registry. Only offsets reach this stage.
     Confirming,
     Decided,
 }
@@ -27,10 +28,10 @@ kept_variants!(Stage: Asked, Pending, Confirming, Decided);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Application {
-    /// Who owes.
+    /// The firm that has the obligation.
     pub(super) account: u64,
     pub(super) helper: Option<u64>,
-    /// The one that was asked, wherever the firm has moved since.
+    /// The province that received the application, even if the firm has moved since.
     pub(super) province: u8,
     pub(super) year: u64,
     pub(super) instrument: Instrument,
@@ -41,7 +42,8 @@ pub(super) struct Application {
 kept!(Application: account, helper, province, year, instrument, tonnes, stage);
 
 impl Application {
-    /// That the event sets exactly its tonnes aside (`sign` 1), or ends that (-1).
+    /// Checks that the event sets aside exactly this application's tonnes (`sign` 1), or releases
+    /// them (`sign` -1).
     pub(super) fn check_set_aside(&self, event: &Event, number: u64, sign: i64) -> Checked {
         let (of, code, tonnes) = set_aside(event)?;
         let what = format!("account, instrument and tonnes of surrender {number}");
@@ -50,7 +52,8 @@ impl Application {
         same(what, expected, format!("{of} {code} {}", tonnes.saturating_mul(sign)))
     }
 
-    /// That the obligation has room for it beside what is `counted`.
+    /// Checks that this application plus the `counted` tonnes exceeds neither the obligation nor
+    /// the CCER limit.
     pub(super) fn check_room(
         &self,
         owed: i64,
@@ -74,26 +77,26 @@ impl Application {
         Err(Wrong::new(what, format!("at most {owed}"), all))
     }
 
-    /// 0 for an allowance, 1 for a reduction.
+    /// Returns 0 for an allowance and 1 for CCER.
     pub(super) fn kind(&self) -> usize {
         usize::from(self.instrument.vintage().is_none())
     }
 }
 
 impl Owed {
-    /// Surrendered, or about to be by the other registry.
+    /// Returns the tonnes surrendered, including approved offsets that await the CCER registry.
     pub(super) fn approved(&self) -> [i128; 2] {
         [self.surrendered[0], self.surrendered[1] + self.confirming]
     }
 
-    /// Surrendered or applied for.
+    /// Returns the tonnes surrendered or applied for.
     pub(super) fn asked(&self) -> [i128; 2] {
         [0, 1].map(|kind| self.surrendered[kind] + self.pending[kind])
     }
 }
 
 impl Compliance {
-    /// A firm sets its own tonnes aside.
+    /// Audits an application in which a firm sets aside its own holdings.
     pub(super) fn apply(
         &mut self,
         event: &Event,
@@ -108,7 +111,7 @@ impl Compliance {
         self.count_pending(&new, in_force)
     }
 
-    /// The province decides about a firm's own tonnes.
+    /// Audits the province's decision on a surrender of the firm's own holdings.
     pub(super) fn decide_own(
         &mut self,
         event: &Event,
@@ -127,7 +130,7 @@ impl Compliance {
         self.count_decided(&asked, approved, in_force)
     }
 
-    /// All ways to surrender share one row of numbers.
+    /// Records a new surrender. All kinds of surrender share one sequence of numbers.
     pub(super) fn add_surrender(&mut self, number: u64, new: Application) -> Checked {
         same("number of a new surrender", self.surrenders.len() as u64 + 1, number)?;
         let what = format!("province of account {}", new.account);
@@ -137,7 +140,7 @@ impl Compliance {
         Ok(())
     }
 
-    /// Takes a surrender from one stage to another.
+    /// Moves a surrender from the stage `from` to the stage `to`.
     pub(super) fn advance(&mut self, number: u64, from: Stage, to: Stage) -> Checked<Application> {
         let place = number.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let found = place.and_then(|place| self.surrenders.get_mut(place));
@@ -152,7 +155,7 @@ impl Compliance {
         Ok(*asked)
     }
 
-    /// What the firm owes for the year of a surrender.
+    /// Returns the firm's obligation for the year of a surrender.
     pub(super) fn owed_for(&mut self, asked: &Application) -> Checked<&mut Owed> {
         let Application { account, year, .. } = *asked;
         let missing =
@@ -160,7 +163,8 @@ impl Compliance {
         self.owed.get_mut(&(year, account)).ok_or_else(missing)
     }
 
-    /// That it is no more than the firm has neither surrendered nor applied for.
+    /// Checks that the application does not exceed the part of the obligation that is neither
+    /// surrendered nor applied for.
     pub(super) fn check_open(&mut self, asked: &Application, in_force: InForce<'_>) -> Checked {
         let owed = self.owed_for(asked)?;
         asked.check_room(owed.tonnes, owed.asked(), in_force)
@@ -172,7 +176,7 @@ impl Compliance {
         Ok(())
     }
 
-    /// An approval looks at the obligation again.
+    /// Books the decision on an application. An approval is checked against the obligation again.
     pub(super) fn count_decided(
         &mut self,
         asked: &Application,
@@ -190,8 +194,8 @@ impl Compliance {
 }
 
 impl Auditor {
-    /// A surrender takes today's purchases only when no day accepts trades, and only after all of
-    /// the registered position.
+    /// Checks a surrender that uses today's purchases. It may do so only while no day accepts
+    /// trades, and only after using all of the registered position.
     pub(crate) fn check_surrendered_purchase(&self, event: &Event) -> Checked {
         let purchase = event.postings.iter().find_map(|posting| match *posting {
             Posting::Goods { part: PositionPart::PendingIn, tonnes, .. } => Some(tonnes),
@@ -208,7 +212,8 @@ impl Auditor {
     }
 }
 
-/// The line of what waits: more when it is asked, less when it is decided.
+/// Returns the event's pending-out posting, which is positive for an application and negative for a
+/// decision.
 pub(crate) fn set_aside(event: &Event) -> Checked<(u64, Instrument, i64)> {
     let waits = event.postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, instrument, part: PositionPart::PendingOut, tonnes } => {

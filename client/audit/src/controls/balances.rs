@@ -1,4 +1,5 @@
-//! What each bank had to hold at the end of each day, and who gave its last report.
+//! Tracks the balance that each bank had to hold at the end of each day, and the sender of its last
+//! report.
 
 use std::collections::BTreeMap;
 
@@ -15,17 +16,18 @@ use crate::kept::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DatedBalances {
-    /// Fen by bank, at the end of each day that had an event. The first entry has the balances
-    /// with which version 12 of the rules began, and it stands for all earlier days.
+    /// Balances in fen by bank, at the end of each day that had an event. The first entry holds the
+    /// balances at the activation of version 12 of the rules, and applies to all earlier days.
     ends_of_days: BTreeMap<i64, BTreeMap<u64, i64>>,
-    /// By bank.
+    /// The actor that sent each bank's last report.
     reporters: BTreeMap<u64, String>,
 }
 
 kept!(DatedBalances: ends_of_days, reporters);
 
 impl DatedBalances {
-    /// Called before each event under version 12, with its day and the previous event's day.
+    /// Records the end-of-day balances when the day changes. Called before each event from version
+    /// 12 of the rules on, with the previous event's day and this event's day.
     pub(crate) fn advance(&mut self, previous: i64, today: i64, books: &Books) {
         let balances = || books.banks.iter().map(|(id, bank)| (*id, bank.balance_fen())).collect();
         if self.ends_of_days.is_empty() {
@@ -46,8 +48,8 @@ impl DatedBalances {
 }
 
 impl Auditor {
-    /// Compares a bank's reporter, and the balance with which the node compares its report. Under
-    /// earlier rules, the node may be of a release that lists neither.
+    /// Compares a bank's reporter, and the balance against which the node checks the bank's report.
+    /// Skipped under older rules, because the node's release may return neither.
     pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> Checked {
         let is_dated = self.cluster.rules_version() >= FINANCIAL_CONTROLS;
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };

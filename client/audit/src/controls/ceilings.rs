@@ -1,4 +1,4 @@
-//! The maximum secured amount of a pledge bounds the pledgee's claim.
+//! Audits the maximum secured amount of a pledge, which caps the pledgee's claim.
 
 use crate::auditor::Auditor;
 use crate::awaited::Awaited;
@@ -7,7 +7,8 @@ use crate::finding::{Checked, Wrong, between, same};
 use crate::pledges::Stage;
 
 impl Auditor {
-    /// The offer states the amount without a document. A later amount needs a court's document.
+    /// Records a maximum secured amount. An offer states it without a document, and setting it
+    /// later requires a court's document.
     pub(super) fn set_ceiling(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
         let EventKind::PledgeCeilingSet { parties, ceiling_fen, document } = &event.what else {
             return Ok(());
@@ -37,7 +38,8 @@ impl Auditor {
         }
     }
 
-    /// Without a maximum, `strict` allows twice the principal.
+    /// Checks a claim against the maximum secured amount. If none is set, `strict` allows twice the
+    /// principal.
     pub(super) fn check_claim(&self, event: &Event, pledge: u64, claim_fen: i64) -> Checked {
         let principal_fen = self.pledges.get(pledge)?.terms.principal_fen;
         let otherwise =

@@ -1,4 +1,5 @@
-//! Under `strict`, a document issues or allocates an instrument to an account only once.
+//! Under `strict`, a document may be used only once to issue or allocate an instrument to an
+//! account.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +20,8 @@ type Key = [u8; 16];
 pub(super) struct Documents {
     /// The latest event that used each document.
     used_by: BTreeMap<Key, u64>,
-    /// For each event that repeated a document since version 13 of the rules, its previous user.
+    /// For each event that reused a document under version 13 of the rules or later, the previous
+    /// event that used it.
     previous_user: BTreeMap<u64, u64>,
 }
 
@@ -34,7 +36,8 @@ impl Documents {
         }
     }
 
-    /// The ledger does not know the documents of issuances before version 12 of the rules.
+    /// Records the event's document. Issuances before version 12 of the rules are skipped, because
+    /// the ledger does not store their documents.
     pub(super) fn note(&mut self, event: &Event, rules_version: u32) {
         if (rules_version >= FINANCIAL_CONTROLS || !matches!(event.what, EventKind::Issued { .. }))
             && let Some(key) = key_of(event)
@@ -45,7 +48,7 @@ impl Documents {
         }
     }
 
-    /// Frees each document whose known users are all reversed.
+    /// Makes a document available again once all known events that used it are reversed.
     pub(super) fn free(&mut self, reversed: &BTreeSet<u64>) {
         self.used_by.retain(|_, user| {
             while reversed.contains(user) {
@@ -64,7 +67,7 @@ fn key_of(event: &Event) -> Option<Key> {
         EventKind::SurrenderEntrusted { document, .. } => (Some(AllocationKind::TrueUp), document),
         _ => return None,
     };
-    // The entry is about the account that receives, unless it is a recall.
+    // The key names the receiving account, or the debited account for a recall.
     let is_recall = kind == Some(AllocationKind::Recall);
     let subject = event.postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, instrument, tonnes, .. } if (tonnes < 0) == is_recall => {
@@ -78,7 +81,8 @@ fn key_of(event: &Event) -> Option<Key> {
     Sha256::digest(bytes).first_chunk().copied()
 }
 
-/// Documents are compared like banks' references: without spaces, in capitals, and narrow.
+/// Normalizes a character as in bank references: spaces are dropped, full-width forms become ASCII,
+/// and letters become upper case.
 fn compared_form(letter: char) -> Option<char> {
     match u32::from(letter) {
         0x20 | 0xa0 | 0x2000..=0x200a | 0x202f | 0x3000 => None,

@@ -1,4 +1,5 @@
-//! A maker and a checker are two persons, whatever identities they use.
+//! Checks that a maker and a checker are different persons, even if one person has several
+//! identities.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +30,8 @@ impl Identities {
         Ok(())
     }
 
-    /// The deciders must be two persons both before and after a registration that they approve.
+    /// Checks that the maker and the checker are different persons, both before and after a
+    /// registration that they approve.
     pub(crate) fn check_approval(&mut self, maker: &str, checker: &str) -> Checked {
         self.check_two_persons(maker, checker)?;
         let Some((person, identities)) = self.announced.take() else { return Ok(()) };
@@ -42,7 +44,7 @@ impl Identities {
         match self.holders.get(maker).filter(|person| self.holders.get(checker) == Some(person)) {
             None => Ok(()),
             Some(person) => {
-                Err(Wrong::new("second person", format!("another than {person}"), checker))
+                Err(Wrong::new("second person", format!("someone other than {person}"), checker))
             }
         }
     }

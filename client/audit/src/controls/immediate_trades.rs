@@ -1,5 +1,5 @@
-//! Under `strict`, an immediate trade spares the assets that undelivered trades need, and an
-//! enforced sale has a lowest price.
+//! Under `strict`, an immediate trade must leave the assets that undelivered trades need, and an
+//! enforcement sale has a minimum price.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use crate::finding::{Checked, Wrong, between};
 use crate::trade::TradeLine;
 
 impl Auditor {
-    /// Checks trades that are already in the books. An enforced sale takes pledged allowances, so
-    /// it leaves the seller's `trading` unchanged.
+    /// Checks trades that have already been booked. An enforcement sale takes pledged allowances,
+    /// so it leaves the seller's `trading` unchanged.
     pub(crate) fn check_immediate_trades(
         &self,
         event: &Event,

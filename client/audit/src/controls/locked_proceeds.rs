@@ -19,7 +19,8 @@ pub(super) struct LockedProceeds {
 kept!(LockedProceeds: repay_by, fen);
 
 impl Auditor {
-    /// The lock that must follow the delivery of a trade for which the reserve lent allowances.
+    /// Returns the lock that must follow the delivery of a trade for which the reserve lent
+    /// allowances.
     pub(crate) fn lock_after_cover(
         &self,
         cover: &Event,
@@ -45,7 +46,7 @@ impl Auditor {
         Ok(Some(Awaited::consequence(what, fen)))
     }
 
-    /// The events that must unlock the proceeds at each bank, if the debt has ended.
+    /// Returns the events that must unlock the proceeds at each bank, if the debt has been repaid.
     pub(crate) fn unlocks_if_repaid(&self, account: u64, instrument: Instrument) -> Vec<Awaited> {
         if self.dues.tonnes_owed(account, instrument) > 0 {
             return Vec::new();
@@ -59,7 +60,7 @@ impl Auditor {
         unlocks
     }
 
-    /// Checks one of the events 188 to 190, and returns the events that must follow it.
+    /// Checks an event of kinds 188 to 190, and returns the events that must follow it.
     pub(super) fn take_proceeds_event(
         &mut self,
         event: &Event,
@@ -88,7 +89,8 @@ impl Auditor {
         Ok(Vec::new())
     }
 
-    /// The money pays as many whole owed tonnes as it buys at the last close. The rest is unlocked.
+    /// Checks the payment of a debt from locked proceeds. The money pays for as many whole owed
+    /// tonnes as it buys at the last close, and the rest is unlocked.
     fn pay_debt_from_proceeds(
         &mut self,
         event: &Event,

@@ -1,4 +1,4 @@
-//! Under `strict`, margin calls rest on the listed trades that a final day delivered.
+//! Under `strict`, margin calls are based on the listed trades that a final day delivered.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::event::Event;
 use crate::finding::{Checked, Wrong, same};
 
 impl Auditor {
-    /// The margin prices that must follow the event by which a day becomes final.
+    /// Returns the margin prices that must follow the event that finalizes a day.
     pub(crate) fn margin_prices_of(&self, event: &Event, day: &Day) -> Option<Awaited> {
         if !self.is_strict(event) {
             return None;

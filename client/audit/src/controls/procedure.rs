@@ -20,7 +20,8 @@ impl Auditor {
         if is_strict {
             self.check_under_strict(event)?;
         }
-        // Two officers can order these in both modes. Under `strict`, an officer has to.
+        // These commands may go through maker-checker in both modes. Under `strict`, an officer
+        // must use it.
         let order = |is_risky: bool| match is_strict && is_risky && is_officer(&event.actor) {
             true => Awaited::Approval { province: None, by_operators: false },
             false => Awaited::MaybeApproval,
@@ -61,8 +62,10 @@ impl Auditor {
         })
     }
 
-    /// Two officers can order the refusal of a pledge. Under `strict`, an officer needs that order
-    /// for an accepted pledge, unless a freeze ends the offer. Returns the event that follows.
+    /// Checks the refusal of a pledge offer, and returns the event that follows it.
+    ///
+    /// A refusal may go through maker-checker. Under `strict`, an officer's refusal of an accepted
+    /// pledge must do so, unless a freeze ends the offer.
     pub(crate) fn check_offer_refusal(
         &self,
         event: &Event,
@@ -145,7 +148,8 @@ impl Auditor {
         between("return price of a repo, fen", band, terms.return_price_fen)
     }
 
-    /// An account is not closed before its fees are charged and its emissions are recorded.
+    /// Checks that an account's fees have been charged and its emissions recorded before it is
+    /// closed.
     fn check_all_is_booked(&self, account: u64, today: i64) -> Checked {
         let rate_bp = self.day.as_ref().map_or(0, |day| self.parameters.trading_fee_bp(day.date));
         let unpaid = self.fees.unpaid_fen(account, self.day.as_ref(), rate_bp);

@@ -13,17 +13,17 @@ use crate::posting::Posting;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reversals {
-    /// The first event that these books have seen. Books of an older release know no original
-    /// before it, so only the form of such a reversal is checked.
+    /// The first event that these books have recorded. Books saved by an older release have no
+    /// originals before it, so only the form of their reversals is checked.
     known_from: Option<u64>,
-    /// In the order of their events.
+    /// The reversible events, in order.
     originals: Vec<Original>,
     reversed: BTreeSet<u64>,
 }
 
 kept!(Reversals: known_from, originals, reversed);
 
-/// An event that can be reversed, in 40 bytes.
+/// A 40-byte summary of an event that can be reversed.
 #[derive(Clone, Copy, Debug)]
 struct Original {
     event: u64,
@@ -38,16 +38,17 @@ wire_struct!(Original: event, line, reference);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Line {
     account: u64,
-    /// The instrument of an issuance, or else the bank's number. No instrument begins with a zero.
+    /// The instrument of an issuance, or the bank's number otherwise. The two cannot be confused,
+    /// because no instrument begins with a zero byte.
     asset: [u8; 8],
-    /// Tonnes or fen. It is negative for a fee.
+    /// The change in tonnes or fen. It is negative for a fee.
     change: i64,
 }
 
 wire_struct!(Line: account, asset, change);
 
 impl Line {
-    /// The line of an event, or with `sign` -1 the line that the event would reverse.
+    /// Returns the line of an event's postings, or with `sign` -1 the line that they would reverse.
     fn of(postings: &[Posting], sign: i64) -> Option<Self> {
         let (account, asset, change) = postings.iter().find_map(|posting| match *posting {
             Posting::Goods { account, instrument, tonnes, .. } => {
@@ -111,7 +112,8 @@ impl Reversals {
         }
     }
 
-    /// Returns `None` for an event that these books have not seen.
+    /// Returns the original event, or `None` if it precedes the events that these books have
+    /// recorded.
     fn original(&self, event: u64) -> Checked<Option<Original>> {
         if self.known_from.is_none_or(|first| event < first) {
             return Ok(None);

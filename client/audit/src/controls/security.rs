@@ -1,4 +1,5 @@
-//! Under `strict`, the reserve's credit is bounded, and the allowances that it pays for secure it.
+//! Under `strict`, credit from the reserve is limited, and is secured by the allowances that it
+//! pays for.
 
 use std::collections::BTreeMap;
 
@@ -24,17 +25,17 @@ pub(crate) struct Security {
 
 kept!(Security: repay_by, tonnes);
 
-/// The bounds of the reserve's credit for the trades of the open day, at one moment.
+/// The current limits on the reserve's credit for the trades of the open day.
 pub(crate) struct CreditTerms {
     limit_fen: i128,
-    /// What each debtor owes, with allowances at their last close.
+    /// Each debtor's total debt, with allowances valued at their last close.
     debts_fen: BTreeMap<u64, i128>,
     /// Each instrument's previous close, and the block band around it.
     prices_fen: BTreeMap<Instrument, (i64, (i64, i64))>,
 }
 
 impl CreditTerms {
-    /// Whether the reserve may lend these tonnes to the seller and this money to the buyer.
+    /// Returns whether the reserve may lend `tonnes` to the seller and `fen` to the buyer.
     pub(crate) fn allow(&self, trade: &TradeLine, tonnes: i64, fen: i64) -> bool {
         let Some((close, (lowest, highest))) = self.prices_fen.get(&trade.instrument) else {
             return false;
@@ -49,7 +50,7 @@ impl CreditTerms {
 }
 
 impl Auditor {
-    /// Returns `None` under `basic`, which sets no bounds.
+    /// Returns the current credit limits, or `None` under `basic`, which sets no limits.
     pub(crate) fn credit_terms(&self, today: i64) -> Option<CreditTerms> {
         let day = self.day.as_ref().filter(|_| self.parameters.is_strict(today))?;
         let prices = day.last_closes_fen.iter().map(|(of, close)| {
@@ -102,7 +103,7 @@ impl Auditor {
         Ok(())
     }
 
-    /// The release that must follow the last repayment of a secured debt.
+    /// Returns the release that must follow the last repayment of a secured debt.
     pub(super) fn release_after(&self, repayment: &Event) -> Vec<Awaited> {
         let debts = repayment.postings.iter().filter_map(|it| it.account().zip(it.bank()));
         let secured = debts.filter(|debt| self.controls.securities.contains_key(debt));
@@ -123,7 +124,8 @@ impl Auditor {
         must_come_to(event, &lines)
     }
 
-    /// The reserve's account gets the fewest tonnes that pay the debt at the last close.
+    /// Checks the taking of security. The reserve's account receives the smallest quantity that
+    /// pays the debt at the last close.
     pub(super) fn take_security(&mut self, event: &Event, debt: Debt, claim_fen: i64) -> Checked {
         let (account, today) = (debt.0, beijing_days(event.ledger_time_ms));
         let Security { repay_by, tonnes } = self.end_security(debt)?;

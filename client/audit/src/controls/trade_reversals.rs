@@ -1,7 +1,8 @@
-//! Two officers can reverse a settled trade once, if one of its parties has objected to the day.
+//! Audits trade reversals. Two officers can reverse a settled trade once, if one of its parties has
+//! objected to the day.
 //!
 //! The audit does not retain the trades of final days. It reads the trade from the postings of the
-//! reversal, and compares it with a short hash that it has kept of each settled trade.
+//! reversal, and compares it with a short hash stored for each settled trade.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,14 +24,14 @@ type Fingerprint = [u8; 8];
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TradeReversals {
-    /// The first day whose opening these books have seen. Books of an older release know neither
-    /// the trades nor the objections of earlier days.
+    /// The first day whose opening these books have recorded. Books saved by an older release
+    /// contain neither the trades nor the objections of earlier days.
     known_from: Option<Date>,
     /// The accounts that have objected, by day.
     objectors: BTreeMap<Date, BTreeSet<u64>>,
-    /// The settled trades of each final day that has an objection or can still get one.
+    /// The settled trades of each final day that has an objection or can still receive one.
     settled: BTreeMap<Date, Vec<Fingerprint>>,
-    /// By day and trade number.
+    /// The reversed trades, by day and trade number.
     reversed: BTreeSet<(Date, u64)>,
 }
 
@@ -54,7 +55,8 @@ impl TradeReversals {
         self.settled.insert(day.date, settled_trades(day).map(fingerprint).collect());
     }
 
-    /// `open` is the trade's day, if that day is not final.
+    /// Checks that a party has objected and that the trade was settled as stated. `open` is the
+    /// trade's day, if that day is not yet final.
     fn check_reversible(
         &self,
         (date, number): (Date, u64),
@@ -91,7 +93,7 @@ fn fingerprint(trade: &TradeLine) -> Fingerprint {
         .fingerprint(trade.number)
 }
 
-/// A trade as the postings of its reversal state it.
+/// A trade as stated by the postings of its reversal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReversedTrade {
     pub(crate) buyer: u64,

@@ -4,7 +4,8 @@ use super::kind::Kind;
 use super::line::Exception;
 use crate::event::{Event, EventKind as E};
 
-/// The line for an event that no other rule lists, if no approval follows the event.
+/// Returns the line for an event that no other rule lists. It is used only if no approval follows
+/// the event.
 ///
 /// The exchange, platforms, the bridge and the nodes are systems, so their events get no line.
 pub(super) fn line(event: &Event) -> Option<Exception> {
@@ -36,8 +37,9 @@ pub(super) fn line(event: &Event) -> Option<Exception> {
     })
 }
 
-/// Whether an event only accompanies an operation, or changes no holding, money or obligation.
-/// Vouchers belong to private persons, and are too many to review singly.
+/// Returns whether an event only accompanies an operation, or changes no holding, money or
+/// obligation. Voucher redemptions are included, because they are private and too numerous to
+/// review.
 fn is_bookkeeping(what: &E) -> bool {
     matches!(
         what,
@@ -67,8 +69,10 @@ fn is_bookkeeping(what: &E) -> bool {
     )
 }
 
-/// Whether the ledger, and not the officer, decides the amounts of an operation. An event that is
-/// missing here counts as a risk to value, so a new kind of event is never treated as harmless.
+/// Returns whether the ledger, rather than the officer, determines the amounts of an operation.
+///
+/// An event that is not listed here counts as a risk to value, so a new kind of event is never
+/// treated as harmless.
 fn is_routine(what: &E) -> bool {
     matches!(
         what,

@@ -12,7 +12,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// The stable code.
+    /// Returns the stable code.
     #[must_use]
     pub fn code(self) -> &'static str {
         match self {
@@ -23,10 +23,10 @@ impl Level {
     }
 }
 
-/// Each row has a variant, its code, its level and its title.
+/// Defines the kinds of exception. Each row has a variant, its code, its level and its title.
 macro_rules! kinds {
     ($($name:ident $code:literal $level:ident $title:literal;)+) => {
-        /// Why a line is in the report.
+        /// The reason why a line is in the report.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Kind { $(#[doc = $title] $name,)+ }
 
@@ -34,19 +34,19 @@ macro_rules! kinds {
             /// Every kind.
             pub const ALL: &'static [Self] = &[$(Self::$name),+];
 
-            /// The stable code.
+            /// Returns the stable code.
             #[must_use]
             pub fn code(self) -> &'static str {
                 match self { $(Self::$name => $code,)+ }
             }
 
-            /// The level of all lines of this kind.
+            /// Returns the level of all lines of this kind.
             #[must_use]
             pub fn level(self) -> Level {
                 match self { $(Self::$name => Level::$level,)+ }
             }
 
-            /// A short English name for people.
+            /// Returns a short English title for display.
             #[must_use]
             pub fn title(self) -> &'static str {
                 match self { $(Self::$name => $title,)+ }

@@ -13,19 +13,19 @@ pub(super) type Origin = (u64, i64);
 /// One line of the report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exception {
-    /// Why the line is listed.
+    /// The reason why the line is listed.
     pub kind: Kind,
-    /// The number of the event. A line that sums up several events names one of them.
+    /// The number of the event. A line that summarizes several events names one of them.
     pub event: u64,
     /// The ledger time of the event.
     pub ledger_time_ms: i64,
-    /// The kind of the event as the wire names it. Empty if the line sums up several events.
+    /// The wire name of the event's kind. Empty if the line summarizes several events.
     pub operation: String,
-    /// Who acted or proposed. Empty if the line sums up several events.
+    /// The actor, or the maker of the proposal. Empty if the line summarizes several events.
     pub maker: String,
-    /// Who approved, if the operation had a checker.
+    /// The approver, if the operation had a checker.
     pub checker: Option<String>,
-    /// The account concerned. For a transfer, this is the giving account.
+    /// The account concerned. For a transfer, this is the debited account.
     pub account: Option<u64>,
     /// The settlement bank concerned.
     pub bank: Option<u64>,
@@ -37,7 +37,7 @@ pub struct Exception {
     pub tonnes: Option<i64>,
     /// The document, reason or bank reference that a user entered.
     pub document: String,
-    /// An English sentence. It contains no free text of users, so it can be translated.
+    /// An English sentence. It contains no free text from users, so it can be translated.
     pub description: String,
 }
 
@@ -59,7 +59,7 @@ impl Exception {
         line
     }
 
-    /// Creates a line that sums up several events, and therefore has no actor.
+    /// Creates a line that summarizes several events, and therefore has no actor.
     pub(super) fn summary(kind: Kind, origin: Origin, description: impl Into<String>) -> Self {
         Self {
             kind,
@@ -78,10 +78,11 @@ impl Exception {
         }
     }
 
-    /// Postings sum to zero, so the positive postings are the amount that moved.
+    /// Adds a posting to the line's amounts. Postings sum to zero, so the positive postings are the
+    /// amount that moved.
     fn add_posting(&mut self, posting: Posting) {
         match posting {
-            // This repeats a payment that the accounts' postings already show.
+            // An interbank posting repeats a payment that the accounts' postings already show.
             Posting::CashPot { pot: CashPot::Interbank, .. } => {}
             Posting::Cash { bank, fen, .. } | Posting::CashPot { bank, fen, .. } => {
                 self.bank.get_or_insert(bank);
@@ -126,7 +127,7 @@ impl Exception {
     }
 }
 
-/// The account that an event names in its content. Many such events have no postings.
+/// Returns the account that an event names in its content. Many such events have no postings.
 fn named_account(what: &EventKind) -> Option<u64> {
     use EventKind as E;
     match what {
@@ -161,7 +162,7 @@ fn named_account(what: &EventKind) -> Option<u64> {
     }
 }
 
-/// The justification that the actor entered, or an empty text.
+/// Returns the justification that the actor entered, or an empty string.
 fn document(what: &EventKind) -> &str {
     use EventKind as E;
     match what {

@@ -16,10 +16,10 @@ use crate::pages::Source;
 use crate::registry::Registry;
 use crate::trade::{TradeLine, TradeRange};
 
-/// The most events that a node returns in one response.
+/// Maximum number of events that a node returns in one response.
 const PAGE_SIZE: u32 = 1_000;
 const PAGES_IN_FLIGHT: usize = 8;
-/// Trades that are in memory at one time.
+/// Maximum number of trades held in memory at one time.
 const TRADE_WINDOW: u64 = 8_000;
 
 /// Computes the report of a day from a registry's journal, starting after `state`. Returns the
@@ -78,7 +78,7 @@ pub async fn read_report(
     Ok((report, state, journal.stamp.unwrap_or_default()))
 }
 
-/// Reads the canonical bytes of the events after `after`, through `last`.
+/// Reads the canonical bytes of the events after `after`, up to and including `last`.
 async fn read_events(
     source: &Source,
     mut after: u64,
@@ -121,7 +121,7 @@ struct TradeWindow {
 }
 
 impl TradeWindow {
-    /// Returns the first trades of a range, and at least one.
+    /// Returns a non-empty prefix of the trades in `range`.
     async fn read(
         &mut self,
         source: &Source,

@@ -6,7 +6,8 @@ use super::history::Controls;
 use super::kind::{Kind, Level};
 use super::line::Exception;
 
-/// Lines of one kind that are listed singly. One further line sums up the rest.
+/// Maximum number of lines of one kind that are listed individually. One further line summarizes
+/// the rest.
 pub(super) const LINES_PER_KIND_LIMIT: u64 = 10_000;
 
 /// The exceptions of one calendar day in Beijing.
@@ -21,12 +22,13 @@ pub struct Report {
     /// The lines, sorted by level and then by event. [`Kind::OfficerAlone`] comes last in its level.
     pub lines: Vec<Exception>,
     counts: BTreeMap<Kind, u64>,
-    /// For each kind beyond the limit, the line that sums up the rest.
+    /// For each kind that exceeds the limit, the line that summarizes the rest.
     overflow: BTreeMap<Kind, Exception>,
 }
 
 impl Report {
-    /// The number of exceptions of a level, including those that are only summed up.
+    /// Returns the number of exceptions of a level, including those that appear only in a summary
+    /// line.
     #[must_use]
     pub fn count(&self, level: Level) -> u64 {
         self.counts.iter().filter(|(kind, _)| kind.level() == level).map(|(_, count)| count).sum()
@@ -53,7 +55,8 @@ impl Report {
             rest.description = format!("this line sums up {count} further exceptions of this kind");
             self.lines.push(rest);
         }
-        // An officer's single acts can be many, and must not bury the more specific lines.
+        // Operations by a single officer can be numerous, and must not bury the more specific
+        // lines.
         self.lines
             .sort_by_key(|line| (line.kind.level(), line.kind == Kind::OfficerAlone, line.event));
     }

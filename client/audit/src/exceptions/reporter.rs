@@ -14,8 +14,8 @@ use crate::finding::{Checked, same};
 use crate::trade::{TradeLine, TradeRange};
 use crate::tree::leaf_hash;
 
-/// Takes every event after a state. Earlier days only update the history. Later days can only
-/// confirm deposits.
+/// Processes every event after a saved state. Events of earlier days only update the history, and
+/// events of later days can only confirm deposits.
 pub(super) struct Reporter {
     /// The day of the report, in days since 1970-01-01.
     day: i64,
@@ -41,7 +41,7 @@ struct Command {
 }
 
 impl Command {
-    /// Whether an event belongs to this command.
+    /// Returns whether an event belongs to this command.
     ///
     /// A log entry can hold several commands of one actor, and the journal does not separate them.
     /// An event therefore starts a new command unless it is known to continue one. Otherwise an
@@ -80,7 +80,8 @@ impl Command {
 }
 
 impl Reporter {
-    /// A state that already includes events of the day is ignored.
+    /// Creates a reporter that resumes from `state`. A state that already includes events of the
+    /// day is ignored.
     pub(super) fn new(date: Date, state: ReportState) -> Self {
         Self {
             day: date.days(),
@@ -93,7 +94,7 @@ impl Reporter {
         }
     }
 
-    /// Takes the next event. The caller must pass the trades of the returned ranges to
+    /// Processes the next event. The caller must pass the trades of the returned ranges to
     /// [`Self::take_trades`] before the next event.
     pub(super) fn take(&mut self, bytes: &[u8], event: &Event) -> Checked<Vec<TradeRange>> {
         same("number of the event", self.state.event_count() + 1, event.number)?;
@@ -118,7 +119,8 @@ impl Reporter {
         Ok(self.state.history.settlement.trades_tried(event))
     }
 
-    /// Takes consecutive trades that the last event tried to deliver, from position `first` on.
+    /// Processes consecutive trades that the last event attempted to deliver, starting at position
+    /// `first`.
     pub(super) fn take_trades(&mut self, event: &Event, first: u64, trades: &[TradeLine]) {
         let is_reported = beijing_days(event.ledger_time_ms) == self.day;
         for (position, trade) in (first..).zip(trades) {

@@ -11,8 +11,8 @@ use crate::code::Date;
 use crate::kept::kept;
 use crate::tree::Tree;
 
-/// The first bytes of a file. The last byte is the format, which is raised when the same fields
-/// begin to mean something else.
+/// The first bytes of a state file. The last byte is the format version, which must be raised when
+/// the meaning of existing fields changes.
 const MAGIC: &[u8] = b"registry.v1.exceptions\0\x01";
 const HASH_BYTES: usize = 32;
 
@@ -29,16 +29,16 @@ pub struct ReportState {
 
 kept!(ReportState: history, tree, last_day);
 
-/// Why a saved state cannot be used.
+/// The reason why a saved state cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ReportStateError {
     /// The file cannot be read.
     #[error(transparent)]
     File(#[from] io::Error),
-    /// The file has other content.
+    /// The file is not a report state.
     #[error("this file is not the state of an exceptions report; choose another file name")]
     OtherFile,
-    /// The file is damaged, or has the fields of another release.
+    /// The file is damaged, or was written by a release with different fields.
     #[error(
         "the saved state is damaged or from another release; delete it and run the report again"
     )]
@@ -46,10 +46,10 @@ pub enum ReportStateError {
 }
 
 impl ReportState {
-    /// Reads the bytes of [`Self::to_bytes`].
+    /// Decodes a state written by [`Self::to_bytes`].
     ///
     /// # Errors
-    /// If the file cannot be read, or is not an intact state of this release.
+    /// Fails if the file cannot be read, or is not an intact state of this release.
     pub fn read(mut from: impl io::Read) -> Result<Self, ReportStateError> {
         let mut bytes = Vec::new();
         from.read_to_end(&mut bytes)?;
@@ -64,7 +64,7 @@ impl ReportState {
         state.map_err(|_| ReportStateError::Unusable)
     }
 
-    /// The content of a state file, which ends with its SHA-256.
+    /// Returns the content of a state file, which ends with its SHA-256.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = MAGIC.to_vec();
@@ -74,13 +74,13 @@ impl ReportState {
         bytes
     }
 
-    /// The number of events that the state includes.
+    /// Returns the number of events that the state includes.
     #[must_use]
     pub fn event_count(&self) -> u64 {
         self.tree.leaves()
     }
 
-    /// Whether the report of this date can resume from the state.
+    /// Returns whether the report for `date` can resume from this state.
     #[must_use]
     pub fn precedes(&self, date: Date) -> bool {
         self.last_day.is_none_or(|last| last < date.days())

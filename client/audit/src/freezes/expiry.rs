@@ -1,4 +1,5 @@
-//! A freeze can have a last day, and it expires only after that day has ended in Beijing.
+//! Audits the expiry of freezes. A freeze can have a last day, and expires only after that day has
+//! ended in Beijing.
 
 use super::Freezes;
 use crate::awaited::Awaited;
@@ -24,7 +25,8 @@ impl Freezes {
         Ok(())
     }
 
-    /// Freezes expire in the order of their last days and numbers.
+    /// Checks that this freeze is the next to expire. Freezes expire in order of their last day,
+    /// then their number.
     pub(super) fn check_expired(&self, event: &Event, freeze: u64) -> Checked {
         let today = beijing_days(event.ledger_time_ms);
         let dated = self.standing.iter().filter_map(|(id, it)| Some((it.expires_on?, *id)));

@@ -12,7 +12,7 @@ use crate::posting::{Posting, money_paid_into};
 use crate::terms::FreezeTarget;
 
 impl Freeze {
-    /// A court has some of the frozen money paid out of the market.
+    /// Audits the payment of frozen money out of the market on a court's order.
     pub(super) fn pay_out(&mut self, event: &Event) -> Checked {
         let FreezeTarget::Money { account, bank, .. } = self.target else {
             return Err(Wrong::new("target of the freeze", "money", format!("{:?}", self.target)));
@@ -29,7 +29,8 @@ impl Freeze {
 }
 
 impl Auditor {
-    /// One event for each open withdrawal, if the account has just become frozen or unfrozen.
+    /// Returns one required event for each open withdrawal, if the account has just been frozen or
+    /// unfrozen.
     pub(super) fn notices_to_banks(&self, account: u64, was_frozen: bool) -> Vec<Awaited> {
         let has_changed = self.books.is_frozen(account) != was_frozen;
         if !has_changed || self.cluster.rules_version() < FREEZES_HAVE_TERMS {

@@ -9,7 +9,7 @@ use crate::pledges::must_post;
 use crate::terms::FreezeTarget::{self, Money, Tonnes};
 
 impl Freeze {
-    /// The event that must announce the queued part of a new freeze.
+    /// Returns the event that must announce the queued part of a new freeze.
     pub(super) fn queue_entry(&self, freeze: u64) -> Option<Awaited> {
         let (tonnes, fen) = match self.target {
             Money { .. } => (0, self.queued),
@@ -21,7 +21,8 @@ impl Freeze {
 }
 
 impl Freezes {
-    /// The freezes of one account's instrument, or of its money at one bank, in order.
+    /// Returns, in order, the freezes on the same asset as `target`: one account's instrument, or
+    /// its money at one bank.
     fn of_same_asset(&self, target: FreezeTarget) -> impl Iterator<Item = (&u64, &Freeze)> {
         self.standing.iter().filter(move |(_, other)| match (target, other.target) {
             (Tonnes { account, instrument, .. }, Tonnes { account: of, instrument: code, .. }) => {
@@ -34,12 +35,12 @@ impl Freezes {
         })
     }
 
-    /// The tonnes or fen that freezes hold of a target's asset.
+    /// Returns the tonnes or fen of the target's asset that freezes hold.
     pub(super) fn amount_held(&self, target: FreezeTarget) -> i64 {
         self.of_same_asset(target).map(|(_, freeze)| freeze.amount()).sum()
     }
 
-    /// The events in which queued freezes must take the assets of a freeze that has ended.
+    /// Returns the events in which queued freezes must take the assets of a freeze that has ended.
     pub(super) fn advances_after(&self, ended: &Freeze) -> Vec<Awaited> {
         let (mut released, mut advances) = (ended.amount(), Vec::new());
         for (&freeze, &Freeze { account, queued, .. }) in self.of_same_asset(ended.target) {
@@ -53,7 +54,8 @@ impl Freezes {
         advances
     }
 
-    /// The `amount` is free, because the same log entry has just released it.
+    /// Moves `amount` into a queued freeze. The amount is free, because the same log entry has just
+    /// released it.
     pub(super) fn advance(
         &mut self,
         event: &Event,

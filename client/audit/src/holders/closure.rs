@@ -1,4 +1,4 @@
-//! Closure: of an account that has and owes nothing, and for ever.
+//! Audits account closure, which is permanent and requires that the account holds and owes nothing.
 
 use super::Holders;
 use crate::auditor::Auditor;
@@ -38,7 +38,8 @@ impl Auditor {
         Ok(())
     }
 
-    /// Pledges and withdrawals that wait are among its tonnes and money.
+    /// Returns the first obstacle to closing the account. Pledges and open withdrawals show up as
+    /// its tonnes and money.
     fn obstacle(&self, account: u64) -> Checked<Option<&'static str>> {
         let books = self.books.account(account)?;
         let obstacles = [
@@ -54,14 +55,14 @@ impl Auditor {
             ("an obligation", self.compliance.has_unmet_obligation(account)),
             ("a repo", self.repos.has_running(account)),
             ("a trade", self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account))),
-            ("a province of its own", self.compliance.is_provinces_own(account, &self.books)),
+            ("its use as a province's own account", self.compliance.is_provinces_own(account, &self.books)),
         ];
         Ok(obstacles.into_iter().find_map(|(obstacle, stands)| stands.then_some(obstacle)))
     }
 }
 
 impl Holders {
-    /// That the event gives a closed account nothing. Trades are looked at by themselves.
+    /// Checks that the event does not involve a closed account. Trades are checked separately.
     pub(crate) fn check_none_closed(&self, event: &Event) -> Checked {
         if self.closed.is_empty() {
             return Ok(());

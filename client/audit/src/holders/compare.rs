@@ -1,4 +1,5 @@
-//! Restrictions, limits and closure of a node's account, beside what the events leave of them.
+//! Compares the restrictions, limits and closure of a node's account with those derived from the
+//! events.
 
 use std::fmt::Debug;
 
@@ -18,8 +19,8 @@ impl Holders {
         let standing: Vec<_> = standing.map(listed).collect();
         alike(|| restrictions::of_account(account), &standing, &found.restrictions)?;
 
-        // An account without limits shows 0 and 0 under `second-person`. That goes by the
-        // node's day, which may be later than that of its last event.
+        // Under `second-person`, an account without limits is shown with limits of 0 and 0. That
+        // depends on the node's current day, which may be later than the day of its last event.
         let own = self.limited.get(&account).map(|limited| listed_limits(limited.limits));
         let zero = || listed_limits(DailyLimits { tonnes: 0, fen: 0 });
         let shown = found.limits.as_ref().filter(|shown| own.is_some() || **shown != zero());
@@ -34,7 +35,7 @@ impl Holders {
     }
 }
 
-/// Makes no text for the many accounts that are right.
+/// Checks equality, and formats the message only on a mismatch, because most accounts match.
 fn alike<T: PartialEq + Debug>(what: impl Fn() -> String, expected: &T, found: &T) -> Checked {
     match expected == found {
         true => Ok(()),

@@ -1,4 +1,4 @@
-//! A firm's consent to a bank: the firm's alone to give, and for a limited time.
+//! Audits a firm's consent to a bank. Only the firm can give it, and only for a limited time.
 
 use crate::actors::by_firm;
 use crate::books::Books;

@@ -1,7 +1,9 @@
-//! Deeds: one person does them within the account's limits for a day, two as an order.
+//! Audits limit-controlled operations. One person may perform them within the account's daily
+//! limits, and beyond the limits they need maker-checker.
 //!
-//! Only the approval behind it tells an order from a deed done alone. So a deed that one
-//! person may do counts at once, and is taken out of the count if an approval follows.
+//! Only a following approval shows that an operation went through maker-checker. An operation
+//! within the limits is therefore counted immediately, and is removed from the count if an approval
+//! follows.
 
 use super::Holders;
 use crate::actors::{is_of_firm, is_officer};
@@ -15,7 +17,7 @@ use crate::parameters::Parameters;
 use crate::posting::Posting;
 use crate::terms::DailyLimits;
 
-/// What an event commits of an account.
+/// A limit-controlled operation: the tonnes and money of an account that an event commits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Deed {
     account: u64,
@@ -24,7 +26,8 @@ pub(crate) struct Deed {
     open_to_officers: bool,
 }
 
-/// An account's limits, and what persons committed alone on the last day that they did.
+/// An account's daily limits, and the totals committed without a checker on the last day that had
+/// such an operation.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limited {
     pub(super) limits: DailyLimits,
@@ -36,10 +39,11 @@ pub(super) struct Limited {
 kept!(Limited: limits, day, tonnes, fen);
 
 impl Deed {
-    /// The event's postings have the right places already.
+    /// Returns the limit-controlled operation of an event, if it is one. The form of its postings
+    /// has already been checked.
     fn of(event: &Event) -> Option<Self> {
         let open_to_officers = match &event.what {
-            // Its tonnes can come from two positions.
+            // A surrender can draw on two positions, so use the total set aside.
             EventKind::SurrenderApplied { .. } => {
                 let (account, _, tonnes) = set_aside(event).ok()?;
                 return Some(Self { account, tonnes, fen: 0, open_to_officers: true });
@@ -81,7 +85,8 @@ impl Deed {
         })
     }
 
-    /// Two representatives, or two officers; never one of each.
+    /// Checks that the maker and checker are two representatives of the firm or two officers, never
+    /// one of each.
     pub(crate) fn check_pair(&self, maker: &str, checker: &str) -> Checked {
         let by_officers = self.open_to_officers && is_officer(maker);
         for (what, person) in [("first person", maker), ("second person", checker)] {
@@ -97,8 +102,9 @@ impl Deed {
 }
 
 impl Limited {
-    /// Counts the deed if the day has room for what it commits. Limits that were lowered
-    /// below the day's tonnes leave its money alone, and the other way round.
+    /// Adds the operation to the day's totals and returns true, if it fits within the limits. Only
+    /// the assets that it commits are checked, so an exceeded limit on tonnes does not block money,
+    /// and vice versa.
     fn count(&mut self, deed: &Deed, today: i64) -> bool {
         if self.day != today {
             (self.day, self.tonnes, self.fen) = (today, 0, 0);
@@ -115,7 +121,8 @@ impl Limited {
 }
 
 impl Holders {
-    /// Other limits keep the day's count; without any it is forgotten.
+    /// Sets or removes an account's limits. Changing the limits keeps the day's totals, and
+    /// removing them resets the totals.
     pub(crate) fn set_limits(&mut self, account: u64, limits: Option<DailyLimits>) -> Checked {
         let Some(limits) = limits else {
             self.limited.remove(&account);
@@ -130,7 +137,8 @@ impl Holders {
         Ok(())
     }
 
-    /// If the event is a deed: whether an approval must follow it, or may.
+    /// Counts a limit-controlled operation, and returns the approval that must or may follow it.
+    /// Returns `None` for other events.
     pub(crate) fn commit(&mut self, event: &Event, parameters: &Parameters) -> Option<Awaited> {
         let deed = Deed::of(event)?;
         let cancels = matches!(event.what, EventKind::UnitsCancelled { .. });
@@ -153,7 +161,7 @@ impl Holders {
         Some(if one_may { Awaited::MaybeOrder(deed) } else { Awaited::SecondPerson(deed) })
     }
 
-    /// The deed that was counted last has turned out to be an order.
+    /// Removes an operation from the day's totals, because it turned out to have a checker.
     pub(crate) fn uncount(&mut self, deed: &Deed) {
         if let Some(limited) = self.limited.get_mut(&deed.account) {
             limited.tonnes -= i128::from(deed.tonnes);

@@ -1,4 +1,5 @@
-//! Restrictions: who imposes and lifts them, and that nothing happens which they forbid.
+//! Audits restrictions: the authority that imposes and lifts them, and that no forbidden operation
+//! happens.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,7 @@ use crate::kept::kept;
 use crate::posting::Posting;
 use crate::trade::TradeLine;
 
-/// On one account at a time.
+/// Maximum number of active restrictions on one account.
 const MAX_STANDING: usize = 16;
 
 const SELLING: &[Scope] = &[Scope::Trading, Scope::Units];
@@ -20,7 +21,7 @@ const BUYING: &[Scope] = &[Scope::Trading, Scope::Cash];
 
 #[derive(Clone, Debug)]
 pub(super) struct Restriction {
-    /// That of its event.
+    /// The number of the event that imposed the restriction.
     pub(super) number: u64,
     pub(super) by: Authority,
     pub(super) scope: Scope,
@@ -32,7 +33,7 @@ pub(super) struct Restriction {
 kept!(Restriction: number, by, scope, reason, document, imposed_at_ms);
 
 impl Holders {
-    /// Imposes or lifts one; says whose approval must follow.
+    /// Imposes or lifts a restriction, and returns the approval that must follow.
     pub(crate) fn restrict(&mut self, event: &Event) -> Checked<Option<Awaited>> {
         let by = match &event.what {
             EventKind::AccountRestricted { account, by, scope, reason, document } => {
@@ -54,7 +55,7 @@ impl Holders {
             EventKind::RestrictionLifted { account, restriction, .. } => {
                 let mut standing = self.restrictions.remove(account).unwrap_or_default();
                 let place = standing.iter().position(|one| one.number == *restriction);
-                let none = || Wrong::new(of_account(*account), "one that stands", restriction);
+                let none = || Wrong::new(of_account(*account), "one that is in force", restriction);
                 let lifted = standing.remove(place.ok_or_else(none)?);
                 if !standing.is_empty() {
                     self.restrictions.insert(*account, standing);
@@ -69,7 +70,8 @@ impl Holders {
         }))
     }
 
-    /// That no restriction forbids the event, whose postings have the right places already.
+    /// Checks that no restriction forbids the event. The form of its postings has already been
+    /// checked.
     pub(crate) fn check_unrestricted(&self, event: &Event) -> Checked {
         if self.restrictions.is_empty() {
             return Ok(());
@@ -115,8 +117,8 @@ impl Holders {
         }
     }
 
-    /// That both sides of trades which a day has just taken could make them. The seller of
-    /// a pledge that is `enforced` did not choose to.
+    /// Checks that both parties of newly accepted trades were allowed to trade. In an `enforced`
+    /// sale the seller's restrictions do not apply, because the sale is involuntary.
     pub(crate) fn check_trades(&self, trades: &[TradeLine], enforced: bool) -> Checked {
         if self.restrictions.is_empty() && self.closed.is_empty() {
             return Ok(());
@@ -132,13 +134,14 @@ impl Holders {
         Ok(())
     }
 
-    /// The accounts whose allowances may not be moved to `trading`.
+    /// Returns the accounts whose allowances may not be moved to `trading`.
     pub(crate) fn restricted_sellers(&self) -> BTreeSet<u64> {
         let is_restricted = |account: &u64| self.check_free(*account, SELLING, i64::MAX).is_err();
         self.restrictions.keys().copied().filter(is_restricted).collect()
     }
 
-    /// That none of these scopes stands which was imposed until then.
+    /// Checks that the account has no active restriction of these scopes that was imposed at or
+    /// before `at_ms`.
     pub(crate) fn check_free(&self, account: u64, scopes: &[Scope], at_ms: i64) -> Checked {
         let forbids = |one: &&Restriction| {
             one.imposed_at_ms <= at_ms && (one.scope == Scope::All || scopes.contains(&one.scope))

@@ -1,4 +1,4 @@
-//! Rows of verified emissions, of surrenders, and of applications to carry over.
+//! Rows of verified emissions, surrenders and carry-over applications.
 
 use registry_proto::registry::{
     CarryOverApplication, CarryOverState, Emissions, Surrender, SurrenderState,
@@ -37,7 +37,7 @@ impl Lists {
                     ..Default::default()
                 });
             }
-            // It stays with the province that verified, wherever the firm has moved since.
+            // The corrected record keeps the verifying province, even if the firm has moved since.
             EventKind::EmissionsCorrected {
                 emissions,
                 corrects,
@@ -67,7 +67,7 @@ impl Lists {
             self.surrenders.add(new);
         }
         match event.what {
-            // Help is as timely as the helper's yes.
+            // An assisted surrender counts as applied for when the helper agrees.
             EventKind::HelpGiven { surrender, .. } => self.surrenders.change(surrender, |row| {
                 row.set_state(SurrenderState::Pending);
                 row.applied_at_ms = now_ms;
@@ -86,7 +86,7 @@ impl Lists {
         }
     }
 
-    /// Approves a surrender, unless there is a reason why it is declined.
+    /// Marks a surrender as approved, or as declined if `declined_for` gives a reason.
     pub(super) fn decide(&mut self, surrender: u64, declined_for: Option<&str>, now_ms: i64) {
         self.surrenders.change(surrender, |row| {
             row.set_state(

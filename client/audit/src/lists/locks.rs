@@ -1,4 +1,4 @@
-//! Rows of locks, also of those that hold nothing any more.
+//! Rows of locks, including those that have ended.
 
 use registry_proto::registry::{Lock, LockState};
 

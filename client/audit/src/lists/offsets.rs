@@ -1,4 +1,4 @@
-//! Rows of offsets and of their instructions, and what these do to a surrender.
+//! Rows of offsets and their instructions, and the effect of instructions on surrenders.
 
 use registry_proto::registry::{
     self as wire, Offset, OffsetInstruction, OffsetInstructionKind, OffsetInstructionState,
@@ -46,7 +46,8 @@ impl Lists {
         else {
             return;
         };
-        // Nor is a surrender known whose offset is not: its answer could not be followed.
+        // If the offset is unknown, drop its surrender too, because the response to this
+        // instruction could not be tracked.
         let Some(item) = self.offsets.get(offset).and_then(|row| row.item.as_ref()) else {
             self.surrenders.0.remove(&surrender.unwrap_or(0));
             return;

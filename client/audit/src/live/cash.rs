@@ -1,4 +1,4 @@
-//! Control accounts, open withdrawals and claims of the reserve, compared page by page.
+//! Compares control accounts, open withdrawals and the reserve's claims, page by page.
 
 use registry_proto::registry::{GetReconciliationRequest, ListWithdrawalsRequest};
 
@@ -6,7 +6,7 @@ use super::{Audit, PAGE_SIZE};
 use crate::finding::AuditError;
 
 impl<P: FnMut(u64, u64)> Audit<'_, P> {
-    /// Compares open withdrawals; how many there are.
+    /// Compares all open withdrawals, and returns their number.
     pub(super) async fn withdrawals(&mut self) -> Result<u64, AuditError> {
         let (mut compared, mut after_withdrawal_id) = (0, 0);
         loop {
@@ -30,8 +30,8 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         }
     }
 
-    /// Compares every bank's control accounts and report, and what accounts owe the
-    /// reserves; how many owe something.
+    /// Compares every bank's control accounts and balance report, and accounts' debts to the
+    /// reserves. Returns the number of debts.
     pub(super) async fn reserves(&mut self) -> Result<u64, AuditError> {
         let (mut compared, mut after) = (0, (0, 0));
         loop {

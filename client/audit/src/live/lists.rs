@@ -1,4 +1,5 @@
-//! Emissions, surrenders, parameters and the lists of the whole market, compared page by page.
+//! Compares the lists of emissions, surrenders, parameters, carry-over applications, offsets, locks
+//! and consents, page by page.
 
 use registry_proto::registry::{
     CarryOverApplication, Emissions, ListCarryOverApplicationsRequest, ListComplianceRequest,
@@ -53,8 +54,9 @@ paged! {
 }
 
 impl<P: FnMut(u64, u64)> Audit<'_, P> {
-    /// A list is asked for once the rules that bring it are in force. Before, the node may be of
-    /// a release that lacks the call; from then on none is, and a refusal ends the audit.
+    /// Compares all lists. Each is requested only once the rules version that introduced it is in
+    /// force, because until then the node's release may not have the call. After that, a refused
+    /// call ends the audit.
     pub(super) async fn lists(&mut self) -> Result<(), AuditError> {
         self.rows::<Emissions>().await?;
         self.rows::<Surrender>().await?;

@@ -1,4 +1,4 @@
-//! The parameters of version 12 of the rules: the mode, and the bounds that it brings.
+//! The parameters added in version 12 of the rules: the `controls` mode and its limits.
 
 use super::{ALL, Parameters, WHOLE_BP};
 use crate::code::{Instrument, ParameterName as Name, TradeWay};
@@ -17,17 +17,17 @@ impl Parameters {
         self.number(Name::RepaymentDays, ALL, today).unwrap_or(5)
     }
 
-    /// The least delivered volume that gives an instrument a margin price.
+    /// Returns the minimum delivered volume that gives an instrument a margin price.
     pub(crate) fn margin_tonnes(&self, of: Instrument, today: i64) -> i64 {
         self.number(Name::MarginVolume, (Some(of), None), today).unwrap_or(1_000)
     }
 
-    /// The last day of the grace that begins on a day.
+    /// Returns the last day of a grace period that begins on `day`.
     pub(crate) fn end_of_grace(&self, day: i64) -> i64 {
         day + self.number(Name::GraceDays, ALL, day).unwrap_or(30)
     }
 
-    /// The lowest and the highest price of the block band around a close.
+    /// Returns the lowest and the highest price of the block band around a close.
     pub(crate) fn block_band_fen(&self, of: Instrument, close_fen: i64, day: i64) -> (i64, i64) {
         let band_bp = self.band_bp(TradeWay::Block, of, day);
         [WHOLE_BP - band_bp, WHOLE_BP + band_bp].map(|bp| rounded_half_up(close_fen, bp)).into()

@@ -1,4 +1,4 @@
-//! What the parameters of version 9 of the rules say: offsets, default, fees, carry-over.
+//! The parameters added in version 9 of the rules: offsets, defaults, fees and carry-over.
 
 use std::ops::{Range, RangeInclusive};
 
@@ -7,15 +7,15 @@ use crate::code::{Date, ParameterName as Name};
 
 const MINUTE_MS: i64 = 60_000;
 
-/// What covers a default.
+/// A source of cover for a default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// The seller's own registered tonnes, or the registry's own money.
+    /// The seller's own registered allowances, or the registry's own money.
     Own,
     Reserve,
 }
 
-/// A year so late that it has no dates has no such day.
+/// Returns a date as days since 1970-01-01, or `i64::MAX` if the year is too large to have dates.
 fn day(year: u64, month_and_day: &str) -> i64 {
     Date::from_text(&format!("{year:04}-{month_and_day}")).map_or(i64::MAX, Date::days)
 }
@@ -25,7 +25,7 @@ impl Parameters {
         self.number(Name::CcerBridge, ALL, today) == Some(1)
     }
 
-    /// Whether a year takes reductions today that were registered on a day.
+    /// Returns whether CCER registered on the date `registered` can be used for `year` today.
     pub(crate) fn takes_reductions(&self, year: u64, registered: Date, today: i64) -> bool {
         let first = if year <= 2024 { day(1990, "01-01") } else { day(2024, "01-22") };
         let first =
@@ -35,12 +35,12 @@ impl Parameters {
         registered.days() >= first && (registered.days() >= old_before || today <= old_until)
     }
 
-    /// `buyer-deadline` or `seller-deadline` of a trade date.
+    /// Returns the `buyer-deadline` or `seller-deadline` for a trade date.
     pub(crate) fn deadline_ms(&self, name: Name, date: Date) -> i64 {
         self.number(name, ALL, date.days()).unwrap_or(0) * MINUTE_MS
     }
 
-    /// `buyer-cover` or `seller-cover`, in order.
+    /// Returns the sources of `buyer-cover` or `seller-cover`, in order of use.
     pub(crate) fn cover(&self, name: Name, today: i64) -> Vec<Source> {
         let source =
             |(code, _): &(i64, i64)| if *code == 0 { Source::Own } else { Source::Reserve };
@@ -64,7 +64,8 @@ impl Parameters {
         self.number(Name::TradingFee, ALL, date.days()).unwrap_or(0)
     }
 
-    /// The first day whose trades count for a carry-over into a vintage, and the cut-off.
+    /// Returns the first day whose trades count for a carry-over into a vintage, and the cut-off
+    /// day.
     pub(crate) fn carry_over_days(&self, vintage: u64, today: i64) -> (i64, i64) {
         let entered = |name| self.number(name, (None, Some(vintage)), today);
         (
@@ -73,7 +74,8 @@ impl Parameters {
         )
     }
 
-    /// The last day to apply. Its default does not follow a cut-off that officers have moved.
+    /// Returns the last day to apply for a carry-over. The default does not move when officers move
+    /// the cut-off.
     pub(crate) fn carry_over_deadline(&self, vintage: u64, today: i64) -> i64 {
         let default = match vintage {
             2025 => day(2026, "06-10"),
@@ -82,7 +84,7 @@ impl Parameters {
         self.number(Name::CarryOverDeadline, (None, Some(vintage)), today).unwrap_or(default)
     }
 
-    /// Years whose deadlines a firm must have kept.
+    /// Returns the years whose surrender deadlines a firm must have met in order to carry over.
     pub(crate) fn carry_over_years(&self, vintage: u64, today: i64) -> RangeInclusive<u64> {
         match self.stretches(Name::CarryOverYears, (None, Some(vintage)), today) {
             Some([(first, last)]) => first.cast_unsigned()..=last.cast_unsigned(),
@@ -90,7 +92,7 @@ impl Parameters {
         }
     }
 
-    /// Whether one of these days is the cut-off of some vintage, by default or by a row.
+    /// Returns whether any of `days` is the cut-off of some vintage, by default or by a row.
     pub(crate) fn has_cut_off_in(&self, days: &Range<i64>) -> bool {
         let year = |day| Date::from_days(day).map(Date::year);
         let mut entered =

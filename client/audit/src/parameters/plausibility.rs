@@ -1,4 +1,4 @@
-//! Since version 12 of the rules, no row contradicts another parameter or the calendar.
+//! From version 12 of the rules, checks that no row contradicts another parameter or the calendar.
 
 use super::value::Value;
 use super::{Stretch, within};
@@ -44,7 +44,8 @@ impl Auditor {
         same(format!("whether the value of {name} is plausible"), true, is_plausible)
     }
 
-    /// Whether every listed day exists, and none stays a trading day because the row begins later.
+    /// Returns whether every listed day exists, and no listed day remains a trading day because the
+    /// row takes effect after it.
     fn closes_all(&self, year: u64, days: &[Stretch], today: i64, from: i64) -> bool {
         let names_leap_day =
             days.iter().any(|(first, last)| *first == LEAP_DAY || *last == LEAP_DAY);

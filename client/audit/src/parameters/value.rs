@@ -1,26 +1,28 @@
-//! The text of a parameter's value, of which each value has one.
+//! Parses parameter values. Each value has exactly one valid text form.
 
 use super::{Stretch, WHOLE_BP};
 use crate::code::{Date, ParameterName as Name};
 
 const MAX_STRETCHES: usize = 40;
 const WEEK_MINUTES: i64 = 10_080;
-/// Has every day that any year has.
+/// A leap year, so that every month and day is valid in it.
 const LEAP_YEAR: u32 = 2000;
 
-/// What a row says.
+/// The value of a parameter row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Value {
     /// Basis points, tonnes, yuan, minutes, days, firms, an account, or a day since 1970. A switch
     /// is 1 for `on` or `strict`, and otherwise 0.
     Number(i64),
-    /// Seconds of a day, days of a year as MMDD, or vintages. Of a cover the sources in
-    /// their order, 1 for the reserve and 0 for the other; of an index vintage and weight.
+    /// Ranges of seconds of a day, of days of a year as MMDD, or of vintages.
+    ///
+    /// For a cover, the entries are its sources in order: 1 for the reserve and 0 for the other
+    /// source. For the index, each entry is a vintage and its weight.
     Stretches(Vec<Stretch>),
 }
 
 impl Value {
-    /// None if it is out of range, or not written as it is kept.
+    /// Parses a value. Returns `None` if it is out of range or not in canonical form.
     pub(super) fn read(name: Name, text: &str) -> Option<Self> {
         let share = |least, most| basis_points(text).filter(|bp| (least..=most).contains(bp));
         Some(match name {
@@ -84,18 +86,18 @@ impl Value {
     }
 }
 
-/// Exactly so many digits.
+/// Parses a number with exactly `count` digits.
 fn digits(text: &str, count: usize) -> Option<i64> {
     let fits = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| fits)
 }
 
-/// Digits without zeros in front.
+/// Parses a whole number without leading zeros.
 fn whole(text: &str) -> Option<i64> {
     digits(text, text.len()).filter(|_| text == "0" || !text.starts_with('0'))
 }
 
-/// Per cent with at most two decimals, of which the last is no zero.
+/// Parses a percentage with at most two decimals and no trailing zero, as basis points.
 fn basis_points(text: &str) -> Option<i64> {
     let (per_cent, hundredths) = match text.split_once('.') {
         None => (text, 0),
@@ -108,19 +110,19 @@ fn basis_points(text: &str) -> Option<i64> {
     whole(per_cent)?.checked_mul(100)?.checked_add(hundredths)
 }
 
-/// Stretches with commas between them, each behind the end of the one before.
+/// Parses comma-separated ranges, each of which must start after the previous range ends.
 fn in_order(text: &str, stretch: fn(&str) -> Option<Stretch>) -> Option<Vec<Stretch>> {
     let all: Vec<Stretch> = text.split(',').map(stretch).collect::<Option<_>>()?;
     let apart = all.windows(2).all(|pair| pair[0].1 < pair[1].0);
     (apart && all.len() <= MAX_STRETCHES).then_some(all)
 }
 
-/// Seconds of a day: `09:30-11:30,13:00-15:00`.
+/// Parses hours such as `09:30-11:30,13:00-15:00` into ranges of seconds of the day.
 pub(crate) fn read_hours(text: &str) -> Option<Vec<Stretch>> {
     in_order(text, hours)
 }
 
-/// `09:30-11:30`
+/// Parses one range of hours, such as `09:30-11:30`.
 fn hours(text: &str) -> Option<Stretch> {
     let second = |text: &str| {
         let (hour, minute) = text.split_once(':')?;
@@ -131,7 +133,7 @@ fn hours(text: &str) -> Option<Stretch> {
     second(first).zip(second(last)).filter(|(first, last)| first < last)
 }
 
-/// `01-01..01-03`, or one day: `04-06`.
+/// Parses a range of days such as `01-01..01-03`, or one day such as `04-06`.
 fn days(text: &str) -> Option<Stretch> {
     let day = |text: &str| Date::from_text(&format!("{LEAP_YEAR}-{text}")).map(Date::month_and_day);
     match text.split_once("..") {
@@ -140,7 +142,8 @@ fn days(text: &str) -> Option<Stretch> {
     }
 }
 
-/// `reserve,fees`: the reserve and one other source, each once at most.
+/// Parses sources of cover such as `reserve,fees`: the reserve and one other source, each at most
+/// once.
 fn sources(text: &str, other: &str) -> Option<Vec<Stretch>> {
     let source = |name| [(other, 0), ("reserve", 1)].into_iter().find(|(known, _)| *known == name);
     let all: Vec<Stretch> = text
@@ -150,7 +153,7 @@ fn sources(text: &str, other: &str) -> Option<Vec<Stretch>> {
     (all.len() == 1 || all.len() == 2 && all[0] != all[1]).then_some(all)
 }
 
-/// `2024=40,2025=60`
+/// Parses index weights such as `2024=40,2025=60`.
 fn weights(text: &str) -> Option<Vec<Stretch>> {
     let weight = |text: &str| {
         let (vintage, per_cent) = text.split_once('=')?;
@@ -161,7 +164,7 @@ fn weights(text: &str) -> Option<Vec<Stretch>> {
     (in_order && all.iter().map(|(_, bp)| bp).sum::<i64>() == WHOLE_BP).then_some(all)
 }
 
-/// `2025-2026`
+/// Parses a range of vintages such as `2025-2026`.
 fn vintages(text: &str) -> Option<Stretch> {
     let (first, last) = text.split_once('-')?;
     digits(first, 4).zip(digits(last, 4)).filter(|(first, last)| first <= last)

@@ -1,4 +1,4 @@
-//! The pledgor pays on a claim; the last fen gives all tonnes back.
+//! Audits the pledgor's payments on a claim. Full payment releases all collateral.
 
 use super::{Pledges, Stage, holds, must_post, unfrozen, unstayed};
 use crate::awaited::Awaited;
@@ -28,7 +28,8 @@ impl Pledges {
     }
 }
 
-/// From the pledgor's money at the pledgee into that bank's proceeds.
+/// Returns the postings that move the pledgor's money at the pledgee bank into that bank's
+/// proceeds.
 pub(super) fn to_pledgee(parties: &PledgeParties, fen: i64) -> Vec<Posting> {
     let (account, bank) = (parties.pledgor, parties.pledgee);
     vec![

@@ -1,4 +1,5 @@
-//! What a certificate says must be what the events before it add up to.
+//! Checks that the content of each proof certificate matches the state derived from the events
+//! before it.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -16,7 +17,8 @@ use crate::pledges::Stage;
 use crate::posting::Posting;
 use crate::terms::{Movement, StatementFigures};
 
-/// By number. Books that an earlier program kept lack the first of them.
+/// The cancellations, by number. Books saved by an older release are missing the earliest
+/// cancellations.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cancellations {
     all: BTreeMap<u64, Cancelled>,
@@ -101,7 +103,8 @@ impl Auditor {
         }
     }
 
-    /// The events have only a hash of what loaded accounts are called.
+    /// Checks the certified credit code and name. Skipped for imported accounts, for which the
+    /// events carry only a hash.
     fn check_called(&self, account: u64, uscc: &str, name: &str) -> Checked {
         let Some(holder) = &self.books.account(account)?.holder else { return Ok(()) };
         equal("certified holder", &holder.called, &(uscc.to_owned(), name.to_owned()))
@@ -157,7 +160,7 @@ impl Auditor {
                 timely += i128::from(row.quantity_tco2e);
             }
         }
-        // Books that an earlier program kept lack rows.
+        // Books saved by an older release are missing some rows, so the details cannot be checked.
         if by_instrument.values().sum::<i128>() != total {
             return Ok(());
         }
@@ -230,7 +233,8 @@ impl Auditor {
         )
     }
 
-    /// The books have no past: a period's end is held against them only when it is now.
+    /// Checks a certified statement. The books have no history, so its closing balances are
+    /// compared with them only if the period ends at the current event.
     fn check_certified_period(
         &self,
         account: u64,

@@ -1,5 +1,8 @@
-//! A signature must be of a key that its holder had at that place in the log, and of the very
-//! thing that was then done; and what binds a role that must sign has one.
+//! Audits participants' signatures.
+//!
+//! A signature must use a key that was valid for its holder at that point in the log, and must
+//! cover exactly the operation performed. A binding operation of a role that must sign needs a
+//! signature.
 
 use std::collections::BTreeMap;
 
@@ -18,17 +21,18 @@ use crate::proposals::Proposals;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Signatures {
-    /// Whose each key is; nobody's once it is revoked.
+    /// The holder of each key, or `None` once the key is revoked.
     keys: BTreeMap<[u8; 32], Option<String>>,
     demands: BTreeMap<SigningRole, Date>,
-    /// It counts once its approval is judged.
+    /// A change to the signature requirements. It takes effect after its own approval has been
+    /// checked.
     demanded: Option<(SigningRole, Option<Date>)>,
     signed: Option<Signed>,
 }
 
 kept!(Signatures: keys, demands; without demanded, signed);
 
-/// A request whose deed is still to come.
+/// A signed request whose event is still to come.
 #[derive(Clone, Debug)]
 struct Signed {
     log_index: u64,
@@ -37,7 +41,8 @@ struct Signed {
     request: Vec<u8>,
 }
 
-/// What an actor's request must be for this event to come of it, if it binds the actor.
+/// Returns the operation that produces this event, if the event binds its actor and so can require
+/// a signature.
 fn operation_behind(event: &Event) -> Option<Operation> {
     Some(match event.what {
         EventKind::TradesAccepted { .. } => Operation::SubmitTrades,
@@ -54,7 +59,7 @@ fn operation_behind(event: &Event) -> Option<Operation> {
 }
 
 impl Signatures {
-    /// Before the books take the event.
+    /// Checks the signature of an event, before the event is booked.
     pub(crate) fn take(
         &mut self,
         event: &Event,
@@ -64,7 +69,7 @@ impl Signatures {
         if let Some(signed) = &self.signed {
             let goes_on = (signed.log_index, &signed.actor) == (event.log_index, &event.actor)
                 && !matches!(event.what, EventKind::RequestSigned { .. });
-            same("whether what was signed before is done", true, goes_on)?;
+            same("whether the request signed before was executed", true, goes_on)?;
         }
         match &event.what {
             EventKind::SigningKeyRegistered { holder, key, .. } => {
@@ -99,12 +104,13 @@ impl Signatures {
         self.check_holder(key, &event.actor)?;
         let unknown = || Wrong::new("operation", "one that is signed", operation);
         let operation = Operation::of_number(*operation).ok_or_else(unknown)?;
-        // A chunk's bytes are in the log alone; the manifest's signature covers its trades again.
+        // A chunk's bytes are only in the Raft log. The manifest's signature covers its trades
+        // again.
         if operation != Operation::SubmitTrades {
             same_hash("hash of the request", &operation.digest(request), request_sha256)?;
         }
         let signature = RequestSignature { key: PublicKey(*key), signature: *signature };
-        same("whether the signature fits", true, signature.fits(cluster_id, request_sha256))?;
+        same("whether the signature is valid", true, signature.fits(cluster_id, request_sha256))?;
         let is_seen = has_seen(operation, request, pledges);
         same("whether this is what was signed", true, is_seen)?;
         let (log_index, actor, request) = (event.log_index, event.actor.clone(), request.clone());
@@ -138,8 +144,8 @@ fn says<M: Message + Default>(request: &[u8], holds: impl FnOnce(M) -> bool) -> 
     M::decode(request).is_ok_and(holds)
 }
 
-/// Whether a request is of the version that its pledge has now: its first events may change that
-/// before the deed comes.
+/// Returns whether a request names its pledge's current version. This is checked at the signature,
+/// because the request's first events may change the version before its main event.
 fn has_seen(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
     let now = |number| pledges.get(number).ok().map(|pledge| pledge.version);
     match operation {
@@ -149,7 +155,8 @@ fn has_seen(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
         Operation::ReleasePledge => {
             says(request, |it: proto::ReleasePledgeRequest| now(it.pledge_id) == Some(it.version))
         }
-        // The pledgor cannot put a default off by changing the pledge.
+        // An older version is accepted, so that the pledgor cannot delay a default by changing the
+        // pledge.
         Operation::DeclareDefault => {
             says(request, |it: proto::DeclareDefaultRequest| now(it.pledge_id) >= Some(it.version))
         }
@@ -157,7 +164,8 @@ fn has_seen(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
     }
 }
 
-/// Whether a request of the event's own operation asks for all that the event does.
+/// Returns whether the signed request matches everything that the event does. The request is known
+/// to be for the event's operation.
 fn asks_for(request: &[u8], event: &Event, proposals: &Proposals) -> bool {
     match &event.what {
         EventKind::DayClosed { date, trades_sha256, .. } => {

@@ -15,17 +15,18 @@ type IssuanceKey = (u64, Instrument, String);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Accounts {
     pub(crate) provinces: BTreeMap<u64, u8>,
-    /// The kind of each singly opened account. No event states the kind of an imported account.
+    /// The kind of each individually opened account. No event states the kind of an imported
+    /// account.
     kinds: BTreeMap<u64, HolderKind>,
     /// The account and the number of each freeze of a whole account.
     freezes: BTreeSet<(u64, u64)>,
-    /// By account and number of the restriction.
+    /// The scope of each restriction, by account and restriction number.
     restrictions: BTreeMap<(u64, u64), RestrictionScope>,
-    /// The events of each issuance that are not reversed.
+    /// The unreversed events of each issuance.
     issuances: BTreeMap<IssuanceKey, BTreeSet<u64>>,
-    /// The trading fees of final days, less the trading fees that were charged.
+    /// Each account's trading fees for final days, minus the trading fees already charged.
     uncharged_fen: BTreeMap<u64, i64>,
-    /// The turnover of each final day whose fee is not charged, by account and day.
+    /// The turnover of each final day whose fee has not been charged, by account and day.
     uncharged_turnover_fen: BTreeMap<u64, BTreeMap<Date, i128>>,
 }
 
@@ -107,7 +108,8 @@ impl Accounts {
         self.kinds.get(&account) == Some(&HolderKind::Province)
     }
 
-    /// An imported account counts as an emitter if it belongs to a province.
+    /// Returns whether the account is an emitter's. An imported account counts as one if it is
+    /// assigned to a province.
     pub(crate) fn is_emitter(&self, account: u64) -> bool {
         match self.kinds.get(&account) {
             Some(kind) => *kind == HolderKind::Emitter,
@@ -124,13 +126,15 @@ impl Accounts {
         restrictions.any(|(_, found)| [scope, RestrictionScope::All].contains(found))
     }
 
-    /// The earlier event that issued the same instrument to the same account under this document.
+    /// Returns the earlier event that issued the same instrument to the same account under the same
+    /// document.
     pub(crate) fn earlier_issuance(&self, event: &Event) -> Option<u64> {
         self.issuances.get(&issuance_key(event)?)?.first().copied()
     }
 }
 
-/// Two officers type the same document differently, so only its letters and digits are compared.
+/// Builds the key of an issuance. Officers may type the same document differently, so only its
+/// letters and digits are compared.
 fn issuance_key(event: &Event) -> Option<IssuanceKey> {
     let E::Issued { document } = &event.what else { return None };
     let characters = document.chars().map(to_half_width).filter(|sign| sign.is_alphanumeric());

@@ -1,4 +1,5 @@
-//! What each bank must hold at the end of each day, and the deposits that it has not confirmed.
+//! Tracks the balance that each bank must hold at the end of each day, and the deposits that it has
+//! not confirmed.
 
 use std::collections::BTreeMap;
 
@@ -18,14 +19,16 @@ pub(crate) struct Banks {
 
 kept!(Banks: balances_fen, unconfirmed);
 
-/// A bank's own report agrees with the books, and so confirms the deposits booked through a day.
+/// A bank's own balance report that agrees with the books, and so confirms the deposits booked up
+/// to and including a day.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Confirmation {
     pub(crate) bank: u64,
     pub(crate) through_day: i64,
 }
 
-/// The money that an event books as paid in, by bank, unless that bank is the actor.
+/// Returns the money that an event books as deposited, by bank, excluding deposits that the bank
+/// booked itself.
 pub(crate) fn deposits(event: &Event) -> BTreeMap<u64, i64> {
     let mut sums = BTreeMap::new();
     for posting in &event.postings {
@@ -50,7 +53,7 @@ impl Banks {
             self.add(bank, day, 0);
         }
         for posting in &event.postings {
-            // Only these control accounts stand for money that enters or leaves a bank.
+            // Only these control accounts represent money that enters or leaves a bank.
             if let Posting::CashPot { bank, pot, fen } = *posting
                 && matches!(pot, CashPot::Deposited | CashPot::Interbank | CashPot::Withdrawn)
             {
@@ -76,7 +79,8 @@ impl Banks {
         self.balances_fen.range((bank, i64::MIN)..=(bank, day)).next_back().map(|(_, fen)| *fen)
     }
 
-    /// The day whose books a balance report is compared with, and the balance in these books.
+    /// Returns the day against whose books a balance report is compared, and the book balance on
+    /// that day.
     ///
     /// There are no books from before the bank was admitted. Such a date occurs when historical
     /// days are replayed, so the current books are used for it.

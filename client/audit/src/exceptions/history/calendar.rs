@@ -15,12 +15,12 @@ pub enum Controls {
     /// The default procedures.
     #[default]
     Basic,
-    /// Further approvals, confirmations and limits.
+    /// Additional approvals, confirmations and limits.
     Strict,
 }
 
 impl Controls {
-    /// The value as the parameter spells it.
+    /// Returns the value as it is written in the parameter.
     #[must_use]
     pub fn code(self) -> &'static str {
         match self {
@@ -54,14 +54,14 @@ impl Calendar {
         if self.parameters.is_strict(day) { Controls::Strict } else { Controls::Basic }
     }
 
-    /// Whether a new row of a parameter replaces strict controls with basic controls.
+    /// Returns whether a new parameter row replaces strict controls with basic controls.
     pub(crate) fn relaxes_controls(&self, name: ParameterName, value: &str, from: Date) -> bool {
         name == ParameterName::Controls
             && value != Controls::Strict.code()
             && self.controls(from.days()) == Controls::Strict
     }
 
-    /// The trading days in a range of days since 1970-01-01.
+    /// Returns the trading days in a range of days since 1970-01-01.
     pub(crate) fn trading_days(&self, days: Range<i64>) -> impl Iterator<Item = Date> {
         // 1970-01-01 was a Thursday, so the remainders 2 and 3 are Saturday and Sunday.
         days.filter(|day| !matches!(day.rem_euclid(7), 2 | 3))

@@ -9,14 +9,14 @@ use crate::repos::RepoTerms;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contracts {
-    /// The principal of the loan, by pledge that has not ended.
+    /// The loan principal of each pledge that has not ended.
     pub(crate) principals_fen: BTreeMap<u64, i64>,
     repos: BTreeMap<u64, Repo>,
 }
 
 kept!(Contracts: principals_fen, repos);
 
-/// A repo is retained after its return, because carry-over limits are fixed later.
+/// A repo. It is retained after its return, because carry-over limits are set later.
 #[derive(Clone, Copy, Debug)]
 struct Repo {
     terms: RepoTerms,
@@ -60,7 +60,7 @@ impl Contracts {
         self.repos.get(&number).map(|repo| &repo.terms)
     }
 
-    /// The repos under which an account held allowances at the end of a date.
+    /// Returns the repos under which an account held allowances at the end of a date.
     pub(crate) fn repos_held(
         &self,
         buyer: u64,

@@ -19,7 +19,7 @@ use crate::finding::Checked;
 use crate::kept::kept;
 use crate::trade::TradeLine;
 
-/// What is known after some event. Its size does not depend on the number of delivered trades.
+/// The facts known after an event. Their size does not depend on the number of delivered trades.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     pub(super) accounts: accounts::Accounts,
@@ -72,7 +72,7 @@ impl History {
         Ok(())
     }
 
-    /// Records the first attempt to deliver the trade at a position of its day.
+    /// Records the first delivery attempt of the trade at `position` in its day.
     pub(super) fn record_trade(&mut self, event: &Event, position: u64, trade: &TradeLine) {
         self.settlement.count_in_close(trade, 1);
         let is_held = matches!(&event.what, E::TradesDelivered { held, .. }

@@ -15,7 +15,7 @@ pub(crate) struct Obligations {
     obligations: BTreeMap<FirmYear, Obligation>,
     /// The undecided surrenders by number, with their submitted tonnes.
     pending: BTreeMap<u64, (FirmYear, i64)>,
-    /// The surrender that each unanswered instruction to the registry of CCER decides.
+    /// The surrender that each open instruction to the CCER registry will decide.
     instructions: BTreeMap<u64, u64>,
 }
 
@@ -23,10 +23,10 @@ kept!(Obligations: obligations, pending, instructions);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Obligation {
-    /// The number of the entry of emissions that is in force.
+    /// The number of the emissions record that is in force.
     entry: u64,
     pub(crate) verified_tonnes: i64,
-    /// Tonnes that are surrendered, or wait for a decision.
+    /// Tonnes that are surrendered or await a decision.
     pub(crate) submitted_tonnes: i64,
 }
 
@@ -51,7 +51,7 @@ impl Obligations {
             E::OffsetApplied { surrender, account, year, tonnes, .. } => {
                 self.submit(surrender, (account, year), tonnes);
             }
-            // The event does not name the year. Only a year with such an excess can be meant.
+            // The event does not name the year, but it must be a year with at least this excess.
             E::ExcessReturned { account, .. } => {
                 let tonnes = set_aside(event).map_or(0, |(_, tonnes)| tonnes);
                 let has_excess = |(_, it): &(u64, Obligation)| {
@@ -62,7 +62,7 @@ impl Obligations {
                     self.add((account, year), tonnes.saturating_neg());
                 }
             }
-            // A request for help counts only once the helper gives.
+            // A request for help counts only once the helper provides the allowances.
             E::HelpAsked { surrender, account, year, .. } => {
                 self.submit(surrender, (account, year), 0);
             }
@@ -122,19 +122,19 @@ impl Obligations {
         });
     }
 
-    /// An account's obligations with their years, the earliest first.
+    /// Returns an account's obligations with their years, earliest first.
     pub(crate) fn of_account(&self, account: u64) -> impl Iterator<Item = (u64, Obligation)> {
         let years = self.obligations.range((account, 0)..=(account, u64::MAX));
         years.map(|((_, year), obligation)| (*year, *obligation))
     }
 
-    /// The year and the obligation that an entry of emissions is in force for.
+    /// Returns the year and the obligation for which an emissions record is in force.
     pub(crate) fn by_entry(&self, account: u64, entry: u64) -> Option<(u64, Obligation)> {
         self.of_account(account).find(|(_, obligation)| obligation.entry == entry)
     }
 }
 
-/// The account and the tonnes that an application sets aside.
+/// Returns the account and the tonnes that an application sets aside.
 fn set_aside(event: &Event) -> Option<(u64, i64)> {
     event.postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, tonnes: tonnes @ 1.., .. } => Some((account, tonnes)),

@@ -1,4 +1,4 @@
-//! What accounts owe the settlement risk reserve.
+//! Tracks accounts' debts to the settlement risk reserve.
 
 use std::collections::BTreeMap;
 
@@ -8,22 +8,22 @@ use crate::exceptions::line::Origin;
 use crate::kept::kept;
 use crate::posting::Posting;
 
-/// Each debt has the event that last changed it.
+/// The debts to the reserve, each with the event that last changed it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reserve {
-    /// By account and bank.
+    /// Debts of money, by account and bank.
     pub(crate) debts_fen: BTreeMap<(u64, u64), (Origin, i64)>,
     pub(crate) debts_tonnes: BTreeMap<(u64, Instrument), (Origin, i64)>,
-    /// The date of repayment of each secured debt, by account and bank.
+    /// The repayment date of each secured debt, by account and bank.
     pub(crate) secured_until: BTreeMap<(u64, u64), Date>,
-    /// The date of repayment for locked proceeds, by account, instrument and bank.
+    /// The repayment date of each debt secured by locked proceeds, by account, instrument and bank.
     locked_until: BTreeMap<(u64, Instrument, u64), Date>,
 }
 
 kept!(Reserve: debts_fen, debts_tonnes, secured_until, locked_until);
 
 impl Reserve {
-    /// The earliest date of repayment, if proceeds at any bank secure a debt of allowances.
+    /// Returns the earliest repayment date, if proceeds at any bank secure a debt of allowances.
     pub(crate) fn proceeds_locked_until(&self, account: u64, of: Instrument) -> Option<&Date> {
         let locks = self.locked_until.range((account, of, 0)..=(account, of, u64::MAX));
         locks.map(|(_, date)| date).min()
@@ -74,7 +74,7 @@ fn set_debt<K: Ord>(debts: &mut BTreeMap<K, (Origin, i64)>, key: K, event: &Even
     };
 }
 
-/// The tonnes of a cover that come from the reserve's account, and not from the seller.
+/// Returns the tonnes of a cover that come from the reserve's account rather than from the seller.
 pub(crate) fn lent_tonnes(event: &Event, seller: u64) -> i64 {
     let lent = event.postings.iter().map(|posting| match *posting {
         Posting::Goods { account, tonnes: tonnes @ ..0, .. } if account != seller => tonnes,

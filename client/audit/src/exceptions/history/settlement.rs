@@ -16,15 +16,16 @@ pub(crate) struct Settlement {
     pub(crate) closes_fen: BTreeMap<Instrument, i64>,
     /// The closes before the day in progress.
     pub(crate) previous_closes_fen: BTreeMap<Instrument, i64>,
-    /// The positions of the day's streamed trades, each run as its first position and the position
-    /// after its last. The positions between the runs hold trades that were settled immediately.
+    /// The positions of the day's streamed trades, as half-open ranges. The positions between the
+    /// ranges hold trades that were settled immediately.
     streamed: Vec<(u64, u64)>,
     voided: BTreeSet<u64>,
     /// The held trades by number. No other trades are retained.
     held: BTreeMap<u64, TradeLine>,
     /// The fen and tonnes of the day's listed trades that have not failed.
     listed: BTreeMap<Instrument, (i128, i128)>,
-    /// By account: the fen of its delivered trades on both sides, and the tonnes that it bought.
+    /// By account: the value in fen of its delivered purchases and sales, and the tonnes that it
+    /// bought.
     turnover: BTreeMap<u64, (i128, i64)>,
 }
 
@@ -58,7 +59,7 @@ impl Settlement {
         }
     }
 
-    /// The positions of the trades that an event tries to deliver for the first time.
+    /// Returns the positions of the trades that an event attempts to deliver for the first time.
     pub(crate) fn trades_tried(&self, event: &Event) -> Vec<TradeRange> {
         match event.what {
             E::TradesSettled { date, first, count, .. } => vec![TradeRange { date, first, count }],
@@ -89,7 +90,7 @@ impl Settlement {
         self.held.remove(&number).ok_or_else(|| Wrong::new("trade", "held", number))
     }
 
-    /// Adds a trade to the sums of the close, or removes it if `sign` is -1.
+    /// Adds a trade to the sums for the closing price, or removes it if `sign` is -1.
     pub(super) fn count_in_close(&mut self, trade: &TradeLine, sign: i128) {
         if trade.way == TradeWay::Listed {
             let (fen, tonnes) = self.listed.entry(trade.instrument).or_default();
@@ -98,8 +99,8 @@ impl Settlement {
         }
     }
 
-    /// The close that an instrument would have without these listed trades and those that failed
-    /// earlier. It is rounded half up, like the published close.
+    /// Returns the close that an instrument would have without these listed trades and those that
+    /// failed earlier. It is rounded half up, like the published close.
     pub(crate) fn close_without(
         &self,
         instrument: Instrument,
@@ -123,13 +124,13 @@ impl Settlement {
         }
     }
 
-    /// The accounts that bought on the day in progress, with the tonnes that they received.
+    /// Returns the accounts that bought on the day in progress, with the tonnes that they received.
     pub(crate) fn purchases(&self) -> impl Iterator<Item = (u64, i64)> {
         let bought = self.turnover.iter().map(|(account, (_, tonnes))| (*account, *tonnes));
         bought.filter(|(_, tonnes)| *tonnes > 0)
     }
 
-    /// An account's trading fee for the day in progress.
+    /// Returns an account's trading fee for the day in progress.
     pub(crate) fn fee_fen(&self, account: u64, fee_bp: i64) -> i64 {
         self.turnover.get(&account).map_or(0, |(fen, _)| fee_fen(*fen, fee_bp))
     }
@@ -149,12 +150,12 @@ impl Settlement {
     }
 }
 
-/// The amount of a valid trade fits into 64 bits, so sums of 128 bits cannot overflow.
+/// Returns a trade's amount. A valid amount fits in 64 bits, so 128-bit sums cannot overflow.
 fn amount_fen(trade: &TradeLine) -> i128 {
     trade.price_fen.saturating_mul(trade.tonnes).into()
 }
 
-/// The fee is rounded half up to the fen.
+/// Returns the fee on a turnover, rounded half up to the fen.
 pub(super) fn fee_fen(turnover_fen: i128, fee_bp: i64) -> i64 {
     let whole = i128::from(WHOLE_BP);
     i64::try_from((turnover_fen * i128::from(fee_bp) + whole / 2) / whole).unwrap_or(i64::MAX)

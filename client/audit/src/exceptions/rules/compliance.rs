@@ -34,7 +34,7 @@ pub(super) fn correction(
     lines
 }
 
-/// Lists what can no longer be charged to an account, or recorded for it, after its closure.
+/// Lists the fees and emissions that can no longer be booked for an account after its closure.
 pub(super) fn closure(event: &Event, history: &History, account: u64) -> Vec<Exception> {
     let mut lines = Vec::new();
     let calendar = &history.calendar;

@@ -11,7 +11,7 @@ use crate::parameters::WHOLE_BP;
 use crate::repos::RepoTerms;
 use crate::terms::{PledgeParties, PledgeTerms};
 
-/// A claim above this share of the principal is more than interest and costs normally explain.
+/// A claim above this share of the principal exceeds normal interest and costs.
 const EXCESSIVE_CLAIM_BP: i64 = 15_000;
 /// A loan below this share of its collateral may serve only to keep allowances out of reach.
 const NOMINAL_LOAN_BP: i64 = 1_000;
@@ -50,7 +50,7 @@ pub(super) fn pledge_default(
     Exception::new(kind, event, text).bank(parties.pledgee).fen(claim_fen)
 }
 
-/// The exceptions of a repo's opening, return or failure.
+/// Returns the exceptions of a repo's opening, return or failure.
 pub(super) fn repo_step(event: &Event, history: &History, repo: u64) -> Vec<Exception> {
     let Some(terms) = history.contracts.repo(repo) else { return Vec::new() };
     let line = |kind, text: String, price_fen: i64| {

@@ -1,4 +1,5 @@
-//! Which events are exceptions. Each rule sees the history from before its event.
+//! The rules that decide which events are exceptions. Each rule sees the history from before its
+//! event.
 
 mod compliance;
 mod contracts;
@@ -21,7 +22,8 @@ use crate::posting::Posting;
 /// lies between the default bands of listed trades (10 %) and block trades (30 %).
 const FAR_FROM_CLOSE_BP: i64 = 2_000;
 
-/// The exceptions of an event. An event without any may still be listed as the act of one person.
+/// Returns the exceptions of an event. An event without any may still be listed as performed by one
+/// person.
 pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
     let line = |kind, description: &str| Exception::new(kind, event, description);
     let one = |kind, description: &str| vec![line(kind, description)];
@@ -219,7 +221,7 @@ fn override_description(what: &E) -> Option<&'static str> {
     })
 }
 
-/// The restricted account whose allowances an event encumbers or moves.
+/// Returns the restricted account whose allowances an event encumbers or moves.
 fn restricted_giver(event: &Event, history: &History) -> Option<u64> {
     use RestrictionScope::{Trading, Units};
     let (account, scopes): (u64, &[RestrictionScope]) = match &event.what {
@@ -237,7 +239,7 @@ fn restricted_giver(event: &Event, history: &History) -> Option<u64> {
     scopes.iter().any(|scope| history.accounts.is_restricted(account, *scope)).then_some(account)
 }
 
-/// Whether a price differs from a base price by more than a share of the base price.
+/// Returns whether a price differs from a base price by more than `share_bp` of the base price.
 fn differs(price_fen: i64, base_fen: i64, share_bp: i64) -> bool {
     let difference = i128::from(price_fen.abs_diff(base_fen));
     difference * i128::from(WHOLE_BP) > i128::from(base_fen) * i128::from(share_bp)

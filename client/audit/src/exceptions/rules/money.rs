@@ -26,7 +26,7 @@ pub(super) fn unconfirmed_deposits(event: &Event) -> impl Iterator<Item = Except
     })
 }
 
-/// Sums up, for each bank, the deposits from before a day that are still unconfirmed.
+/// Summarizes, for each bank, the deposits from before `day` that are still unconfirmed.
 pub(crate) fn overdue_deposits(history: &History, day: i64) -> impl Iterator<Item = Exception> {
     let mut banks = BTreeMap::new();
     for (&(bank, booked_day), &(origin, count, fen)) in &history.banks.unconfirmed {
@@ -66,7 +66,8 @@ pub(super) fn balance_report(
     lines
 }
 
-/// The reserve paid for a buyer. The line states what the purchase would be worth as security.
+/// Lists a payment by the reserve for a buyer. The line states the value of the purchase as
+/// security.
 pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> Vec<Exception> {
     // The history rejects an event that covers a trade which is not held.
     let Some(trade) = history.settlement.held_trade(number) else { return Vec::new() };
@@ -85,7 +86,8 @@ pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> 
     vec![Exception::new(Kind::ReserveDraw, event, text).goods(trade.instrument, trade.tonnes)]
 }
 
-/// A seller's shortfall was covered from its own registered allowances, the reserve, or both.
+/// Lists the cover of a seller's shortfall from its own registered allowances, the reserve, or
+/// both.
 pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Exception> {
     let text = format!("the seller's registered allowances were taken to deliver trade {trade}");
     let own = Exception::new(Kind::DefaultCover, event, text).account(seller);
@@ -100,7 +102,7 @@ pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Except
         .collect()
 }
 
-/// The amount of the line is the money that went into the reserve.
+/// Lists the taking of locked proceeds. The line's amount is the money that went into the reserve.
 pub(super) fn proceeds_taken(event: &Event) -> Exception {
     let taken_fen = event.postings.iter().find_map(|posting| match *posting {
         Posting::CashPot { pot: CashPot::Reserve, fen, .. } => Some(fen),
@@ -111,7 +113,7 @@ pub(super) fn proceeds_taken(event: &Event) -> Exception {
     Exception::new(Kind::SecurityTaken, event, text).fen(taken_fen.unwrap_or(0))
 }
 
-/// The debts to the reserve that are open now.
+/// Lists the outstanding debts to the reserve.
 pub(crate) fn reserve_debts(history: &History) -> impl Iterator<Item = Exception> {
     let line = |origin, account, secured_until: Option<&Date>| {
         let text = match secured_until {

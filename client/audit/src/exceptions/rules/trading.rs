@@ -13,9 +13,9 @@ use crate::exceptions::{Exception, Kind};
 use crate::trade::TradeLine;
 
 const MINUTE_MS: i64 = 60_000;
-/// The default window for top-ups. One held trade blocks the next day for the whole window.
+/// The default top-up window. One held trade blocks the next day for the whole window.
 const LONG_TOPUP_WINDOW_MS: i64 = 120 * MINUTE_MS;
-/// Failed trades are listed as the basis of a close if they moved it by more than this share.
+/// A close is listed as distorted if failed trades moved it by more than this share.
 const CLOSE_DISTORTION_BP: i64 = 100;
 
 pub(super) fn opening(
@@ -42,7 +42,7 @@ pub(super) fn opening(
     lines
 }
 
-/// The exceptions of a trade that an event tries to deliver for the first time.
+/// Returns the exceptions of a trade that an event attempts to deliver for the first time.
 pub(crate) fn check_trade(event: &Event, trade: &TradeLine, history: &History) -> Vec<Exception> {
     let mut lines = Vec::new();
     let TradeLine { number, seller, .. } = *trade;
@@ -93,7 +93,7 @@ pub(super) fn reversal(event: &Event, date: Date, number: u64) -> Exception {
     Exception { bank: trade.map(|it| it.buyer_bank), ..Exception::new(Kind::Reversal, event, text) }
 }
 
-/// Lists the trades that an event fails, and each close that they distorted.
+/// Lists the trades that fail in an event, and each close that they distorted.
 pub(super) fn failures(
     event: &Event,
     history: &History,
