@@ -1,4 +1,4 @@
-//! Events page by page, as an iterator that waits.
+//! An asynchronous iterator that reads events page by page.
 
 use std::collections::VecDeque;
 
@@ -11,13 +11,13 @@ use crate::reads::ReadClient;
 
 const PAGE_SIZE: u32 = 1_000;
 
-/// Events one after another, read by pages: [`ReadClient::all_events`].
+/// Iterates over events, fetching them in pages. Created by [`ReadClient::all_events`].
 #[derive(Clone, Debug)]
 pub struct EventPages {
     reads: ReadClient,
     filter: Option<EventFilter>,
     consistency: Consistency,
-    /// Events up to this number were looked at.
+    /// Number of the last event that has been scanned.
     after_event: u64,
     page: VecDeque<Event>,
     stamp: Option<Stamp>,
@@ -35,17 +35,17 @@ impl EventPages {
         Self { reads, filter, consistency, after_event, page, stamp: None, ended: false }
     }
 
-    /// Where the last page that was read holds: there may be more events than it knew of
-    /// when it is a stale one.
+    /// Returns the response metadata of the last page. If that page was a stale read, later events
+    /// may exist.
     #[must_use]
     pub fn stamp(&self) -> Option<&Stamp> {
         self.stamp.as_ref()
     }
 
-    /// The next event; none when there are no more now.
+    /// Returns the next event, or `None` after the last event that currently exists.
     ///
     /// # Errors
-    /// As [`ReadClient::list_events`]; a retry goes on behind the last event.
+    /// Same as [`ReadClient::list_events`]. Calling again resumes after the last event.
     pub async fn next(&mut self) -> Result<Option<Event>, ClientError> {
         while self.page.is_empty() && !self.ended {
             let request = ListEventsRequest {
@@ -68,8 +68,8 @@ impl EventPages {
         Ok(self.page.pop_front())
     }
 
-    /// Nodes of earlier programs may leave events out in the middle of a page: asked for
-    /// what follows the last good one they have them.
+    /// Truncates a page at its first gap. Nodes of older releases may omit events in the middle of
+    /// a page, but return them in the next request.
     fn without_gap(&self, reply: &mut ListEventsReply) -> Result<(), ClientError> {
         let due = self.after_event + 1..;
         let good = reply.events.iter().zip(due).take_while(|(event, due)| event.event == *due);
@@ -85,12 +85,12 @@ impl EventPages {
     }
 }
 
-/// That events are behind a number and ascend from there.
+/// Checks that the event numbers are greater than `after_event` and strictly ascending.
 pub(crate) fn in_order(events: &[Event], after_event: u64) -> Result<(), String> {
     let mut last = after_event;
     for event in events {
         if event.event <= last {
-            return Err(format!("event {} came behind event {last}", event.event));
+            return Err(format!("event {} arrived out of order, after event {last}", event.event));
         }
         last = event.event;
     }
@@ -107,7 +107,7 @@ mod tests {
     use crate::connect::Connector;
     use crate::fake_node::{FakeNode, Script};
 
-    /// Nodes of earlier programs did that now and then.
+    /// Nodes of older releases occasionally omitted events from a page.
     #[tokio::test]
     async fn events_that_a_node_leaves_out_are_asked_for_again() {
         const EVENTS: u64 = 45;

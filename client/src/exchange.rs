@@ -1,4 +1,5 @@
-//! The exchange's side: the day's trades, manifest, confirmation, single trades.
+//! The client of the exchange: a day's trades, its manifest, confirmation of clearing, and single
+//! trades.
 
 use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
@@ -18,7 +19,7 @@ use crate::settle;
 use crate::submit::{self, SubmitOptions, SubmitReport};
 use registry_core::ids::new_request_id;
 
-/// Calls with the exchange's identity.
+/// Client for calls made with the exchange's identity.
 #[derive(Clone, Debug)]
 pub struct ExchangeClient {
     pub(crate) connector: Connector,
@@ -29,31 +30,31 @@ role_client!(ExchangeClient);
 
 impl ExchangeClient {
     write_calls! { SettlementServiceClient:
-        /// Closes the day's stream.
+        /// Submits the day's manifest, which closes the day's trade stream.
         submit_manifest(SubmitManifestRequest) -> DayReply, signed as SubmitManifest;
-        /// Says what the exchange's own books give as the clearing's hash.
+        /// Submits the clearing hash that the exchange computed from its own books.
         confirm_clearing(ConfirmClearingRequest) -> DayReply;
         /// Replaces or voids one trade while the day is disputed.
         amend_trade(AmendTradeRequest) -> DayReply;
     }
 
     write_calls! { ControlServiceClient:
-        /// Proposes a restriction of its own, or its lifting; a registry officer approves it.
+        /// Proposes an exchange restriction or its removal, for a registry officer to approve.
         propose(ProposeRequest) -> ProposeReply;
-        /// Takes back what it proposed.
+        /// Withdraws the exchange's own proposal.
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
     write_calls! { PledgeServiceClient:
-        /// Settles the sale of tonnes of a pledge that is being enforced.
+        /// Settles a sale of pledged allowances during enforcement.
         sell_pledged(SellPledgedRequest) -> SettleTradeReply;
     }
 
-    /// Settles one trade at once. Calls that are under way together share a
-    /// stream to the leader, so thousands of them are cheap.
+    /// Settles one trade immediately. Concurrent calls share one stream to the leader, so thousands
+    /// of them are cheap.
     ///
     /// # Errors
-    /// Any [`ClientError`]; `Unknown` names the request id to retry with.
+    /// Any [`ClientError`]. `Unknown` contains the request id to retry with.
     pub async fn settle_trade(
         &self,
         mut request: SettleTradeRequest,
@@ -64,19 +65,18 @@ impl ExchangeClient {
         settle::settle_trade(&self.connector, request).await
     }
 
-    /// Streams chunks in order with a bounded number in flight and goes on
-    /// after a leader change from the last chunk that was answered.
+    /// Streams chunks of trades in order, with a bounded number in flight. After a leader change,
+    /// it resumes from the last acknowledged chunk.
     ///
-    /// Chunks up to the day's `chunk_count` go one at a time: one that differs
-    /// from what was taken under its number ends the call before any later
-    /// chunk is sent. From the day's next chunk on they go `in_flight` at once.
+    /// Chunks up to the day's `chunk_count` are sent one at a time. If one differs from the chunk
+    /// already accepted under its number, the call ends before any later chunk is sent. New chunks
+    /// are pipelined, up to `in_flight` at a time.
     ///
     /// # Errors
-    /// Any [`ClientError`]. A rejection carries `chunk_number` in its metadata;
-    /// every chunk before it is accepted, and none behind it: those that were
-    /// on their way already are refused too, because chunks have no gaps. Their
-    /// request ids are used up by that, so correct the chunk and go on from its
-    /// number under another `run`.
+    /// Any [`ClientError`]. A rejection has `chunk_number` in its metadata. Every chunk before that
+    /// number was accepted, and no later chunk was. Later chunks that were already in flight are
+    /// rejected too, because chunk numbers cannot have gaps. That uses up their request ids, so
+    /// correct the chunk and resume from its number with a different `run`.
     pub async fn submit_trades(
         &self,
         date: &str,
@@ -87,10 +87,10 @@ impl ExchangeClient {
         Box::pin(submit::submit_trades(&self.connector, date, chunks, options, on_ack)).await
     }
 
-    /// As [`crate::RegistryClient::deliver_day`].
+    /// Delivers a day's trades, like [`crate::RegistryClient::deliver_day`].
     ///
     /// # Errors
-    /// Any [`ClientError`]; calling again goes on where the day stands.
+    /// Any [`ClientError`]. Calling again resumes from the day's current progress.
     pub async fn deliver_day(
         &self,
         date: &str,

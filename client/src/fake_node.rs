@@ -1,7 +1,7 @@
-//! A node for unit tests: answers by script, remembers what it was asked.
+//! A fake node for unit tests. It responds according to a script and records the requests.
 //!
-//! It takes and gives messages as their bytes, by the name of the call. Servers generated
-//! for each service took the compiler longer than the tests.
+//! It handles messages as raw bytes and dispatches on the RPC name, because generated servers for
+//! every service took longer to compile than the tests took to run.
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
@@ -25,13 +25,13 @@ use tonic_types::{ErrorDetails, StatusExt as _};
 
 use crate::leader::CLUSTER_ID;
 
-/// Answers by a function.
+/// A handler that computes one response.
 type By<Q, R> = Box<dyn Fn(Q) -> Result<R, Status> + Send + Sync>;
-/// Answers by a function, as often as it says.
+/// A handler that computes a stream of responses.
 type AllBy<Q, R> = Box<dyn Fn(Q) -> Vec<Result<R, Status>> + Send + Sync>;
 type Replies = BoxStream<'static, Result<Bytes, Status>>;
 
-/// What the node does.
+/// The behaviour of a fake node.
 pub(crate) struct Script {
     pub(crate) open_account: By<OpenAccountRequest, OpenAccountReply>,
     pub(crate) submit_chunk: By<SubmitTradesRequest, SubmitTradesReply>,
@@ -44,13 +44,13 @@ pub(crate) struct Script {
     pub(crate) list_events: By<ListEventsRequest, ListEventsReply>,
     /// Only an error ends the stream; without one it stays open.
     pub(crate) watch_events: AllBy<WatchEventsRequest, WatchEventsReply>,
-    /// With nothing in it.
+    /// Whether the node responds to `GetStatus`, with an empty status.
     pub(crate) tells_status: bool,
-    /// Of lists.
+    /// The response metadata of list responses.
     pub(crate) stamp: Option<Stamp>,
-    /// Adding one of these again is refused.
+    /// Existing banks. Opening one of them again is rejected.
     pub(crate) banks: Vec<Bank>,
-    /// Registering one of these again is refused.
+    /// Existing instruments. Registering one of them again is rejected.
     pub(crate) instruments: Vec<Instrument>,
     pub(crate) platforms: Vec<Platform>,
     pub(crate) persons: Vec<InclusiveAccount>,
@@ -83,7 +83,7 @@ impl Default for Script {
     }
 }
 
-/// An address at which nothing listens, nor will while this is held.
+/// A reserved address at which nothing listens until this value is dropped.
 pub(crate) struct Nobody {
     pub(crate) address: String,
     _port: TcpSocket,
@@ -98,7 +98,7 @@ impl Nobody {
     }
 }
 
-/// A running node; it stops with the test's runtime.
+/// A running fake node. It stops with the test's runtime.
 pub(crate) struct FakeNode {
     pub(crate) address: String,
     asked: Arc<Mutex<Vec<String>>>,
@@ -110,13 +110,13 @@ impl FakeNode {
         Self::serve(script, Server::builder()).await
     }
 
-    /// With mutual TLS.
+    /// Starts a node with mutual TLS.
     pub(crate) async fn start_tls(script: Script, tls: ServerTlsConfig) -> Self {
         Self::serve(script, Server::builder().tls_config(tls).expect("good certificates")).await
     }
 
-    /// The same, but its first connection is taken and never looked at, as by a machine
-    /// that hangs and comes back.
+    /// Starts a TLS node that accepts its first connection but never serves it, like a machine that
+    /// hangs and then recovers.
     pub(crate) async fn start_tls_late(script: Script, tls: ServerTlsConfig) -> Self {
         let builder = Server::builder().tls_config(tls).expect("good certificates");
         Self::serve_behind(1, script, builder).await
@@ -150,19 +150,19 @@ impl FakeNode {
         Self { address, asked, meant }
     }
 
-    /// The cluster that each call said it means, whether it was answered or not.
+    /// Returns the cluster id header of each call, whether or not the call got a response.
     pub(crate) fn meant(&self) -> Vec<Option<String>> {
         self.meant.lock().expect("no panic while held").clone()
     }
 
-    /// Request ids, cursors, or names of calls that no script answers, in the
-    /// order in which they came; reads by script are left out.
+    /// Returns the request ids, cursors and names of unscripted calls in order of arrival. Scripted
+    /// reads are not recorded.
     pub(crate) fn asked(&self) -> Vec<String> {
         self.asked.lock().expect("no panic while held").clone()
     }
 }
 
-/// A status as nodes send them.
+/// Builds a status in the form that nodes send.
 pub(crate) fn status(code: Code, reason: &str, metadata: &[(&str, &str)]) -> Status {
     let metadata: std::collections::HashMap<String, String> =
         metadata.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
@@ -179,7 +179,7 @@ pub(crate) fn outcome_unknown() -> Status {
     status(Code::Unavailable, "OUTCOME_UNKNOWN", &[("outcome", "unknown")])
 }
 
-/// Leaves messages as they are.
+/// A codec that passes message bytes through unchanged.
 #[derive(Clone, Copy)]
 struct AsBytes;
 
@@ -242,7 +242,7 @@ impl Service<http::Request<Body>> for Scripted {
     }
 }
 
-/// One call, under way.
+/// One call in progress.
 #[derive(Clone)]
 struct Call {
     name: String,
@@ -312,7 +312,7 @@ impl Call {
         self.node.asked.lock().expect("no panic while held").push(what.to_owned());
     }
 
-    /// To one message.
+    /// Computes the reply to one message.
     fn reply(&self, message: Bytes) -> Result<Bytes, Status> {
         let script = &*self.node.script;
         match &*self.name {

@@ -1,4 +1,4 @@
-//! An account holder's side: its own tonnes and money, and what it pledges.
+//! The client of an account holder: its allowances, its money and its pledges.
 
 use registry_proto::registry::account_service_client::AccountServiceClient;
 use registry_proto::registry::cash_service_client::CashServiceClient;
@@ -15,7 +15,7 @@ use crate::calls::{role_client, write_calls};
 use crate::connect::Connector;
 use crate::reads::ReadClient;
 
-/// Calls with an account holder's identity.
+/// Client for calls made with an account holder's identity.
 #[derive(Clone, Debug)]
 pub struct FirmClient {
     pub(crate) connector: Connector,
@@ -31,35 +31,36 @@ impl FirmClient {
     }
 
     write_calls! { CashServiceClient:
-        /// Asks for money to be paid out.
+        /// Requests a withdrawal of money.
         request_withdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
-        /// Pays back what the reserve paid.
+        /// Repays money that the reserve paid for the account.
         repay_reserve(RepayReserveRequest) -> RepayReserveReply;
     }
 
     write_calls! { ControlServiceClient:
         /// Proposes an order, for another representative of the firm to approve.
         propose(ProposeRequest) -> ProposeReply;
-        /// Approves what another representative proposed: it is carried out.
+        /// Approves another representative's proposal, which executes it.
         approve(ApproveRequest) -> ApproveReply, signed as Approve;
-        /// Declines what another representative proposed.
+        /// Declines another representative's proposal.
         decline(DeclineRequest) -> ControlReply;
-        /// Takes an own proposal back.
+        /// Withdraws the caller's own proposal.
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
     write_calls! { PledgeServiceClient:
-        /// Offers tonnes to a bank; they are held from then on.
+        /// Offers a pledge to a bank. The offered allowances are locked immediately.
         propose_pledge(ProposePledgeRequest) -> PledgeReply;
-        /// Takes an offer back before the pledge is active.
+        /// Withdraws a pledge offer before the pledge is active.
         decline_pledge(PledgeRequest) -> PledgeReply;
-        /// Pledges more.
+        /// Adds allowances to a pledge.
         add_to_pledge(AddToPledgeRequest) -> PledgeReply;
-        /// Offers other tonnes in place of those pledged.
+        /// Offers substitute collateral in place of the pledged allowances.
         offer_substitution(OfferSubstitutionRequest) -> PledgeReply;
-        /// Takes that offer back.
+        /// Withdraws an offer of substitute collateral.
         decline_substitution(PledgeRequest) -> PledgeReply;
-        /// Pays on the claim after a default; the last fen gives the tonnes back.
+        /// Pays towards the bank's claim after a default. Paying it in full releases the
+        /// allowances.
         pay_claim(PayClaimRequest) -> PledgeReply;
     }
 }

@@ -1,6 +1,7 @@
-//! One node that hangs keeps nobody waiting for long: a read that has no answer soon is
-//! asked of a second node as well, and whoever kept somebody waiting is asked last for a
-//! while. Writes go to one node at a time.
+//! Hedged reads, so that one hanging node does not delay callers for long.
+//!
+//! A read that gets no prompt response is also sent to a second node, and the slow node is tried
+//! last for a while. Writes go to one node at a time.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -18,23 +19,24 @@ use crate::connect::{Connector, Route};
 use crate::error::ClientError;
 use crate::leader::{Attempt, Attempts};
 
-/// So long a read waits for one node alone.
+/// How long a read waits for the first node before it is also sent to a second node.
 pub(crate) const ALONE: Duration = Duration::from_millis(300);
-/// Reads of one connector that two nodes may have at once. When every node is slow, twice
-/// the reads would make them slower still.
+/// Maximum number of concurrent hedged reads per connector. When all nodes are slow, doubling the
+/// reads would slow them further.
 const AT_ONCE: usize = 16;
-/// So long a node that kept somebody waiting is asked last.
+/// How long a slow node is tried last.
 const LAST_FOR: Duration = Duration::from_secs(10);
 
-/// Sends one attempt; the answer itself stays with whoever asks.
+/// Sends one attempt and returns the response metadata. The closure stores the response itself for
+/// its caller.
 pub(crate) type Ask<'a> =
     dyn Fn(Attempt) -> BoxFuture<'a, Result<MetadataMap, Status>> + Send + Sync + 'a;
 
-/// Nodes that kept somebody waiting, by their place among the endpoints.
+/// The nodes that were recently slow to respond, by endpoint index.
 #[derive(Debug)]
 pub(crate) struct Hanging {
     since: Mutex<BTreeMap<usize, Instant>>,
-    /// Spares every answer the lock while none is noted.
+    /// Whether any node is listed. Lets responses skip the lock in the common case.
     any: AtomicBool,
     turns: Semaphore,
 }
@@ -47,13 +49,13 @@ impl Default for Hanging {
 }
 
 impl Hanging {
-    /// A node kept somebody waiting.
+    /// Marks a node as slow.
     pub(crate) fn note(&self, node: usize) {
         self.since().insert(node, Instant::now());
         self.any.store(true, Ordering::Release);
     }
 
-    /// A node answers.
+    /// Removes the mark of a node that has responded.
     pub(crate) fn clear(&self, node: usize) {
         if self.any.load(Ordering::Acquire) {
             let mut since = self.since();
@@ -62,14 +64,14 @@ impl Hanging {
         }
     }
 
-    /// Whether a node is asked last at the moment.
+    /// Returns whether a node is currently tried last.
     pub(crate) fn has(&self, node: usize) -> bool {
         self.any.load(Ordering::Acquire)
             && self.since().get(&node).is_some_and(|since| since.elapsed() < LAST_FOR)
     }
 
-    /// Who is asked behind a node: the next one that does not hang; if all the others do,
-    /// simply the next.
+    /// Returns the next node after `node` that is not marked as slow, or simply the next node if
+    /// all others are slow.
     pub(crate) fn after(&self, node: usize, nodes: usize) -> usize {
         let mut others = (1..nodes).map(|step| (node + step) % nodes);
         others.find(|other| !self.has(*other)).unwrap_or((node + 1) % nodes)
@@ -80,7 +82,7 @@ impl Hanging {
     }
 }
 
-/// What came of one attempt; none when its time was over.
+/// An attempt with its result, which is `None` if it timed out.
 pub(crate) type Outcome = (Attempt, Option<Result<MetadataMap, Status>>);
 
 pub(crate) async fn outcome(ask: &Ask<'_>, attempt: Attempt) -> Outcome {
@@ -89,7 +91,7 @@ pub(crate) async fn outcome(ask: &Ask<'_>, attempt: Attempt) -> Outcome {
 }
 
 impl Attempts<'_> {
-    /// Whether the attempt was answered; takes note of it if it was not.
+    /// Records the outcome of an attempt, and returns whether it succeeded.
     pub(crate) fn take(&mut self, (attempt, answer): Outcome) -> Result<bool, ClientError> {
         match answer {
             Some(Ok(metadata)) => {
@@ -105,7 +107,7 @@ impl Attempts<'_> {
 }
 
 impl Connector {
-    /// Makes one attempt of a read, and perhaps a second one beside it.
+    /// Makes one attempt of a read, and a concurrent second attempt if the first is slow.
     pub(crate) async fn hedged(
         &self,
         attempts: &mut Attempts<'_>,

@@ -1,4 +1,4 @@
-//! Whose a certificate is: read from it, without asking a node.
+//! Reads the holder's identity from a TLS certificate, without contacting a node.
 
 use registry_core::holder;
 pub use registry_core::holder::Holder;
@@ -7,10 +7,10 @@ use crate::error::ClientError;
 use crate::identity::Identity;
 
 impl Identity {
-    /// Whose the certificate is.
+    /// Returns the holder that the TLS certificate names.
     ///
     /// # Errors
-    /// `Setup` when it is no certificate with one URI of a role, as nodes want it.
+    /// `Setup` unless the certificate has exactly one URI with a role and a name, as nodes require.
     pub fn holder(&self) -> Result<Holder, ClientError> {
         holder::from_pem(self.cert_pem.as_bytes()).map_err(|problem| {
             ClientError::Setup(format!("certificate of {}: {problem}", self.files))
@@ -33,7 +33,7 @@ mod tests {
         assert_eq!((holder.role.as_str(), holder.name.as_str()), ("firm", "17"));
         assert!(holder.issuer.contains("client CA"), "{}", holder.issuer);
         assert!(holder.expires_at_ms > 0);
-        // The authority's own certificate is nobody's.
+        // The CA's own certificate has no holder.
         let ca = dir.path().join("client-ca.pem");
         let authority = Identity::from_files(&ca, &ca, &dir.path().join("client-ca.key"));
         assert!(authority.expect("PEM files").holder().is_err());

@@ -1,4 +1,4 @@
-//! Who the client is: its certificate and key, and the authority it trusts.
+//! The client's identity: its TLS certificate and key, and the CA that it trusts.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,13 +14,13 @@ use crate::error::ClientError;
 use crate::holder::Holder;
 use registry_core::dial::HTTP_2;
 
-/// A certificate with its key, and the client authority, as PEM text.
+/// A TLS certificate, its private key and the client CA's certificate, as PEM text.
 #[derive(Clone)]
 pub struct Identity {
     pub(crate) ca_pem: String,
     pub(crate) cert_pem: String,
     pub(crate) key_pem: String,
-    /// Which files they are of, for errors.
+    /// Description of the source files, for error messages.
     pub(crate) files: String,
     pub(crate) signing_key: Option<SecretKey>,
     /// Empty unless the caller checks the revocation of nodes.
@@ -28,11 +28,13 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Reads the three PEM files. Where a file such as `bank-102.signing.key` lies beside the key
-    /// `bank-102.key`, it [signs with that](Identity::signing_with).
+    /// Reads the three PEM files.
+    ///
+    /// If the key `bank-102.key` has a file `bank-102.signing.key` in the same directory, the
+    /// identity [signs requests with that key](Identity::signing_with).
     ///
     /// # Errors
-    /// `Setup` names the file that cannot be read or holds no PEM.
+    /// `Setup`, naming the file that cannot be read or contains no PEM.
     pub fn from_files(ca: &Path, cert: &Path, key: &Path) -> Result<Self, ClientError> {
         let identity = Self {
             signing_key: None,
@@ -40,18 +42,19 @@ impl Identity {
             ca_pem: read_pem(ca, "CERTIFICATE")?,
             cert_pem: read_pem(cert, "CERTIFICATE")?,
             key_pem: read_pem(key, "PRIVATE KEY")?,
-            files: format!("authority {} and certificate {}", ca.display(), cert.display()),
+            files: format!("CA certificate {} and certificate {}", ca.display(), cert.display()),
         };
         let beside = key.with_extension("signing.key");
         if beside.exists() { identity.signing_with(&beside) } else { Ok(identity) }
     }
 
-    /// The same caller, who signs what binds it with the Ed25519 key of a PEM file: acceptances,
-    /// releases, defaults, approvals, chunks and manifests. Nodes refuse a key that two officers
-    /// have not registered.
+    /// Makes this identity sign its binding requests with the Ed25519 key in a PEM file.
+    ///
+    /// The signed requests are acceptances, releases, default declarations, approvals, chunks and
+    /// manifests. Nodes refuse a key unless two officers have registered it.
     ///
     /// # Errors
-    /// `Setup` names the file that has no such key.
+    /// `Setup` if the file does not contain an Ed25519 private key.
     pub fn signing_with(self, key: &Path) -> Result<Self, ClientError> {
         let signing_key =
             SecretKey::from_pem(read_pem(key, "PRIVATE KEY")?.as_bytes()).map_err(|why| {
@@ -60,8 +63,8 @@ impl Identity {
         Ok(Self { signing_key: Some(signing_key), ..self })
     }
 
-    /// Returns whether both identities make the same TLS connections. A long-running program
-    /// calls [`Connector::renew`](crate::Connector::renew) when this is no longer so for its files.
+    /// Returns whether both identities make the same TLS connections. A long-running program calls
+    /// [`Connector::renew`](crate::Connector::renew) when its files have changed.
     #[must_use]
     pub fn has_same_tls_files(&self, other: &Self) -> bool {
         (&self.ca_pem, &self.cert_pem, &self.key_pem)
@@ -108,7 +111,7 @@ impl Identity {
         self
     }
 
-    /// How connections are made with it.
+    /// Builds the TLS client configuration for this identity.
     fn client_config(&self) -> Result<ClientConfig, ClientError> {
         let unusable = |why: &dyn std::fmt::Display| {
             ClientError::Setup(format!("{} cannot be used: {why}", self.files))
@@ -120,7 +123,7 @@ impl Identity {
         let (mut roots, authorities) = (RootCertStore::empty(), chain(&self.ca_pem)?);
         let revoked = Arc::new(Revoked::new(self.revocation_lists.clone(), &authorities));
         if roots.add_parsable_certificates(authorities).0 == 0 {
-            return Err(unusable(&"the authority's file has no certificate of one"));
+            return Err(unusable(&"the CA file contains no usable CA certificate"));
         }
         let key = PrivateKeyDer::from_pem_slice(self.key_pem.as_bytes());
         let key = key.map_err(|error| unusable(&error))?;
@@ -138,23 +141,25 @@ impl Identity {
         Ok(config)
     }
 
-    /// Nobody, for connections without TLS.
+    /// Returns an empty identity, for connections without TLS.
     #[cfg(test)]
     pub(crate) fn none() -> Self {
         let [ca_pem, cert_pem, key_pem, files] = std::array::from_fn(|_| String::new());
         Self { ca_pem, cert_pem, key_pem, files, signing_key: None, revocation_lists: Vec::new() }
     }
 
-    /// Reads a user of a folder made by `registryctl pki init`, e.g. `exchange-sh`.
+    /// Reads the identity of a user, e.g. `exchange-sh`, from a folder created by `registryctl pki
+    /// init`.
     ///
     /// # Errors
-    /// As [`Identity::from_files`].
+    /// Same as [`Identity::from_files`].
     pub fn from_pki(pki_dir: &Path, user: &str) -> Result<Self, ClientError> {
         let [ca, cert, key] = Self::files_in_pki(pki_dir, user);
         Self::from_files(&ca, &cert, &key)
     }
 
-    /// The authority, certificate and key of a user of such a folder.
+    /// Returns the paths of the CA certificate and of a user's certificate and key in a folder
+    /// created by `registryctl pki init`.
     #[must_use]
     pub fn files_in_pki(pki_dir: &Path, user: &str) -> [PathBuf; 3] {
         let users = pki_dir.join("users");
@@ -170,14 +175,14 @@ impl std::fmt::Debug for Identity {
     }
 }
 
-/// Who calls, and how that is proved on each connection.
+/// The caller's identity, prepared for use on connections.
 #[derive(Debug)]
 pub(crate) struct Credentials {
-    /// None for services that a unit test runs itself.
+    /// The TLS configuration. `None` for services that a unit test runs itself.
     pub(crate) tls: Option<(ClientConfig, ServerName<'static>)>,
-    /// Which files it is of, for errors.
+    /// Description of the source files, for error messages.
     pub(crate) files: String,
-    /// Whose the certificate is, where it says so.
+    /// The certificate's holder, if the certificate names one.
     pub(crate) holder: Option<Holder>,
     pub(crate) signing_key: Option<SecretKey>,
     pub(crate) revocation_lists: Vec<Arc<RevocationList>>,
@@ -186,7 +191,7 @@ pub(crate) struct Credentials {
 impl Credentials {
     pub(crate) fn new(identity: &Identity, server_name: &str) -> Result<Self, ClientError> {
         let name = ServerName::try_from(server_name.to_owned())
-            .map_err(|_| ClientError::Setup(format!("server name {server_name:?}: no DNS name")))?;
+            .map_err(|_| ClientError::Setup(format!("server name {server_name:?}: not a valid DNS name")))?;
         let tls = Some((identity.client_config()?, name));
         let (files, signing_key) = (identity.files.clone(), identity.signing_key.clone());
         let revocation_lists = identity.revocation_lists.clone();
@@ -209,7 +214,7 @@ fn read_pem(path: &Path, kind: &str) -> Result<String, ClientError> {
     let text = std::fs::read_to_string(path)
         .map_err(|error| ClientError::Setup(format!("cannot read {}: {error}", path.display())))?;
     if !text.contains(&format!("{kind}-----")) {
-        return Err(ClientError::Setup(format!("{} holds no PEM {kind}", path.display())));
+        return Err(ClientError::Setup(format!("{} contains no PEM {kind}", path.display())));
     }
     Ok(text)
 }

@@ -1,4 +1,4 @@
-//! A bank's payment instructions: read whole, and checked against their hash.
+//! Reads a bank's complete payment instructions and verifies them against their hash.
 
 use registry_proto::registry::cash_service_client::CashServiceClient;
 use registry_proto::registry::{
@@ -12,12 +12,12 @@ use crate::error::ClientError;
 use crate::formats::PaymentsHasher;
 use crate::leader::Call;
 
-/// What one bank pays and receives for the delivered trades of a day.
+/// The amounts that one bank pays and receives for the delivered trades of a day.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PaymentInstructions {
-    /// Day, bank, totals, hash and stamp; without lines.
+    /// The date, bank, totals, hash and response metadata. Its own `lines` are empty.
     pub totals: GetPaymentInstructionsReply,
-    /// All lines, ascending by account.
+    /// All payment lines, in ascending order of account.
     pub lines: Vec<PaymentLine>,
 }
 
@@ -51,7 +51,8 @@ impl PaymentInstructions {
         self.totals = reply;
     }
 
-    /// A stream that ended early is retried.
+    /// Checks that all lines have arrived. The error makes the call retry a stream that ended
+    /// early.
     fn is_whole(&self) -> Result<(), Status> {
         if self.totals.stamp.is_some() && self.lines.len() as u64 == self.totals.line_count {
             return Ok(());
@@ -59,7 +60,7 @@ impl PaymentInstructions {
         Err(Status::unavailable("the node ended the stream early"))
     }
 
-    /// The lines are in order, add up to the totals and have the hash.
+    /// Checks that the lines are in order, add up to the totals and match the hash.
     fn check(&self) -> Result<(), String> {
         let totals = &self.totals;
         let mut hasher = PaymentsHasher::new(&totals.date, totals.bank_id, self.lines.len())
@@ -79,8 +80,8 @@ impl PaymentInstructions {
         if told != [&format_fen(received), &format_fen(paid), &net] || totals.interbank_yuan != net
         {
             return Err(format!(
-                "payment lines come to {} received, {} paid; the node tells {} and {}, between \
-                 banks {}",
+                "the payment lines add up to {} received and {} paid, but the node reports {} \
+                 and {}, and an interbank amount of {}",
                 format_fen(received),
                 format_fen(paid),
                 totals.received_yuan,
@@ -89,7 +90,7 @@ impl PaymentInstructions {
             ));
         }
         if hasher.finish()[..] != totals.payments_sha256[..] {
-            return Err("payment lines do not have the hash that the node tells".to_owned());
+            return Err("the payment lines do not match the hash that the node reports".to_owned());
         }
         Ok(())
     }

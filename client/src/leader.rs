@@ -21,17 +21,17 @@ use crate::ticket::Way;
 use crate::tls_fault;
 use crate::write_tracker::TrackedWrite;
 
-/// Header of calls and answers after a recovery.
+/// Request and response header with the recovery epoch. It is sent only after a recovery.
 pub(crate) const RECOVERY_EPOCH: &str = "recovery-epoch";
-/// Header of every answer, and of every call once it is known.
+/// Header with the cluster id. It is in every response, and in every request once the id is known.
 pub(crate) const CLUSTER_ID: &str = "cluster-id";
 
-/// Names a call in errors; writes have a request id.
+/// Describes a call for retries and error messages. Writes have a request id.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     name: &'static str,
     request_id: Option<String>,
-    /// Not to be repeated once it may have been applied.
+    /// Whether the call must not be retried once it may have been applied.
     once: bool,
     /// The call has an effect but needs no request id, because repeating it is harmless.
     is_idempotent: bool,
@@ -51,55 +51,56 @@ impl Call {
         Self { request_id: Some(request_id.to_owned()), ..Self::read(name) }
     }
 
-    /// A call without a request id: a retry would not tell what became of it.
+    /// A write without a request id. It is not retried once it may have been applied, because a
+    /// retry could not reveal its outcome.
     pub(crate) fn once(name: &'static str) -> Self {
         Self { once: true, ..Self::write(name, "") }
     }
 }
 
-/// One try at one node.
+/// One attempt of a call at one node.
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     pub(crate) node: usize,
     pub(crate) channel: Way,
     pub(crate) timeout: Duration,
-    /// As far as the caller knows; 0 before any recovery.
+    /// The latest recovery epoch known to the client, or 0 before any recovery.
     pub(crate) recovery_epoch: u64,
-    /// The cluster that is meant, once it is known.
+    /// Id of the intended cluster, once it is known.
     pub(crate) cluster_id: Option<MetadataValue<Ascii>>,
 }
 
 impl Attempt {
-    /// The message with the attempt's timeout in its header, so that a node
-    /// stops working on what nobody waits for.
+    /// Builds a request with the attempt's timeout in its header, so that the node stops working on
+    /// it when the client stops waiting.
     pub(crate) fn message<M>(&self, message: M) -> tonic::Request<M> {
         let mut request = self.stream(message);
         request.set_timeout(self.timeout);
         request
     }
 
-    /// The same for a stream, which may last longer than an attempt.
+    /// Builds a request without a timeout, for a stream that may last longer than an attempt.
     pub(crate) fn stream<M>(&self, message: M) -> tonic::Request<M> {
         let mut request = tonic::Request::new(message);
         if let Some(cluster_id) = &self.cluster_id {
-            // A restored registry must not be taken for the one it is a copy of.
+            // A restored cluster must not be mistaken for the cluster that it was copied from.
             request.metadata_mut().insert(CLUSTER_ID, cluster_id.clone());
         }
         if self.recovery_epoch > 0 {
-            // Nodes that the cluster went on without must not answer.
+            // Nodes of an earlier recovery epoch must refuse the request.
             request.metadata_mut().insert(RECOVERY_EPOCH, self.recovery_epoch.into());
         }
         request
     }
 }
 
-/// With less time left no further attempt begins: it would hardly be answered, and a write
-/// that nobody took would end as one of unknown outcome.
+/// Minimum remaining time for starting another attempt. A shorter attempt would probably time out,
+/// and turn a write that no node accepted into an unknown outcome.
 const LEAST_ATTEMPT: Duration = Duration::from_millis(100);
-/// So long a node that could not lead is not asked because another one names it.
+/// How long leader hints are distrusted if they name a node that was just unable to lead.
 const DOUBT: Duration = Duration::from_secs(1);
 
-/// What is known over all attempts of one call.
+/// Retry state across all attempts of one call.
 #[derive(Debug)]
 pub(crate) struct Attempts<'a> {
     connector: &'a Connector,
@@ -110,31 +111,34 @@ pub(crate) struct Attempts<'a> {
     wait: Duration,
     followed: bool,
     outcome_unknown: bool,
-    /// By node, of the last attempt.
+    /// The result of the last attempt at each node.
     met: BTreeMap<usize, Met>,
 }
 
-/// How far an attempt came, and what it met.
+/// How far a failed attempt got, and why it failed.
 #[derive(Debug)]
 struct Met {
     reach: Reach,
-    /// The node could not lead then.
+    /// Whether the node was unable to act as leader at that time.
     could_not_lead: bool,
-    /// The node has no quorum, and its own state lacks what was asked for.
+    /// Whether the node had no quorum and did not find the requested item in its own state.
     lacked_it: bool,
-    /// Of a node that was silent: how many more answers must name it before it is asked again.
+    /// For a node that timed out, how many more responses must name it as the leader before it is
+    /// tried again.
     names_missing: Option<usize>,
     at: Instant,
     cause: String,
 }
 
-/// What becomes of an answer that names a leader.
+/// How a leader hint in a response is treated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Hint {
     Followed,
-    /// It was silent, and may only have been slow: the other nodes are asked whom they name.
+    /// The named node timed out but may only have been slow. The other nodes are asked for their
+    /// hints first.
     Checked,
-    /// It is gone or cut off. Who names it does not know that yet, or is cut off with it.
+    /// The named node is down or partitioned. The responding node does not know that yet, or is in
+    /// the same partition.
     Doubted,
 }
 
@@ -153,11 +157,11 @@ impl<'a> Attempts<'a> {
         }
     }
 
-    /// Waits as long as the back-off says, then names the node to try.
+    /// Waits for the back-off delay, then returns the next attempt.
     ///
     /// # Errors
-    /// `Unavailable` or `Unknown` once the deadline has passed, or at once when
-    /// the call must not be repeated.
+    /// `Unavailable` or `Unknown` once the deadline has passed, or immediately if the call must not
+    /// be retried.
     pub(crate) async fn next(&mut self) -> Result<Attempt, ClientError> {
         if self.wait > Duration::ZERO {
             tokio::time::sleep_until((Instant::now() + self.wait).min(self.deadline)).await;
@@ -169,8 +173,8 @@ impl<'a> Attempts<'a> {
         Ok(self.at(self.connector.pick(self.route)))
     }
 
-    /// Another node for a read that the first one keeps waiting; none when there is no
-    /// other, or no time.
+    /// Returns an attempt at another node, to hedge a slow read. Returns `None` if there is no
+    /// other node or no time left.
     pub(crate) fn beside(&self, first: usize) -> Option<Attempt> {
         let other = self.connector.beside(first).filter(|_| !self.left().is_zero());
         Some(self.at(other?))
@@ -181,7 +185,7 @@ impl<'a> Attempts<'a> {
     }
 
     fn at(&self, (node, channel): (usize, Channel)) -> Attempt {
-        // One that is not repeated has all the time there is.
+        // A call that is not retried gets all the remaining time.
         let longest = if self.call.once { Duration::MAX } else { self.connector.attempt_timeout() };
         let timeout = self.left().min(longest);
         let recovery_epoch = self.connector.recovery_epoch();
@@ -194,7 +198,7 @@ impl<'a> Attempts<'a> {
         self.connector
     }
 
-    /// Notes a failed attempt.
+    /// Records a failed attempt.
     ///
     /// # Errors
     /// The call's final error, when another attempt cannot help.
@@ -236,8 +240,8 @@ impl<'a> Attempts<'a> {
         self.deadline_error()
     }
 
-    /// Fails when no endpoint is left that may serve: certificates that do not
-    /// fit at one, nothing but that or no connection at the others.
+    /// Fails if no endpoint can serve the call: at least one has a TLS certificate mismatch, and
+    /// the others have a mismatch too or are unreachable.
     fn other_certificates(&self) -> Result<(), ClientError> {
         let met = || self.met.values();
         let is_passed_over =
@@ -251,7 +255,7 @@ impl<'a> Attempts<'a> {
         let credentials = self.connector.credentials();
         let advice = met().find_map(|met| tls_fault::advice(&met.cause, &credentials));
         Err(ClientError::Setup(format!(
-            "{}: {}{}no node can be talked to with {}: {}",
+            "{}: {}{}cannot communicate with any node using {}: {}",
             self.call.name,
             advice.map(|advice| format!("{advice}; ")).unwrap_or_default(),
             if self.call.request_id.is_some() { "this attempt was not applied; " } else { "" },
@@ -260,8 +264,8 @@ impl<'a> Attempts<'a> {
         )))
     }
 
-    /// Fails when no node that can be reached knows what is asked for. Who accepts an old
-    /// answer is not left waiting for a quorum.
+    /// Fails if no reachable node knows the requested item, so that a caller who accepts stale
+    /// reads does not wait for a quorum.
     fn known_nowhere(&self) -> Result<(), ClientError> {
         let tried_all = self.connector.endpoints().len() == self.met.len();
         let is_lacking = self.met.values().any(|met| met.lacked_it)
@@ -269,9 +273,10 @@ impl<'a> Attempts<'a> {
         if tried_all && is_lacking { Err(self.deadline_error()) } else { Ok(()) }
     }
 
-    /// Notes an attempt that gave no answer in time: it is given up.
+    /// Records an attempt that timed out, and abandons it.
     pub(crate) fn silent(&mut self, attempt: &Attempt) {
-        // At the end of a call's time there may have been none for an answer.
+        // An attempt just before the deadline may have been too short to show that the node is
+        // slow.
         if attempt.timeout >= hedge::ALONE {
             self.connector.hanging().note(attempt.node);
         }
@@ -280,7 +285,7 @@ impl<'a> Attempts<'a> {
             true => (Reach::Nothing, "connection"),
             false => (Reach::Node, "answer"),
         };
-        // Where an earlier attempt got stuck says more than that this one ended with the call.
+        // An earlier attempt's connection error is more informative than this attempt's timeout.
         let found = self.met.get(&attempt.node).filter(|met| not_applied && met.reach == reach);
         let cause = found
             .map(|met| met.cause.clone())
@@ -300,19 +305,21 @@ impl<'a> Attempts<'a> {
         self.met.entry(attempt.node).and_modify(|met| met.names_missing = Some(others));
     }
 
-    /// A stream moved on: its time starts anew, and what is known was answered.
+    /// Records progress on a stream: restarts the deadline, and treats all earlier requests as
+    /// acknowledged.
     pub(crate) fn progressed(&mut self, request_id: Option<&str>) {
         self.progressed_in_part(request_id);
         self.outcome_unknown = false;
     }
 
-    /// The same, but what an earlier stream carried is not all answered yet.
+    /// Restarts the deadline after progress on a stream, while some requests of an earlier stream
+    /// are still unacknowledged.
     pub(crate) fn progressed_in_part(&mut self, request_id: Option<&str>) {
         self.deadline = Instant::now() + self.connector.call_timeout();
         self.backoff = Backoff::new();
         self.wait = Duration::ZERO;
         self.followed = false;
-        // What is asked for next is another thing.
+        // The next request is for a different item.
         self.met.values_mut().for_each(|met| met.lacked_it = false);
         self.call.request_id = request_id.map(str::to_owned);
     }
@@ -328,8 +335,8 @@ impl<'a> Attempts<'a> {
         let hint = leader.map(|address| self.weigh(address));
         let leader = leader.filter(|_| hint == Some(Hint::Followed));
         let named = !retry.same_node && self.connector.turn(self.route, attempt.node, leader);
-        // The first hint is followed at once; two nodes that name each other wait. Whose
-        // certificate is refused asks every node once, without a pause.
+        // The first hint is followed immediately, but two nodes that name each other cause a
+        // back-off. After a TLS certificate error, every node is tried once without a delay.
         let at_once = (named && !self.followed)
             || hint == Some(Hint::Checked)
             || reach == Reach::OtherCertificates;
@@ -337,7 +344,7 @@ impl<'a> Attempts<'a> {
         self.followed = named && !self.followed;
     }
 
-    /// Holds a named leader against what this call has just seen of it.
+    /// Checks a leader hint against this call's recent attempts at the named node.
     fn weigh(&mut self, address: &str) -> Hint {
         let tried = self.connector.endpoints().iter().position(|node| node == address);
         let met = tried.and_then(|node| self.met.get_mut(&node));
@@ -373,7 +380,7 @@ impl<'a> Attempts<'a> {
     }
 }
 
-/// What each endpoint met; endpoints that met the same stand together.
+/// Formats the error of each endpoint, grouping endpoints that had the same error.
 pub(crate) fn causes(met: impl IntoIterator<Item = (String, String)>) -> String {
     let mut groups: Vec<(Vec<String>, String)> = Vec::new();
     for (endpoint, cause) in met {
@@ -387,7 +394,7 @@ pub(crate) fn causes(met: impl IntoIterator<Item = (String, String)>) -> String 
 }
 
 impl Connector {
-    /// Runs a unary call until it is answered, refused or late.
+    /// Retries a unary call until it succeeds, is rejected or reaches its deadline.
     pub(crate) async fn call<T, C, F>(
         &self,
         call: Call,
@@ -399,7 +406,7 @@ impl Connector {
         C: Fn(Attempt) -> F + Send + Sync,
         F: Future<Output = Result<Response<T>, Status>> + Send,
     {
-        // All but this is compiled once, not for each of the calls.
+        // Only this wrapper is generic. The retry loop is compiled once for all calls.
         let name = call.name;
         let answer = Mutex::new(None);
         let ask = |attempt: Attempt| -> BoxFuture<'_, Result<MetadataMap, Status>> {
@@ -408,7 +415,8 @@ impl Connector {
                 *answer.lock().unwrap_or_else(PoisonError::into_inner) = Some(reply);
                 Ok(metadata)
             };
-            // An `async` block would have room for what is sent twice, some kilobytes.
+            // An `async` block would reserve space for the inner future twice, which costs several
+            // kilobytes.
             Box::pin(send(attempt).map(keep))
         };
         let tracked = TrackedWrite::begin(call.request_id.as_deref().unwrap_or_default()).await;
@@ -416,7 +424,7 @@ impl Connector {
         tracked.end(outcome.as_ref().err());
         outcome?;
         let answer = answer.into_inner().unwrap_or_else(PoisonError::into_inner);
-        answer.ok_or_else(|| ClientError::Protocol(format!("{name}: an answer without a message")))
+        answer.ok_or_else(|| ClientError::Protocol(format!("{name}: the response contains no message")))
     }
 
     async fn until_answered(
@@ -430,7 +438,7 @@ impl Connector {
             let first = attempts.next().await?;
             let is_answered = match route {
                 Route::Leader => attempts.take(hedge::outcome(ask, first).await)?,
-                // Room for a second attempt is what a write does not need.
+                // Boxed, so that writes do not reserve space for a second attempt.
                 Route::Any => Box::pin(self.hedged(&mut attempts, first, ask)).await?,
             };
             if is_answered {

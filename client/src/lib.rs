@@ -1,17 +1,18 @@
-//! Client of the two-city carbon registry.
+//! Client library for the two-city carbon registry.
 //!
-//! [`Cluster`] says where the nodes are and who calls; a [`Connector`] made of
-//! it finds the leader, follows it and repeats writes with the same request id
-//! until the call's deadline. On top of it sit a client per role
-//! ([`RegistryClient`], [`ExchangeClient`], [`BankClient`], [`FirmClient`],
-//! [`ProvinceClient`], [`OperatorClient`])
-//! and whole jobs in [`workflow`].
+//! A [`Cluster`] holds the nodes' addresses and the caller's identity. Build a [`Connector`] from
+//! it. The connector finds the leader, follows leader changes, and retries writes with the same
+//! request id until the call's deadline. Each role has a client on top of the connector:
+//! [`RegistryClient`], [`ExchangeClient`], [`BankClient`], [`FirmClient`], [`ProvinceClient`] and
+//! [`OperatorClient`]. Multi-step jobs are in [`workflow`].
 //!
-//! A write with an empty `request_id` gets a random one. Give your own, kept
-//! with your books, when the request must survive a crash of your program: a retry
-//! under the same id gets the same answer. An id is its caller's own, so money
-//! that comes in carries its bank's reference besides ([`proto::DepositRequest`]): one
-//! payment is booked once, whoever asks.
+//! Writes are idempotent: a retry with the same request id gets the same response. A write with an
+//! empty `request_id` gets a random id. If a request must survive a crash of your program, choose
+//! the id yourself and store it with your books.
+//!
+//! Request ids are scoped to the caller. A deposit therefore also carries the bank's payment
+//! reference ([`proto::DepositRequest`]), so that a payment is booked only once even if different
+//! callers submit it.
 //!
 //! ```no_run
 //! use std::path::Path;
@@ -40,7 +41,7 @@
 //!     date: "2021-12-16".to_owned(),
 //!     trade: Some(trade),
 //! };
-//! // Delivered for good, or `ClientError::Rejected` with the reason.
+//! // Returns once delivery is final, or fails with `ClientError::Rejected` and the reason.
 //! let reply = exchange.settle_trade(request).await?;
 //! println!("settled at log index {}", reply.stamp.unwrap_or_default().log_index);
 //! # Ok(())
@@ -157,7 +158,7 @@ pub use two_officers::{MAX_SHARED_ID_BYTES, TwoOfficers};
 pub use watch::WatchReport;
 pub use write_tracker::{WriteSummary, WriteTracker};
 
-/// The program on the page compiles.
+/// Checks that the example program in the getting-started guide compiles.
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/getting-started/first-hour.md")]
 struct FirstHour;

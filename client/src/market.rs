@@ -1,5 +1,5 @@
-//! Calls that came with version 9 of the rules: offsets, carry-over, auctions, locks, consents,
-//! and what is published.
+//! Calls added in version 9 of the rules: offsets, carry-over, auctions, locks, consents and
+//! published reports.
 
 use registry_proto::registry as proto;
 use registry_proto::registry::auction_service_client::AuctionServiceClient;
@@ -17,14 +17,14 @@ use crate::firm::FirmClient;
 use crate::reads::ReadClient;
 use crate::registry::RegistryClient;
 
-/// The identity of the bridge to the registry of CCER.
+/// Client for calls made with the identity of the bridge to the CCER registry.
 #[derive(Clone, Debug)]
 pub struct BridgeClient {
     connector: Connector,
     reads: ReadClient,
 }
 
-/// The identity of a clearing house.
+/// Client for calls made with a clearing house's identity.
 #[derive(Clone, Debug)]
 pub struct ClearingClient {
     connector: Connector,
@@ -36,102 +36,107 @@ role_client!(ClearingClient);
 
 impl BridgeClient {
     write_calls! { OffsetServiceClient:
-        /// Records an item that the other registry has frozen; the same item gets the same offset.
+        /// Records an item that the CCER registry has frozen. Repeating the same item returns the
+        /// same offset.
         receive_offset(proto::ReceiveOffsetRequest) -> proto::OffsetReply;
-        /// Records the other registry's answer; the same answer changes nothing.
+        /// Records the CCER registry's response to an instruction. Repeating the same response
+        /// changes nothing.
         answer_instruction(proto::AnswerInstructionRequest) -> proto::OffsetInstructionReply;
     }
 }
 
 impl ClearingClient {
     write_calls! { LockServiceClient:
-        /// Says yes to an offer: from now on the house alone decides.
+        /// Accepts an offered lock. From then on, only the clearing house controls the locked
+        /// allowances.
         accept_lock(proto::AcceptLockRequest) -> proto::LockReply;
-        /// Gives tonnes back to their holder.
+        /// Releases locked allowances to their holder.
         release_lock(proto::ReleaseLockRequest) -> proto::LockReply;
-        /// Takes tonnes, for the house or for another account.
+        /// Transfers locked allowances to the clearing house or to another account.
         take_lock(proto::TakeLockRequest) -> proto::LockReply;
     }
 }
 
 impl ExchangeClient {
     write_calls! { AuctionServiceClient:
-        /// Enters an auction's notice, before its trades.
+        /// Records an auction's notice, which must precede its trades.
         announce_auction(proto::AnnounceAuctionRequest) -> proto::AnnounceAuctionReply;
     }
 }
 
 impl RegistryClient {
     write_calls! { CashServiceClient:
-        /// Takes the fees for an account's trades through a final day, each day once.
+        /// Charges the fees for an account's trades up to and including a final day. Each day is
+        /// charged only once.
         charge_trading_fees(proto::ChargeTradingFeesRequest) -> proto::ChargeTradingFeesReply;
     }
 }
 
-/// An officer may ask for what a firm may here, with this client and its own identity, except
-/// for locks and consents.
+/// A registry officer can also make these calls, except those for locks and consents, by using this
+/// client with the officer's own identity.
 impl FirmClient {
     write_calls! { CashServiceClient:
-        /// Gives back tonnes that the reserve delivered for the account.
+        /// Returns to the reserve the allowances that it delivered for the account.
         return_tonnes(proto::ReturnTonnesRequest) -> proto::ReturnTonnesReply;
     }
     write_calls! { OffsetServiceClient:
-        /// Has the other registry release what is left of an offset, or a part of it.
+        /// Instructs the CCER registry to release all or part of an offset's remaining quantity.
         release_offset(proto::ReleaseOffsetRequest) -> proto::OffsetInstructionReply;
     }
     write_calls! { CarryOverServiceClient:
-        /// Asks to carry registered tonnes over (结转); they are set aside.
+        /// Applies to carry over registered allowances (结转). The allowances are set aside until the
+        /// decision.
         apply_carry_over(proto::ApplyCarryOverRequest) -> proto::CarryOverApplicationReply;
-        /// Ends an application that waits.
+        /// Withdraws or declines a pending carry-over application.
         decline_carry_over(proto::DeclineCarryOverRequest) -> proto::CarryOverApplicationReply;
     }
     write_calls! { LockServiceClient:
-        /// Sets registered tonnes aside for a clearing house.
+        /// Offers a lock to a clearing house, and sets the registered allowances aside for it.
         offer_lock(proto::OfferLockRequest) -> proto::LockReply;
-        /// Takes back an offer that the house has not accepted.
+        /// Withdraws a lock offer that the clearing house has not accepted.
         withdraw_lock(proto::WithdrawLockRequest) -> proto::LockReply;
     }
     write_calls! { ConsentServiceClient:
-        /// Lets a bank see the firm's emissions until a day, or no longer.
+        /// Allows a bank to see the firm's emissions until a given day, or revokes that consent.
         set_consent(proto::SetConsentRequest) -> proto::SetConsentReply;
     }
 }
 
 impl ReadClient {
     read_calls! { OffsetServiceClient:
-        /// One page of offsets.
+        /// Returns one page of offsets.
         list_offsets(proto::ListOffsetsRequest) -> proto::ListOffsetsReply;
-        /// One page of what the other registry is to do, or was.
+        /// Returns one page of open or completed instructions to the CCER registry.
         list_offset_instructions(proto::ListOffsetInstructionsRequest) -> proto::ListOffsetInstructionsReply;
     }
     read_calls! { CarryOverServiceClient:
-        /// A firm's limit, and the registry's figures for it.
+        /// Returns a firm's carry-over limit and the registry's figures for it.
         get_carry_over_limit(proto::GetCarryOverLimitRequest) -> proto::GetCarryOverLimitReply;
-        /// One page of applications to carry over.
+        /// Returns one page of carry-over applications.
         list_carry_over_applications(proto::ListCarryOverApplicationsRequest) -> proto::ListCarryOverApplicationsReply;
     }
     read_calls! { AuctionServiceClient:
-        /// The notices of a day.
+        /// Returns the auction notices of a day.
         list_auctions(proto::ListAuctionsRequest) -> proto::ListAuctionsReply;
     }
     read_calls! { LockServiceClient:
-        /// One page of locks.
+        /// Returns one page of locks.
         list_locks(proto::ListLocksRequest) -> proto::ListLocksReply;
     }
     read_calls! { ConsentServiceClient:
-        /// One page of consents.
+        /// Returns one page of consents.
         list_consents(proto::ListConsentsRequest) -> proto::ListConsentsReply;
-        /// What a firm lets the bank see.
+        /// Returns the obligations that a firm has allowed the bank to see.
         get_consented_obligations(proto::GetConsentedObligationsRequest) -> proto::GetConsentedObligationsReply;
     }
     read_calls! { PublicationServiceClient:
-        /// The daily report (清结算信息日报).
+        /// Returns the daily clearing and settlement report (清结算信息日报).
         get_daily_report(proto::GetDailyReportRequest) -> proto::GetDailyReportReply;
-        /// One page of the composite index.
+        /// Returns one page of the composite index.
         list_composite_index(proto::ListCompositeIndexRequest) -> proto::ListCompositeIndexReply;
-        /// One page of how firms stand with a year.
+        /// Returns one page of firms' surrender status for a year.
         list_surrender_status(proto::ListSurrenderStatusRequest) -> proto::ListSurrenderStatusReply;
-        /// A year's tonnes by province.
+        /// Returns a year's compliance quantities by province.
         get_compliance_summary(proto::GetComplianceSummaryRequest) -> proto::GetComplianceSummaryReply;
     }
 }

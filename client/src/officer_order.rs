@@ -16,7 +16,8 @@ impl TwoOfficers {
         self
     }
 
-    /// The maker sends the order's request. If it needs a second officer, both decide it.
+    /// Sends the order's request as the maker. If it needs a second officer, the maker proposes it
+    /// and the checker approves it.
     ///
     /// # Errors
     /// Any [`ClientError`].
@@ -60,8 +61,8 @@ impl TwoOfficers {
         Box::pin(self.carry_out(&request_id, order)).await.map(drop)
     }
 
-    /// The maker books a deposit. Under strict controls a bank of [`TwoOfficers::with_banks`] books
-    /// it instead, with the request id as the reference if the request has none.
+    /// Books a deposit as the maker. Under strict controls a bank of [`TwoOfficers::with_banks`]
+    /// books it instead, with the request id as the reference if the request has none.
     ///
     /// # Errors
     /// Any [`ClientError`].

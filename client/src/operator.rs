@@ -1,4 +1,4 @@
-//! The operator's side: what each node says of itself, and forming the cluster.
+//! The client of an operator: node status, bootstrapping and membership changes.
 
 use std::collections::BTreeSet;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
@@ -19,50 +19,50 @@ use crate::error::{ClientError, Failure, Reach, Retry, classify};
 use crate::leader::Call;
 use registry_core::ids::new_request_id;
 
-/// Calls with an operator's identity.
+/// Client for calls made with an operator's identity.
 #[derive(Clone, Debug)]
 pub struct OperatorClient {
     connector: Connector,
 }
 
-/// One node's own view, or why it gave none.
+/// The status that one node reports, or the error of the request.
 #[derive(Clone, Debug)]
 pub struct NodeStatus {
-    /// The address asked.
+    /// The address that was queried.
     pub endpoint: String,
-    /// Its answer.
+    /// The node's response.
     pub status: Result<GetStatusReply, ClientError>,
-    /// How far its clock goes before this one's, within half of the time that the
-    /// answer took; 0 without an answer.
+    /// How far the node's clock is ahead of the local clock, accurate to half the round-trip time.
+    /// 0 if the node did not respond.
     pub clock_offset_ms: i64,
 }
 
 impl OperatorClient {
-    /// A client over these channels.
+    /// Creates a client that uses this connector.
     #[must_use]
     pub fn new(connector: Connector) -> Self {
         Self { connector }
     }
 
-    /// The channels.
+    /// Returns the underlying connector.
     #[must_use]
     pub fn connector(&self) -> &Connector {
         &self.connector
     }
 
-    /// The same client with another time per call.
+    /// Returns a copy of this client with a different call timeout.
     #[must_use]
     pub fn with_timeout(&self, call_timeout: std::time::Duration) -> Self {
         Self::new(self.connector.with_timeout(call_timeout))
     }
 
-    /// Asks one node, once: a status of another node would mislead.
-    /// A non-zero `at_log_index` also asks for the digest at that index.
+    /// Requests the status of one node, in a single attempt that never fails over to another node.
+    /// A non-zero `at_log_index` also requests the state digest at that index.
     ///
     /// # Errors
-    /// `Unavailable` if the node does not answer within the attempt's time, `Setup`
-    /// if the certificates do not fit, `Rejected` with `OTHER_CLUSTER` if it is of
-    /// another cluster than the one that is meant.
+    /// - `Unavailable` if the node does not respond within the attempt timeout.
+    /// - `Setup` if the node and the client do not accept each other's TLS certificates.
+    /// - `Rejected` with `OTHER_CLUSTER` if the node belongs to another cluster.
     pub async fn status(
         &self,
         endpoint: &str,
@@ -82,7 +82,7 @@ impl OperatorClient {
                 Failure::Retry(Retry { reach: Reach::OtherCertificates, cause, .. }) => {
                     let files = &self.connector.credentials().files;
                     ClientError::Setup(format!(
-                        "the node cannot be talked to with {files}: {cause}"
+                        "cannot communicate with the node using {files}: {cause}"
                     ))
                 }
                 Failure::Retry(retry) => unavailable(retry.cause),
@@ -91,13 +91,13 @@ impl OperatorClient {
         }
     }
 
-    /// Asks every known node at once, in the order of the endpoints.
+    /// Queries all known nodes concurrently. The results are in the order of the endpoints.
     pub async fn statuses(&self, at_log_index: u64) -> Vec<NodeStatus> {
         let endpoints = self.connector.endpoints();
         self.statuses_of(endpoints, at_log_index).await
     }
 
-    /// Asks every known node at once, and then the members that they name.
+    /// Queries all known nodes concurrently, and then any further members that they list.
     pub async fn statuses_of_all(&self, at_log_index: u64) -> Vec<NodeStatus> {
         let mut nodes = self.statuses(at_log_index).await;
         let answers = || nodes.iter().filter_map(|node| node.status.as_ref().ok());
@@ -116,8 +116,8 @@ impl OperatorClient {
         nodes
     }
 
-    /// Asks those again who answered, as for the digest at a log index that all have
-    /// applied; of the others it stays as it was, and nobody waits for them twice.
+    /// Queries the nodes that responded again, for example for the digest at a log index that all
+    /// have applied. The other nodes keep their earlier error, which avoids a second timeout.
     pub async fn statuses_again(&self, nodes: &[NodeStatus], at_log_index: u64) -> Vec<NodeStatus> {
         let answering = nodes.iter().filter(|node| node.status.is_ok());
         let endpoints = answering.map(|node| node.endpoint.clone());
@@ -146,22 +146,24 @@ impl OperatorClient {
         .await
     }
 
-    /// Forms the cluster of the configured layout. Any node takes the call;
-    /// a cluster that exists rejects it with `ALREADY_BOOTSTRAPPED`. The city may
-    /// recover alone at first; empty for that of the node that takes the call.
+    /// Bootstraps the cluster with the configured layout.
+    ///
+    /// Any node accepts the call. An existing cluster rejects it with `ALREADY_BOOTSTRAPPED`.
+    /// `recovery_city` is the city that may initially recover alone. If empty, it is the city of
+    /// the node that handles the call.
     ///
     /// # Errors
-    /// Any [`ClientError`]. After `Unknown` the call is not repeated:
-    /// [`OperatorClient::statuses`] shows whether the cluster was formed.
+    /// Any [`ClientError`]. The call is not retried after `Unknown`: use
+    /// [`OperatorClient::statuses`] to see whether the cluster was formed.
     pub async fn bootstrap(&self, recovery_city: &str) -> Result<BootstrapReply, ClientError> {
         self.bootstrap_with_rules(recovery_city, 0).await
     }
 
-    /// The same of a registry that begins with this version of the rules; with the latest
-    /// that every member knows when it is 0.
+    /// Bootstraps the cluster with this version of the rules. 0 selects the latest version that
+    /// every member supports.
     ///
     /// # Errors
-    /// As [`OperatorClient::bootstrap`].
+    /// Same as [`OperatorClient::bootstrap`].
     pub async fn bootstrap_with_rules(
         &self,
         recovery_city: &str,
@@ -172,10 +174,10 @@ impl OperatorClient {
             .await
     }
 
-    /// Forms the cluster with all options of the request.
+    /// Bootstraps the cluster with all options of the request.
     ///
     /// # Errors
-    /// As [`OperatorClient::bootstrap`].
+    /// Same as [`OperatorClient::bootstrap`].
     pub async fn bootstrap_as(
         &self,
         request: BootstrapRequest,
@@ -193,21 +195,23 @@ impl OperatorClient {
     }
 
     write_calls! { ClusterServiceClient:
-        /// Adds a started, empty node as a learner: it gets the log and does not vote.
+        /// Adds a running, empty node as a learner, which receives the log but does not vote.
         admit_node(AdmitNodeRequest) -> ClusterReply;
-        /// Promotes a learner to voter, in a free place or that of another of its city.
+        /// Promotes a learner to voter, either into a free voter slot or in place of another voter
+        /// of its city.
         seat_node(SeatNodeRequest) -> ClusterReply;
-        /// Lets go of a node that does not vote.
+        /// Removes a non-voting node from the cluster.
         retire_node(RetireNodeRequest) -> ClusterReply;
-        /// Says in which city the leader should stand.
+        /// Sets the preferred city for the leader.
         prefer_city(PreferCityRequest) -> ClusterReply;
     }
 
-    /// Tells where a node is found from now on.
+    /// Changes the recorded address of a node.
     ///
     /// # Errors
-    /// `Rejected` with `MEMBER_UNREACHABLE` when it does not answer there: this call changed nothing.
-    /// Any other [`ClientError`]; `Unknown` names the request id to retry with.
+    /// `Rejected` with `MEMBER_UNREACHABLE` if the node does not respond at the new address. This
+    /// call then changed nothing. Any other [`ClientError`] is possible too, and `Unknown` contains
+    /// the request id to retry with.
     pub fn move_node(
         &self,
         mut request: MoveNodeRequest,
@@ -229,11 +233,11 @@ impl OperatorClient {
         })
     }
 
-    /// Hands the leadership to a city, or to one node. A retry at the new leader
-    /// does nothing.
+    /// Transfers leadership to a city or to a specific node. A retry at the new leader has no
+    /// effect.
     ///
     /// # Errors
-    /// `Rejected` with `NOT_HANDED_OVER` when nobody there has caught up.
+    /// `Rejected` with `NOT_HANDED_OVER` if no target node has caught up.
     pub async fn hand_over(
         &self,
         to_city: &str,
@@ -249,8 +253,8 @@ impl OperatorClient {
     }
 }
 
-/// That members are silent is for the operator to mend: another node would find the
-/// same, and would be the one that forms the cluster from then on.
+/// Makes `MEMBER_UNREACHABLE` final, because only the operator can fix it. A retry at another node
+/// would fail in the same way, and would make that node the bootstrapping node.
 fn told_at_once(status: Status) -> Status {
     let reason = status.get_details_error_info().map(|info| info.reason);
     if reason.as_deref() != Some("MEMBER_UNREACHABLE") {

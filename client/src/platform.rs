@@ -1,4 +1,5 @@
-//! An inclusive platform's side (碳普惠平台): its persons, what they saved, vouchers.
+//! The client of an inclusive platform (碳普惠平台): personal accounts, credits for emission reductions,
+//! and vouchers.
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
@@ -14,15 +15,15 @@ use crate::error::ClientError;
 use crate::formats::credit_sha256;
 use crate::reads::ReadClient;
 
-/// Accounts or credits in one request.
+/// Maximum number of accounts or credit lines in one request.
 pub const INCLUSIVE_LINES_PER_REQUEST: usize = 8_192;
-/// Requests that open accounts at once.
+/// Number of account-opening requests in flight at a time.
 const OPENINGS_IN_FLIGHT: usize = 4;
 
-/// A person as the platform knows it.
+/// The platform's id for a person.
 pub type OwnerId = [u8; 16];
 
-/// Calls with a platform's identity.
+/// Client for calls made with an inclusive platform's identity.
 #[derive(Clone, Debug)]
 pub struct PlatformClient {
     connector: Connector,
@@ -33,21 +34,22 @@ role_client!(PlatformClient);
 
 impl PlatformClient {
     write_calls! { InclusiveServiceClient:
-        /// Opens accounts of persons, all or none.
+        /// Opens a batch of personal accounts atomically.
         open_inclusive_accounts(OpenInclusiveAccountsRequest) -> OpenInclusiveAccountsReply;
-        /// Credits persons, all or none.
+        /// Credits a batch of personal accounts atomically.
         credit_inclusive(CreditInclusiveRequest) -> CreditInclusiveReply;
-        /// Burns a person's grams into a voucher.
+        /// Issues a voucher by permanently deducting grams from a person's credits.
         issue_voucher(IssueVoucherRequest) -> VoucherReply;
     }
 
-    /// Opens any number of accounts, 8,192 at a time. The same `run` again opens
-    /// none twice and needs the same persons. Several requests are on their way at
-    /// once: account ids follow the persons' order within each of them only.
-    /// `on_progress` is told the accounts that are open.
+    /// Opens any number of personal accounts, 8,192 per request.
+    ///
+    /// Repeating the call with the same `run` opens no account twice, and requires the same
+    /// persons. Several requests are in flight at a time, so account ids follow the persons' order
+    /// only within each request. `on_progress` receives the number of accounts opened so far.
     ///
     /// # Errors
-    /// Any [`ClientError`]; those told as progress are open.
+    /// Any [`ClientError`]. The accounts already reported to `on_progress` are open.
     pub async fn open_all(
         &self,
         platform: &str,
@@ -73,12 +75,13 @@ impl PlatformClient {
         Ok(())
     }
 
-    /// Credits any number of lines in batches of 8,192, numbered from
-    /// `first_batch` on. The same `run` and `first_batch` again credit none twice
-    /// and need the same lines. `on_progress` is told the lines that are credited.
+    /// Credits any number of lines in batches of 8,192, numbered from `first_batch`.
+    ///
+    /// Repeating the call with the same `run` and `first_batch` credits no line twice, and requires
+    /// the same lines. `on_progress` receives the number of lines credited so far.
     ///
     /// # Errors
-    /// Any [`ClientError`]; those told as progress are credited.
+    /// Any [`ClientError`]. The lines already reported to `on_progress` are credited.
     pub async fn credit_all(
         &self,
         platform: &str,
@@ -91,8 +94,8 @@ impl PlatformClient {
         let batches = (first_batch..).zip(lines.chunks(INCLUSIVE_LINES_PER_REQUEST));
         for (part, (number, few)) in batches.enumerate() {
             let mut request = credit_request(platform, number, few)?;
-            // By its place in the run: under other batch numbers the run is refused,
-            // not credited again.
+            // The id uses the position within the run, so that repeating a run with other batch
+            // numbers is rejected instead of being credited again.
             request.request_id = format!("inclusive:{run}:credit:{part}");
             self.credit_inclusive(request).await?;
             credited += few.len();
@@ -101,28 +104,29 @@ impl PlatformClient {
         Ok(())
     }
 
-    /// The platform with its quota.
+    /// Returns a platform's record, including its quota.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`.
+    /// Any [`ClientError`] except `Unknown`.
     pub async fn platform(&self, name: &str) -> Result<Platform, ClientError> {
         let request = ListPlatformsRequest { platform: name.to_owned(), ..Default::default() };
         let found = self.reads.list_platforms(request).await?.platforms.into_iter().next();
-        found.ok_or_else(|| ClientError::Protocol("the answer holds no platform".to_owned()))
+        found.ok_or_else(|| ClientError::Protocol("the response contains no platform".to_owned()))
     }
 }
 
-/// A batch with what it adds up to, without a request id.
+/// Builds the request for a batch of credits, with its line count, total and hash. The request id
+/// is left empty.
 ///
 /// # Errors
-/// `Setup` when its grams do not fit 64 bits.
+/// `Setup` if the total of the grams overflows 64 bits.
 pub fn credit_request(
     platform: &str,
     batch_number: u64,
     lines: &[(OwnerId, i64)],
 ) -> Result<CreditInclusiveRequest, ClientError> {
     let total = lines.iter().try_fold(0_i64, |sum, (_, grams)| sum.checked_add(*grams));
-    let too_many = || ClientError::Setup("a batch's grams do not fit 64 bits".to_owned());
+    let too_many = || ClientError::Setup("the total grams of a batch overflow 64 bits".to_owned());
     let line = |(owner, grams): &(OwnerId, i64)| CreditLine {
         owner_id: owner.to_vec().into(),
         quantity_grams: *grams,

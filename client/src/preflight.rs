@@ -1,5 +1,5 @@
-//! What must hold before the leadership moves to another city or a city leaves
-//! the quorum, judged from what every node says of itself.
+//! Preflight checks before leadership moves to another city or a city leaves the quorum. They use
+//! the status that each node reports.
 
 mod stop;
 
@@ -12,47 +12,47 @@ use crate::operator::NodeStatus;
 
 pub use stop::{Stopping, VotersLeft, check_stop};
 
-/// Log entries that a node may lag behind and count as caught up.
+/// Maximum lag, in log entries, of a node that counts as caught up.
 pub const CAUGHT_UP_ENTRIES: u64 = 256;
-/// Clocks further apart than this stop a switchover: offers and proposals end by
-/// the leader's clock.
+/// Maximum clock difference between nodes for a switchover. It matters because offers and proposals
+/// expire by the leader's clock.
 pub const CLOCK_OFFSET_LIMIT_MS: i64 = 500;
-/// A certificate must be good for so much longer: a day.
+/// Minimum remaining validity of a TLS certificate: one day.
 const CERTIFICATE_LEFT_MS: i64 = 24 * 3_600 * 1_000;
-/// So much of the disk, at least, must be free: a twentieth.
+/// At least 1/`DISK_PARTS` of each disk (5%) must be free.
 const DISK_PARTS: u64 = 20;
 
-/// One thing that was looked at.
+/// The result of one preflight check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Check {
-    /// What, e.g. `quorum after the step`.
+    /// Name of the check, e.g. `quorum after the step`.
     pub what: &'static str,
-    /// Whether the step may be made.
+    /// Whether the check passed.
     pub passed: bool,
-    /// What was found.
+    /// Description of the finding.
     pub found: String,
 }
 
 impl Check {
-    /// Whether it failed and may be over in seconds, without anybody's doing: an election is
-    /// under way, a node answered late and is behind or seems to have another time.
+    /// Returns whether the check failed for a reason that may clear within seconds, such as an
+    /// election in progress, or a late response that looks like lag or clock skew.
     #[must_use]
     pub fn may_pass_soon(&self) -> bool {
         !self.passed && ["leader", "lag", "state digests", "clocks"].contains(&self.what)
     }
 }
 
-/// A step that operators plan.
+/// A planned step to check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Planned<'a> {
-    /// The leader is to stand in this city.
+    /// Leadership will move to this city.
     Lead(&'a str),
-    /// This city is to leave the quorum.
+    /// This city will leave the quorum.
     Leave(&'a str),
 }
 
-/// Everything that is looked at, in the order in which people read it. The
-/// statuses must have been asked for the digest at `at_log_index`.
+/// Runs all preflight checks and returns them in display order. The statuses must have been
+/// requested with the digest at `at_log_index`.
 #[must_use]
 pub fn preflight(nodes: &[NodeStatus], at_log_index: u64, planned: Planned<'_>) -> Vec<Check> {
     let seen = match Seen::of(nodes) {
@@ -75,7 +75,7 @@ pub fn preflight(nodes: &[NodeStatus], at_log_index: u64, planned: Planned<'_>) 
 
 struct Seen<'a> {
     answers: Vec<(&'a NodeStatus, &'a GetStatusReply)>,
-    /// Of those, the ones whose states must be the same.
+    /// The statuses of the responding nodes whose states must be equal.
     comparable: Vec<&'a GetStatusReply>,
     topology: Topology,
 }
@@ -84,8 +84,8 @@ fn check(what: &'static str, passed: bool, found: impl Into<String>) -> Check {
     Check { what, passed, found: found.into() }
 }
 
-/// Whether the node holds the registry and votes: an empty one holds nothing, whatever id it
-/// came back under, and without some the others went on.
+/// Returns whether the node has the registry's data and votes. Empty nodes (with any id), and
+/// fenced, superseded and set-aside nodes do not.
 fn takes_part(status: &GetStatusReply) -> bool {
     let is_out = is_fenced(status) || is_superseded(status) || status.raft_state == "aside";
     status.bootstrapped && !is_out
@@ -97,7 +97,8 @@ fn names<'a>(of: impl Iterator<Item = &'a str>) -> String {
 }
 
 impl<'a> Seen<'a> {
-    /// The failed check when nobody answers who knows the cluster.
+    /// Collects the statuses. Returns a failed check if no responding node knows the cluster
+    /// topology.
     fn of(nodes: &'a [NodeStatus]) -> Result<Self, Check> {
         let answers: Vec<(&NodeStatus, &GetStatusReply)> =
             nodes.iter().filter_map(|node| Some((node, node.status.as_ref().ok()?))).collect();
@@ -108,7 +109,7 @@ impl<'a> Seen<'a> {
         match newest.and_then(|status| status.topology.clone()) {
             Some(topology) => Ok(Self { answers, comparable: comparable(nodes), topology }),
             None => {
-                let found = "no node that belongs to a formed cluster answers";
+                let found = "no node of a bootstrapped cluster responds";
                 Err(check("cluster", false, found))
             }
         }
@@ -134,9 +135,9 @@ impl Seen<'_> {
         let (Planned::Lead(city) | Planned::Leave(city)) = planned;
         let cities = names(self.topology.cities.iter().map(|of| of.city.as_str()));
         match self.topology.cities.iter().find(|of| of.city == city) {
-            None => check("city", false, format!("{city} is none of {cities}")),
+            None => check("city", false, format!("{city} is not one of {cities}")),
             Some(of) if of.is_witness => {
-                check("city", false, format!("{city} is the third place, which does not lead"))
+                check("city", false, format!("{city} is the witness site, which cannot have the leader"))
             }
             Some(_) => check("city", true, format!("{city}, one of {cities}")),
         }
@@ -146,14 +147,14 @@ impl Seen<'_> {
         let Topology { commanded, in_force, one_city, .. } = &self.topology;
         match one_city {
             _ if commanded != in_force => {
-                check("membership", false, "the voters are changing; wait until that is done")
+                check("membership", false, "the voters are changing; wait until the change is complete")
             }
             Some(one) => check(
                 "membership",
                 false,
                 format!("{} is out of the quorum; bring it back first", one.city_out),
             ),
-            None => check("membership", true, "as commanded, both cities in the quorum"),
+            None => check("membership", true, "matches the desired membership, both cities are in the quorum"),
         }
     }
 
@@ -164,12 +165,11 @@ impl Seen<'_> {
                     format!("{} in {}, term {}", leader.node_name, leader.city, leader.term);
                 check("leader", true, found)
             }
-            None => check("leader", false, "no node says that it leads"),
+            None => check("leader", false, "no node reports being the leader"),
         }
     }
 
-    /// A majority of each set of voters that is left after the step answers, and one
-    /// more could fail.
+    /// Checks that in each voter set that remains after the step, a majority responds and can vote.
     fn quorum(&self, planned: Planned<'_>) -> Check {
         const WHAT: &str = "quorum after the step";
         let leaving: BTreeSet<u64> = match planned {
@@ -186,7 +186,7 @@ impl Seen<'_> {
             let votes = |id: &&u64| self.status_of(**id).is_some_and(takes_part);
             let up = set.iter().filter(votes).count();
             passed &= up * 2 > set.len();
-            found.push(format!("{up} of {} answer", set.len()));
+            found.push(format!("{up} of {} respond", set.len()));
         }
         check(WHAT, passed && !found.is_empty(), found.join("; "))
     }
@@ -225,8 +225,8 @@ impl Seen<'_> {
             .filter(|digest| !digest.is_empty())
             .collect();
         let found = match digests.len() {
-            0 => format!("nobody remembers log index {at_log_index}"),
-            1 => format!("one state at log index {at_log_index}"),
+            0 => format!("no node has a digest for log index {at_log_index}"),
+            1 => format!("identical state at log index {at_log_index}"),
             different => format!("{different} different states at log index {at_log_index}"),
         };
         check("state digests", digests.len() == 1, found)
@@ -249,7 +249,7 @@ impl Seen<'_> {
         let least = self.answers.iter().map(|(_, status)| status.disk_free_bytes >> 30).min();
         let found = match short.is_empty() {
             true => format!("at least {} GiB free", least.unwrap_or(0)),
-            false => format!("less than a twentieth free at {}", short.join(", ")),
+            false => format!("less than 5% free on {}", short.join(", ")),
         };
         check("disks", short.is_empty(), found)
     }
@@ -264,7 +264,7 @@ impl Seen<'_> {
         });
         let found = match ending.is_empty() {
             true => format!("the first expires in {} days", left.min().unwrap_or(0)),
-            false => format!("less than a day left at {}", ending.join(", ")),
+            false => format!("less than a day left on {}", ending.join(", ")),
         };
         check("certificates", ending.is_empty(), found)
     }

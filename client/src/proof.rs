@@ -1,4 +1,5 @@
-//! Certificates and the public log: the calls, and what verifies their answers without a node.
+//! Proof certificates and the public transparency log: the RPCs, and offline verification of their
+//! responses.
 //!
 //! ```no_run
 //! # async fn example(connector: registry_client::Connector, policy: &str) -> Result<(), Box<dyn std::error::Error>> {
@@ -24,7 +25,8 @@ use crate::connect::Connector;
 use crate::error::ClientError;
 use crate::reads::ReadClient;
 
-/// Of any identity; `docs/reference/access.md` says who may ask for what.
+/// Client for proofs, usable with any identity. `docs/reference/access.md` lists the calls that
+/// each role may make.
 #[derive(Clone, Debug)]
 pub struct ProofClient {
     connector: Connector,
@@ -35,36 +37,36 @@ role_client!(ProofClient);
 
 impl ProofClient {
     write_calls! { ProofServiceClient:
-        /// Writes down as an event how a pledge stands.
+        /// Records the current state of a pledge as an event that can be proved.
         certify_pledge(proto::CertifyPledgeRequest) -> proto::CertifyReply;
-        /// The same of a year whose obligation is met.
+        /// Records, as a provable event, that a year's obligation has been satisfied.
         certify_compliance(proto::CertifyComplianceRequest) -> proto::CertifyReply;
-        /// The same of a voluntary cancellation.
+        /// Records a voluntary cancellation as a provable event.
         certify_cancellation(proto::CertifyCancellationRequest) -> proto::CertifyReply;
-        /// The same of a surrender that is approved.
+        /// Records an approved surrender as a provable event.
         certify_surrender(proto::CertifySurrenderRequest) -> proto::CertifyReply;
-        /// The same of an account's period.
+        /// Records an account's statement for a period as a provable event.
         certify_statement(proto::CertifyStatementRequest) -> proto::CertifyReply;
     }
     read_calls! { ProofServiceClient at Leader:
-        /// An event under the newest checkpoint.
+        /// Returns the proof certificate of an event under the latest log checkpoint.
         get_proof(proto::GetProofRequest) -> proto::GetProofReply;
-        /// The newest checkpoint.
+        /// Returns the latest log checkpoint.
         get_checkpoint(proto::GetCheckpointRequest) -> proto::GetCheckpointReply;
     }
     read_calls! { ProofServiceClient:
-        /// Hashes of the tree.
+        /// Returns one tile of the Merkle tree's hashes.
         get_tile(proto::GetTileRequest) -> proto::GetTileReply;
-        /// Every policy, the latest last.
+        /// Returns all policies, oldest first.
         list_policies(proto::ListPoliciesRequest) -> proto::ListPoliciesReply;
-        /// One page of participants' keys, and who must sign.
+        /// Returns one page of participants' signing keys, and the roles that must sign.
         list_signing_keys(proto::ListSigningKeysRequest) -> proto::ListSigningKeysReply;
     }
 
-    /// The certificate of what was just written down.
+    /// Fetches the proof certificate for the event that a `certify_*` call recorded.
     ///
     /// # Errors
-    /// As [`ProofClient::get_proof`].
+    /// Same as [`ProofClient::get_proof`].
     pub async fn prove(
         &self,
         it: proto::CertifyReply,
@@ -73,17 +75,19 @@ impl ProofClient {
     }
 }
 
-/// The text of a policy that asks what a commit asks: most nodes of each of two cities, or of all
-/// nodes together in the other layouts. It names the first key of each node's files.
+/// Drafts a policy that requires the same quorum as a commit.
+///
+/// That is a majority of the nodes of each city in the two-city layout, and a majority of all nodes
+/// in the other layouts. The policy lists the first key in each node's key files.
 ///
 /// # Errors
-/// `Setup` when a node has no keys, or the origin cannot be one.
+/// `Setup` if a node has no keys, or if `origin` is not a valid log name.
 pub fn draft_policy(origin: &str, nodes: &[proto::GetStatusReply]) -> Result<String, ClientError> {
     let key = |node: &proto::GetStatusReply, name: &str, kind, text: &str| {
         let node = &node.node_name;
         let public = text.parse().map_err(|_| {
             ClientError::Setup(format!(
-                "{node} has no keys for checkpoints: `registryctl runbook checkpoints`"
+                "{node} has no keys for checkpoints: see `registryctl runbook checkpoints`"
             ))
         })?;
         NamedKey::new(name, kind, public)

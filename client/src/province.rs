@@ -1,5 +1,5 @@
-//! A provincial authority's side: verified emissions, and what its firms ask
-//! to surrender.
+//! The client of a provincial authority: allocations, verified emissions and its firms' surrender
+//! applications.
 
 use registry_proto::registry::compliance_service_client::ComplianceServiceClient;
 use registry_proto::registry::control_service_client::ControlServiceClient;
@@ -12,7 +12,7 @@ use crate::calls::{role_client, write_calls};
 use crate::connect::Connector;
 use crate::reads::ReadClient;
 
-/// Calls with a provincial authority's identity.
+/// Client for calls made with a provincial authority's identity.
 #[derive(Clone, Debug)]
 pub struct ProvinceClient {
     connector: Connector,
@@ -23,19 +23,19 @@ role_client!(ProvinceClient);
 
 impl ProvinceClient {
     write_calls! { ControlServiceClient:
-        /// Proposes an allocation from the province's own account; a registry
-        /// officer approves it.
+        /// Proposes an allocation from the province's own account, for a registry officer to
+        /// approve.
         propose(ProposeRequest) -> ProposeReply;
-        /// Takes back what the province proposed.
+        /// Withdraws the province's own proposal.
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
     write_calls! { ComplianceServiceClient:
-        /// Enters a firm's verified emissions of a year.
+        /// Records a firm's verified emissions for a year.
         record_emissions(RecordEmissionsRequest) -> EmissionsReply;
-        /// Approves what a firm asks to surrender: final.
+        /// Approves a firm's surrender application. The approval is final.
         approve_surrender(ApproveSurrenderRequest) -> SurrenderReply;
-        /// Declines what a firm asks to surrender.
+        /// Declines a firm's surrender application.
         decline_surrender(DeclineSurrenderRequest) -> SurrenderReply;
     }
 }

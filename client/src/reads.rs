@@ -1,4 +1,4 @@
-//! Reads, open to every role that the registry lets see the record.
+//! Queries. Each is available to every role that is authorised to see the record.
 
 use registry_proto::registry::account_service_client::AccountServiceClient;
 use registry_proto::registry::cash_service_client::CashServiceClient;
@@ -44,127 +44,130 @@ use crate::watch::{self, WatchReport, Watched};
 
 const PAGE_SIZE: u32 = 1_000;
 
-/// Reads from the nearest node. Linearizable unless the request says otherwise.
+/// Client for queries, which go to the nearest node. Reads are linearizable unless the request
+/// specifies otherwise.
 #[derive(Clone, Debug)]
 pub struct ReadClient {
     pub(crate) connector: Connector,
 }
 
 impl ReadClient {
-    /// Reads over these channels.
+    /// Creates a read client that uses this connector.
     #[must_use]
     pub fn new(connector: Connector) -> Self {
         Self { connector }
     }
 
     read_calls! { AccountServiceClient:
-        /// One account with its holdings and cash.
+        /// Returns one account with its holdings and cash.
         get_account(GetAccountRequest) -> GetAccountReply;
-        /// One page of accounts.
+        /// Returns one page of accounts.
         list_accounts(ListAccountsRequest) -> ListAccountsReply;
-        /// Accounts by a part of their holder's name, or one by its credit code. Nodes of the
-        /// first release refuse it, as if the caller might not.
+        /// Finds accounts by part of the holder's name, or one account by its credit code. Nodes of
+        /// the first release do not support this call and deny access.
         find_accounts(FindAccountsRequest) -> FindAccountsReply;
     }
 
     read_calls! { CashServiceClient:
-        /// All settlement banks.
+        /// Returns all settlement banks.
         list_banks(ListBanksRequest) -> ListBanksReply;
-        /// One page of open withdrawals.
+        /// Returns one page of open withdrawals.
         list_withdrawals(ListWithdrawalsRequest) -> ListWithdrawalsReply;
-        /// What banks must hold and what they reported.
+        /// Returns the balances that banks must hold, and the balances that they reported.
         get_reconciliation(GetReconciliationRequest) -> GetReconciliationReply;
     }
 
     read_calls! { InstrumentServiceClient:
-        /// All instruments.
+        /// Returns all instruments.
         list_instruments(ListInstrumentsRequest) -> ListInstrumentsReply;
     }
 
     read_calls! { SettlementServiceClient:
-        /// Where a settlement day stands.
+        /// Returns the status of a settlement day.
         get_day(GetDayRequest) -> DayReply;
-        /// A cleared day's obligations per bank.
+        /// Returns a cleared day's obligations per bank.
         get_clearing(GetDayRequest) -> ClearingReply;
-        /// What one account traded on one day.
+        /// Returns one account's settlement statement for one day.
         get_statement(GetStatementRequest) -> GetStatementReply;
-        /// One page of settlement days, the latest first. Nodes of the first release refuse it,
-        /// as if the caller might not.
+        /// Returns one page of settlement days, latest first. Nodes of the first release do not
+        /// support this call and deny access.
         list_days(ListDaysRequest) -> ListDaysReply;
-        /// One page of a day's trades in the order of acceptance.
+        /// Returns one page of a day's trades in order of acceptance.
         list_trades(ListTradesRequest) -> ListTradesReply;
     }
 
     read_calls! { PledgeServiceClient:
-        /// One page of pledges.
+        /// Returns one page of pledges.
         list_pledges(ListPledgesRequest) -> ListPledgesReply;
-        /// One page of the pledges with a filing reference.
+        /// Returns one page of the pledges that have a given filing reference.
         find_pledges(FindPledgesRequest) -> FindPledgesReply;
-        /// One page of freezes that stand.
+        /// Returns one page of the court freezes in force.
         list_freezes(ListFreezesRequest) -> ListFreezesReply;
     }
 
     read_calls! { ControlServiceClient:
-        /// One page of the commands that wait for a checker.
+        /// Returns one page of the proposals that are waiting for a checker.
         list_proposals(ListProposalsRequest) -> ListProposalsReply;
     }
 
     read_calls! { ParameterServiceClient:
-        /// The dated parameters: what stands on a day, and every row. Since version 7 of the rules.
+        /// Returns the dated parameters: the values in force on a day, and all rows. Requires
+        /// version 7 of the rules.
         list_parameters(ListParametersRequest) -> ListParametersReply;
     }
 
     read_calls! { PriceServiceClient:
-        /// One line of the price board.
+        /// Returns the price board's entry for an instrument and a date.
         get_daily_price(GetDailyPriceRequest) -> GetDailyPriceReply;
-        /// One page of the price board.
+        /// Returns one page of the price board.
         list_daily_prices(ListDailyPricesRequest) -> ListDailyPricesReply;
-        /// All lines of one day, or of the last one with a trade. Nodes of the first release
-        /// refuse it, as if the caller might not.
+        /// Returns the price board of one day, or of the latest day with a trade. Nodes of the
+        /// first release do not support this call and deny access.
         get_price_board(GetPriceBoardRequest) -> GetPriceBoardReply;
     }
 
     read_calls! { QueryServiceClient:
-        /// Everything that concerns one account now.
+        /// Returns an overview of everything that currently concerns one account.
         get_overview(GetOverviewRequest) -> GetOverviewReply;
-        /// What an account had at an earlier position.
+        /// Returns an account's balances at an earlier point in its history.
         get_balances_at(GetBalancesAtRequest) -> GetBalancesAtReply;
-        /// One page of an account's statement: [`ReadClient::period_statement`] reads all.
+        /// Returns one page of an account's statement. [`ReadClient::period_statement`] reads all
+        /// pages.
         get_period_statement(GetPeriodStatementRequest) -> GetPeriodStatementReply;
-        /// One trade from its acceptance on.
+        /// Returns the history of one trade, starting with its acceptance.
         get_trade_history(GetTradeHistoryRequest) -> GetTradeHistoryReply;
-        /// One page of an instrument's holders.
+        /// Returns one page of an instrument's holders.
         list_holders(ListHoldersRequest) -> ListHoldersReply;
-        /// Public figures of every instrument.
+        /// Returns the public totals of every instrument.
         list_instrument_totals(ListInstrumentTotalsRequest) -> ListInstrumentTotalsReply;
-        /// One page of daily candles.
+        /// Returns one page of daily candles.
         list_candles(ListCandlesRequest) -> ListCandlesReply;
     }
 
     read_calls! { RepoServiceClient:
-        /// One page of repos.
+        /// Returns one page of repos.
         list_repos(ListReposRequest) -> ListReposReply;
     }
 
     read_calls! { InclusiveServiceClient:
-        /// One person's account.
+        /// Returns one personal account.
         get_inclusive_account(GetInclusiveAccountRequest) -> GetInclusiveAccountReply;
-        /// One page of persons' accounts.
+        /// Returns one page of personal accounts.
         list_inclusive_accounts(ListInclusiveAccountsRequest) -> ListInclusiveAccountsReply;
-        /// Platforms with their quotas.
+        /// Returns the inclusive platforms with their quotas.
         list_platforms(ListPlatformsRequest) -> ListPlatformsReply;
-        /// One page of vouchers.
+        /// Returns one page of vouchers.
         list_vouchers(ListVouchersRequest) -> ListVouchersReply;
     }
 
     read_calls! { EventServiceClient:
-        /// One page of events, oldest first.
+        /// Returns one page of events, oldest first.
         list_events(ListEventsRequest) -> ListEventsReply;
-        /// Size and root of the tree over all events.
+        /// Returns the size and root of the journal's Merkle tree.
         get_journal(GetJournalRequest) -> GetJournalReply;
     }
 
-    /// All events behind a number, read page by page as they are asked for.
+    /// Returns an iterator over all events after `after_event`, which fetches pages on demand.
     #[must_use]
     pub fn all_events(
         &self,
@@ -175,17 +178,18 @@ impl ReadClient {
         EventPages::new(self.clone(), after_event, filter, consistency)
     }
 
-    /// Hands over every event behind a number, and each later one as it
-    /// happens, until `on_reply` breaks. Broken streams are opened anew at
-    /// another node: no event is missed and none comes twice.
+    /// Passes every event after `after_event` to `on_reply`, including new events as they happen,
+    /// until `on_reply` returns `Break`.
     ///
-    /// Replies without events are signs of life, at least one every 5 s. Their stamp says
-    /// how far the node is, and its `stale_ms` since when, at most, something may have
-    /// happened that it has not heard of: whoever waits for news looks at it.
+    /// A broken stream is reopened at another node, and no event is missed or delivered twice.
+    ///
+    /// Replies without events are heartbeats, sent at least every 5 s. Their stamp shows the node's
+    /// progress. Its `stale_ms` is an upper bound on how out of date the node may be, so check it
+    /// before concluding that nothing has happened.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`; `Unavailable` when no node opens the
-    /// stream within a call's time.
+    /// Any [`ClientError`] except `Unknown`. `Unavailable` if no node opens the stream within the
+    /// call timeout.
     pub async fn watch_events(
         &self,
         after_event: u64,
@@ -196,10 +200,10 @@ impl ReadClient {
         Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
     }
 
-    /// What a pledge is and is worth now. Many calls that are under way together share a stream.
+    /// Returns a pledge's current state and value. Many concurrent calls share one stream.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`.
+    /// Any [`ClientError`] except `Unknown`.
     pub fn verify_pledge(
         &self,
         request: VerifyPledgeRequest,
@@ -207,13 +211,12 @@ impl ReadClient {
         Box::pin(verify::verify_pledge(&self.connector, request))
     }
 
-    /// Verifies many pledges over one stream: one outcome per number, in their
-    /// order.
+    /// Verifies many pledges over one stream. Returns one outcome per pledge id, in the same order.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`. That one pledge is unknown or may not be
-    /// seen is its outcome; that nobody can tell now whether there is one is
-    /// `Unavailable`.
+    /// Any [`ClientError`] except `Unknown`. A pledge that does not exist, or that the caller may
+    /// not see, is reported in its own outcome. The call fails with `Unavailable` if no reachable
+    /// node can currently tell whether a pledge exists.
     pub async fn verify_pledges(
         &self,
         pledge_ids: &[u64],
@@ -222,11 +225,10 @@ impl ReadClient {
         verify::verify_pledges(&self.connector, pledge_ids, consistency).await
     }
 
-    /// Hands over everything that happens to the pledges of a bank, as
-    /// [`ReadClient::watch_events`] does.
+    /// Streams all events of a bank's pledges, in the same way as [`ReadClient::watch_events`].
     ///
     /// # Errors
-    /// As [`ReadClient::watch_events`].
+    /// Same as [`ReadClient::watch_events`].
     pub async fn watch_pledges(
         &self,
         pledgee_bank: u32,
@@ -237,10 +239,10 @@ impl ReadClient {
         Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
     }
 
-    /// All accounts, page by page.
+    /// Fetches all pages of accounts.
     ///
     /// # Errors
-    /// As [`ReadClient::list_accounts`].
+    /// Same as [`ReadClient::list_accounts`].
     pub async fn all_accounts(
         &self,
         consistency: Consistency,
@@ -263,10 +265,11 @@ impl ReadClient {
         }
     }
 
-    /// Open withdrawals at a bank or of an account, page by page; 0 for all.
+    /// Fetches all pages of open withdrawals, filtered by bank and by account. An id of 0 disables
+    /// that filter.
     ///
     /// # Errors
-    /// As [`ReadClient::list_withdrawals`].
+    /// Same as [`ReadClient::list_withdrawals`].
     pub async fn all_withdrawals(
         &self,
         bank_id: u32,
@@ -293,12 +296,12 @@ impl ReadClient {
         }
     }
 
-    /// What a bank pays and receives for a delivered day, whole and with its
-    /// hash recomputed.
+    /// Fetches a bank's complete payment instructions for a delivered day, and verifies their
+    /// totals and hash.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`; `Protocol` when lines are missing or
-    /// do not add up to what is said of them.
+    /// Any [`ClientError`] except `Unknown`. `Protocol` if the lines do not match their totals or
+    /// hash.
     pub async fn payment_instructions(
         &self,
         request: GetPaymentInstructionsRequest,
@@ -306,12 +309,11 @@ impl ReadClient {
         instructions::read(&self.connector, request).await
     }
 
-    /// What banks must hold and what they reported, with every claim: the
-    /// claims come page by page, the rest is of the last page. The request's
-    /// cursor is not looked at.
+    /// Fetches the bank reconciliation with the claims of all pages. The other fields come from the
+    /// last page. The request's cursor is ignored.
     ///
     /// # Errors
-    /// As [`ReadClient::get_reconciliation`].
+    /// Same as [`ReadClient::get_reconciliation`].
     pub async fn whole_reconciliation(
         &self,
         request: GetReconciliationRequest,
@@ -329,11 +331,11 @@ impl ReadClient {
         Ok(GetReconciliationReply { claims, ..reply })
     }
 
-    /// An account's statement over a period, all pages, added up again from the
-    /// opening to the closing balances. The request's cursor is not looked at.
+    /// Fetches all pages of an account's statement for a period, and checks that the lines lead
+    /// from the opening to the closing balances. The request's cursor is ignored.
     ///
     /// # Errors
-    /// Any [`ClientError`] but `Unknown`; `Protocol` when it does not add up.
+    /// Any [`ClientError`] except `Unknown`. `Protocol` if the statement does not add up.
     pub async fn period_statement(
         &self,
         request: GetPeriodStatementRequest,
@@ -342,11 +344,11 @@ impl ReadClient {
         statement::read(self, request).await
     }
 
-    /// All holders of an instrument, page by page; each page holds at its own
-    /// position.
+    /// Fetches all pages of an instrument's holders. The result is not a snapshot, because each
+    /// page is read at its own log index.
     ///
     /// # Errors
-    /// As [`ReadClient::list_holders`].
+    /// Same as [`ReadClient::list_holders`].
     pub async fn all_holders(&self, instrument: &str) -> Result<Vec<Holder>, ClientError> {
         let (mut holders, mut after_account_id) = (Vec::new(), 0);
         loop {
@@ -365,11 +367,10 @@ impl ReadClient {
         }
     }
 
-    /// All candles of a range of dates, page by page; the request's page size
-    /// is not looked at.
+    /// Fetches all pages of candles in a date range. The request's page size is ignored.
     ///
     /// # Errors
-    /// As [`ReadClient::list_candles`].
+    /// Same as [`ReadClient::list_candles`].
     pub async fn all_candles(
         &self,
         request: ListCandlesRequest,
@@ -386,10 +387,11 @@ impl ReadClient {
         }
     }
 
-    /// All of a day's trades with one status; `Unspecified` for all.
+    /// Fetches all of a day's trades that have the given status. `Unspecified` matches every
+    /// status.
     ///
     /// # Errors
-    /// As [`ReadClient::list_trades`].
+    /// Same as [`ReadClient::list_trades`].
     pub async fn all_trades(
         &self,
         date: &str,

@@ -1,5 +1,5 @@
-//! What the survivors of a recovery say of it, each signed by itself: whether they
-//! say the same, and hold the same.
+//! Fetches and verifies the reports that the surviving nodes sign after a recovery. They must agree
+//! on the plan and on the state.
 
 pub use registry_core::recovery_report::*;
 
@@ -9,8 +9,10 @@ use crate::error::ClientError;
 use crate::operator::OperatorClient;
 
 impl OperatorClient {
-    /// What one survivor signs of the recovery that began its epoch, with its state's
-    /// digest at a log index; `None` when it remembers none there, or was never in a
+    /// Fetches one survivor's signed report on the recovery that started its epoch, including its
+    /// state digest at `at_log_index`.
+    ///
+    /// Returns `None` if the node has no digest for that index or has never been through a
     /// recovery.
     ///
     /// # Errors

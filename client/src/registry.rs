@@ -1,4 +1,5 @@
-//! The registry officer's side: accounts, banks, instruments and the day's commands.
+//! The client of a registry officer: accounts, banks, instruments and the commands of a settlement
+//! day.
 
 use registry_proto::registry::account_service_client::AccountServiceClient;
 use registry_proto::registry::cash_service_client::CashServiceClient;
@@ -23,7 +24,7 @@ use crate::deliver::{self, DeliveryReport};
 use crate::error::ClientError;
 use crate::reads::ReadClient;
 
-/// Calls with a registry officer's identity.
+/// Client for calls made with a registry officer's identity.
 #[derive(Clone, Debug)]
 pub struct RegistryClient {
     pub(crate) connector: Connector,
@@ -45,39 +46,39 @@ impl RegistryClient {
         open_bank(OpenBankRequest) -> OpenBankReply;
         /// Credits money that a bank reports as received for an account.
         deposit(DepositRequest) -> DepositReply;
-        /// Sets money of an account aside until the bank has paid it out.
+        /// Requests a withdrawal. The money is set aside until the bank has paid it out.
         request_withdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
-        /// Takes a fee from an account.
+        /// Charges a fee to an account.
         charge_fee(ChargeFeeRequest) -> ChargeFeeReply;
-        /// Takes in money whose owner is not known.
+        /// Books money of an unknown owner to the suspense account.
         deposit_to_suspense(DepositToSuspenseRequest) -> PotsReply;
-        /// Gives money in suspense to its owner.
+        /// Credits money from the suspense account to its owner.
         allocate_suspense(AllocateSuspenseRequest) -> AllocateSuspenseReply;
-        /// Sends money in suspense back where it came from.
+        /// Returns money from the suspense account to its sender.
         return_suspense(ReturnSuspenseRequest) -> PotsReply;
-        /// Fills a bank's settlement risk reserve up.
+        /// Adds money to a bank's settlement risk reserve.
         fund_reserve(FundReserveRequest) -> PotsReply;
-        /// Pays back what the reserve paid for an account.
+        /// Repays money that the reserve paid for an account.
         repay_reserve(RepayReserveRequest) -> RepayReserveReply;
-        /// Notes what a bank says that it holds.
+        /// Records the balance that a bank reports.
         report_balance(ReportBalanceRequest) -> ReportBalanceReply;
     }
 
     write_calls! { InstrumentServiceClient:
-        /// Makes an instrument known.
+        /// Registers an instrument.
         register_instrument(RegisterInstrumentRequest) -> RegisterInstrumentReply;
-        /// Says until when an instrument can meet obligations.
+        /// Sets the last day on which an instrument can be used to satisfy obligations.
         set_usable_until(SetUsableUntilRequest) -> SetUsableUntilReply;
     }
 
     write_calls! { ControlServiceClient:
-        /// Asks for a command that needs a checker.
+        /// Proposes a command that needs a checker's approval.
         propose(ProposeRequest) -> ProposeReply;
-        /// Approves what another officer proposed: it is carried out.
+        /// Approves another officer's proposal, which executes it.
         approve(ApproveRequest) -> ApproveReply, signed as Approve;
-        /// Declines what another officer proposed.
+        /// Declines another officer's proposal.
         decline(DeclineRequest) -> ControlReply;
-        /// Takes an own proposal back.
+        /// Withdraws the caller's own proposal.
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
@@ -86,27 +87,27 @@ impl RegistryClient {
         set_holidays(SetHolidaysRequest) -> DayReply;
         /// Opens a settlement day.
         open_day(OpenDayRequest) -> DayReply;
-        /// Computes what every entity and bank owes.
+        /// Clears a day: computes the obligations of every entity and bank.
         clear_day(DayRequest) -> ClearingReply;
-        /// Tries held trades again.
+        /// Retries the delivery of held trades.
         retry_held(HeldTradesRequest) -> TradeResultsReply;
-        /// Ends held trades after the top-up deadline.
+        /// Fails the trades that are still held after the top-up deadline.
         fail_held(HeldTradesRequest) -> TradeResultsReply;
         /// Issues the day's statements.
         issue_statements(DayRequest) -> DayReply;
         /// Records an entity's objection to its statement.
         raise_objection(RaiseObjectionRequest) -> DayReply;
-        /// Answers an objection.
+        /// Resolves an objection.
         resolve_objection(ResolveObjectionRequest) -> DayReply;
-        /// Makes the day final.
+        /// Finalizes the day.
         finalize_day(DayRequest) -> DayReply;
     }
 
-    /// Delivers a confirmed day and hands over each result once, in the order
-    /// of acceptance, across broken streams and leader changes.
+    /// Delivers a confirmed day's trades. Each result is passed to `on_results` exactly once, in
+    /// order of acceptance, even across broken streams and leader changes.
     ///
     /// # Errors
-    /// Any [`ClientError`]; calling again goes on where the day stands.
+    /// Any [`ClientError`]. Calling again resumes from the day's current progress.
     pub async fn deliver_day(
         &self,
         date: &str,

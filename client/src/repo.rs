@@ -1,4 +1,4 @@
-//! A firm's side of repos.
+//! The client for repos (repurchase agreements).
 
 use registry_proto::registry::repo_service_client::RepoServiceClient;
 use registry_proto::registry::{
@@ -9,8 +9,8 @@ use crate::calls::{role_client, write_calls};
 use crate::connect::Connector;
 use crate::reads::ReadClient;
 
-/// Repos with the identity of a firm; exchange and registry ask for returns with
-/// theirs.
+/// Client for repos, used with a firm's identity. The exchange and registry officers use it with
+/// their own identities to request a return leg.
 #[derive(Clone, Debug)]
 pub struct RepoClient {
     connector: Connector,
@@ -21,13 +21,14 @@ role_client!(RepoClient);
 
 impl RepoClient {
     write_calls! { RepoServiceClient:
-        /// Offers a repo: the seller's part.
+        /// Offers a repo, as the seller.
         propose_repo(ProposeRepoRequest) -> RepoReply;
-        /// Accepts: the buyer's part. Tonnes and money change hands at once.
+        /// Accepts a repo, as the buyer. The opening leg settles immediately, exchanging allowances
+        /// for money.
         accept_repo(AcceptRepoRequest) -> RepoReply;
-        /// Says no before the opening, or takes the offer back.
+        /// Declines or withdraws a repo offer before the opening leg.
         decline_repo(DeclineRepoRequest) -> RepoReply;
-        /// Asks for the return leg, once it is due.
+        /// Requests settlement of the return leg once it is due.
         return_repo(ReturnRepoRequest) -> RepoReply;
     }
 }

@@ -1,13 +1,13 @@
-//! How long to wait between attempts.
+//! Back-off between attempts.
 
 use std::time::Duration;
 
 const FIRST: Duration = Duration::from_millis(20);
 const LONGEST: Duration = Duration::from_millis(200);
 
-/// Waits that double from 20 ms to 200 ms.
+/// Exponential back-off that doubles from 20 ms to at most 200 ms.
 ///
-/// Without jitter: calls share the leader guess, so they do not herd on one node.
+/// It has no jitter, because calls share the leader guess and so do not stampede one node.
 #[derive(Debug, Clone)]
 pub(crate) struct Backoff {
     next: Duration,
@@ -18,7 +18,7 @@ impl Backoff {
         Self { next: FIRST }
     }
 
-    /// The wait before the next attempt.
+    /// Returns the delay before the next attempt.
     pub(crate) fn next_wait(&mut self) -> Duration {
         let wait = self.next;
         self.next = (wait * 2).min(LONGEST);

@@ -1,5 +1,5 @@
-//! The journal from outside: events read from their bytes, their tree, and an audit that adds
-//! everything up again. It is a package of its own, `registry-audit`.
+//! Independent checks of the journal: event decoding, the Merkle tree, and an audit that recomputes
+//! the books. The implementation is in the `registry-audit` crate.
 
 mod registry;
 
@@ -22,10 +22,10 @@ pub use registry_audit::{
     VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name, leaf_hash,
 };
 
-/// Audits the registry that a client reads: see [`registry_audit::audit_node`].
+/// Audits the registry that `reads` is connected to. See [`registry_audit::audit_node`].
 ///
 /// # Errors
-/// As there.
+/// Same as `registry_audit::audit_node`.
 pub async fn audit_node(
     reads: &ReadClient,
     consistency: Consistency,
@@ -35,10 +35,11 @@ pub async fn audit_node(
     registry_audit::audit_node(reads, consistency, checkpoint, on_progress).await
 }
 
-/// Writes the journal of the registry that a client reads: see [`registry_audit::export`].
+/// Exports the journal of the registry that `reads` is connected to. See
+/// [`registry_audit::export`].
 ///
 /// # Errors
-/// As there.
+/// Same as `registry_audit::export`.
 pub async fn export(
     reads: &ReadClient,
     consistency: Consistency,

@@ -1,4 +1,4 @@
-//! The audit asks over the client's connections.
+//! Lets the audit send its queries through a `ReadClient`.
 
 use registry_audit::{Answer, Registry};
 use registry_proto::registry::{

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use super::PkiError;
 use super::renew::{read, replace};
 
-/// The history file of the file `path` in the PKI folder `dir`.
+/// Returns the history file for the file `path` in the PKI folder `dir`.
 pub(super) fn file_of(dir: &Path, path: &Path) -> PathBuf {
     dir.join("issued").join(path.strip_prefix(dir).unwrap_or(path))
 }

@@ -1,4 +1,4 @@
-//! Signing: one authority, certificates with exactly one URI name each.
+//! A CA that issues TLS certificates, each with exactly one URI name.
 
 use std::fs;
 use std::path::Path;
@@ -26,7 +26,7 @@ pub(super) struct Pair {
     pub(super) key_pem: String,
 }
 
-/// Whose a certificate is.
+/// The subject of a TLS certificate.
 pub(super) struct Subject<'a> {
     pub(super) common_name: &'a str,
     pub(super) uri: String,
@@ -48,8 +48,8 @@ impl Authority {
         Ok(Self { issuer: Issuer::new(params, key), cert_pem })
     }
 
-    /// The name is the caller's constant and the key identifier follows from
-    /// the key, so the certificate itself need not be parsed to sign again.
+    /// Loads a CA. Its certificate need not be parsed, because the caller supplies the constant
+    /// name and the key identifier is derived from the key.
     pub(super) fn load(dir: &Path, stem: &str, name: &str) -> Result<Self, PkiError> {
         let read = |extension: &str| {
             let path = dir.join(format!("{stem}.{extension}"));
@@ -63,7 +63,8 @@ impl Authority {
         self.issuer.key().serialize_pem()
     }
 
-    /// The list of these revoked certificates, in PEM. It only grows, so its length is its number.
+    /// Signs a revocation list of these certificates and returns it in PEM. The list only grows, so
+    /// its length serves as its CRL number.
     pub(super) fn list_of(&self, revoked: Vec<RevokedCertParams>) -> Result<String, PkiError> {
         let now = OffsetDateTime::now_utc();
         let list = CertificateRevocationListParams {
@@ -77,12 +78,13 @@ impl Authority {
         Ok(list.signed_by(&self.issuer)?.pem()?)
     }
 
-    /// A certificate for a new key.
+    /// Generates a key and issues a certificate for it.
     pub(super) fn sign(&self, subject: &Subject<'_>) -> Result<Pair, PkiError> {
         self.sign_for(subject, KeyPair::generate()?, LEAF_DAYS)
     }
 
-    /// A certificate that ends so many days from now; before now for a number below 0.
+    /// Issues a certificate that expires in `days` days. A negative number gives an expired
+    /// certificate.
     pub(super) fn sign_for(
         &self,
         subject: &Subject<'_>,

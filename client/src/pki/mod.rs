@@ -1,4 +1,4 @@
-//! Development authorities: two CAs, a certificate pair per node, one per user.
+//! A PKI for development: two CAs, two TLS certificates per node and one per user.
 //!
 //! ```text
 //! client-ca.{pem,key}  peer-ca.{pem,key}
@@ -10,8 +10,8 @@
 //! users/<role>-<name>.{pem,key}
 //! ```
 //!
-//! For development and tests. A production registry brings its own
-//! authorities, whose certificates only need the same names.
+//! This PKI is for development and tests. A production registry uses its own CAs, whose
+//! certificates only need to contain the same names.
 
 mod history;
 mod issue;
@@ -33,27 +33,28 @@ pub use renew::{
 pub use revoke::{revoke_node, revoke_user};
 pub use signing_keys::{add_signing_keys, new_signing_key};
 
-/// Banks that [`Layout::dual_city`] makes users for: interbank codes of the
-/// sample day's settlement banks.
+/// The banks for which [`Layout::dual_city`] creates users: the interbank codes of the sample day's
+/// settlement banks.
 pub const SAMPLE_BANKS: [u32; 8] = [102, 103, 104, 105, 301, 302, 308, 310];
 
-/// Platform that [`Layout::dual_city`] makes a user for.
+/// The platform for which [`Layout::dual_city`] creates a user.
 pub const SAMPLE_PLATFORM: &str = "sh-carbon";
 
-/// Roles that came later. They are no [`Role`]: programs match those one by one.
+/// Roles added after the first release. They are not variants of [`Role`], because existing
+/// programs match on that enum exhaustively.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LaterRole {
-    /// A screen in a hall.
+    /// A public price display, such as a screen in a trading hall.
     Display,
-    /// The bridge to the registry of CCER.
+    /// The bridge to the CCER registry.
     Bridge,
-    /// A clearing house, named by its account.
+    /// A clearing house. Its name is its account id.
     Clearing,
 }
 
 impl LaterRole {
-    /// The word in certificates and file names.
+    /// Returns the role's name in certificates and file names.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -64,29 +65,31 @@ impl LaterRole {
     }
 }
 
-/// Why no certificate was made.
+/// Why a PKI operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
-    /// Nothing is ever overwritten: a new key under an old name would be mistaken for it.
-    #[error("{} exists already; choose another folder or name", .0.display())]
+    /// The file already exists. It is never overwritten, because a new key under the same name
+    /// would be mistaken for the old key.
+    #[error("{} already exists; choose another folder or name", .0.display())]
     Exists(PathBuf),
     /// A file cannot be read or written.
     #[error("{}: {cause}", path.display())]
     File {
         /// The certificate, key or folder on which it failed.
         path: PathBuf,
-        /// What the operating system said.
+        /// The underlying I/O error.
         cause: std::io::Error,
     },
-    /// A name that would not be one part of a file name and of a URI.
+    /// The name is not valid as a component of a file name and of a URI.
     #[error("name {0:?} must be 1 to 40 characters of [a-z0-9-]")]
     Name(String),
-    /// Nodes refuse such a name: it would not compare with the registry's number.
+    /// The name is not a canonical number. Nodes would refuse it, because it cannot match an id in
+    /// the registry.
     #[error("name {name:?}: a {role} is named by its number, such as 17, without leading zeros")]
     Number {
-        /// As in the certificate.
+        /// The role's name, as in the certificate.
         role: &'static str,
-        /// The name.
+        /// The invalid name.
         name: String,
     },
     /// Making or reading a key or certificate failed.
@@ -94,7 +97,7 @@ pub enum PkiError {
     Certificate(#[from] rcgen::Error),
 }
 
-/// What a user may be. Nodes have certificates of their own.
+/// The role of a user. Nodes have their own kind of certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// Sends trades and confirms clearing.
@@ -128,12 +131,12 @@ impl Role {
         Self::Platform,
     ];
 
-    /// Whether names of the role are numbers of the registry.
+    /// Returns whether the role's holders are named by their numeric id in the registry.
     fn is_numbered(self) -> bool {
         matches!(self, Self::Bank | Self::Firm | Self::Province)
     }
 
-    /// The role as it stands in the certificate's URI.
+    /// Returns the role's name in the certificate's URI.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -149,7 +152,7 @@ impl Role {
     }
 }
 
-/// Who gets a certificate.
+/// The nodes and users for which certificates are issued.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Layout {
     /// Id and name of each node.
@@ -159,7 +162,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Three nodes in each city, the exchange, two registry officers, two
+    /// Returns a layout with three nodes in each city, the exchange, two registry officers, two
     /// operators, an auditor, an inclusive platform and eight settlement banks.
     #[must_use]
     pub fn dual_city() -> Self {
@@ -188,10 +191,10 @@ impl Layout {
     }
 }
 
-/// Makes both authorities and all certificates of a layout, good for 825 days.
+/// Creates both CAs, and issues all certificates of a layout with a validity of 825 days.
 ///
 /// # Errors
-/// `Exists` if `dir` holds an authority already; nothing is changed then.
+/// `Exists` if `dir` already contains a CA. Nothing is changed in that case.
 pub fn init(dir: &Path, layout: &Layout) -> Result<(), PkiError> {
     for name in ["client-ca", "peer-ca"] {
         for path in [dir.join(format!("{name}.pem")), dir.join(format!("{name}.key"))] {
@@ -216,16 +219,16 @@ pub fn init(dir: &Path, layout: &Layout) -> Result<(), PkiError> {
 /// Adds a user to a folder made by [`init`].
 ///
 /// # Errors
-/// `Exists` if the user has a certificate; `File` if `dir` holds no authority.
+/// `Exists` if the user already has a certificate, or `File` if `dir` contains no CA.
 pub fn issue_user(dir: &Path, role: Role, name: &str) -> Result<PathBuf, PkiError> {
     let client_ca = AuthorityOf::Client.load(dir)?;
     write_user(dir, &client_ca, role, name)
 }
 
-/// Adds a screen that shows prices, `display-<name>`, to a folder made by [`init`].
+/// Adds a price display, `display-<name>`, to a folder made by [`init`].
 ///
 /// # Errors
-/// As [`issue_user`].
+/// Same as [`issue_user`].
 pub fn issue_display(dir: &Path, name: &str) -> Result<PathBuf, PkiError> {
     issue_later(dir, LaterRole::Display, name)
 }
@@ -233,7 +236,7 @@ pub fn issue_display(dir: &Path, name: &str) -> Result<PathBuf, PkiError> {
 /// Adds `<role>-<name>` to a folder made by [`init`].
 ///
 /// # Errors
-/// As [`issue_user`].
+/// Same as [`issue_user`].
 pub fn issue_later(dir: &Path, role: LaterRole, name: &str) -> Result<PathBuf, PkiError> {
     if role == LaterRole::Clearing && !is_number(name) {
         return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
@@ -241,10 +244,10 @@ pub fn issue_later(dir: &Path, role: LaterRole, name: &str) -> Result<PathBuf, P
     write_holder(dir, &AuthorityOf::Client.load(dir)?, role.as_str(), name)
 }
 
-/// Adds a node to a folder made by [`init`]. Ids are never used twice.
+/// Adds a node to a folder made by [`init`]. A node id must never be reused.
 ///
 /// # Errors
-/// `Exists` if a node of this name has certificates; `File` if `dir` holds no authority.
+/// `Exists` if a node of this name already has certificates, or `File` if `dir` contains no CA.
 pub fn issue_node(dir: &Path, id: u64, name: &str) -> Result<PathBuf, PkiError> {
     let (client_ca, peer_ca) = (AuthorityOf::Client.load(dir)?, AuthorityOf::Peer.load(dir)?);
     write_node(dir, &client_ca, &peer_ca, id, name)
@@ -278,7 +281,7 @@ fn write_user(
     role: Role,
     name: &str,
 ) -> Result<PathBuf, PkiError> {
-    // A firm's representative is `<account>-<who>`.
+    // A firm's representative is named `<account>-<person>`.
     let representative =
         name.split_once('-').filter(|(_, who)| role == Role::Firm && !who.is_empty());
     if role.is_numbered() && !is_number(representative.map_or(name, |(account, _)| account)) {
@@ -301,7 +304,7 @@ fn write_holder(
     Ok(path)
 }
 
-/// A node on one of its ports.
+/// Builds the subject of a node's certificate for one of its ports.
 fn node(id: u64, name: &str, port: AuthorityOf) -> Subject<'_> {
     let dns_name = match port {
         AuthorityOf::Client => crate::SERVER_NAME.to_owned(),
@@ -320,7 +323,7 @@ fn user<'a>(role: &str, name: &str, common_name: &'a str) -> Subject<'a> {
     Subject { common_name, uri, dns_name: None, usage: Usage::Client }
 }
 
-/// A number greater than 0 as it is written.
+/// Returns whether the name is a positive decimal number without a sign or leading zeros.
 fn is_number(name: &str) -> bool {
     name.parse::<u64>().is_ok_and(|number| number > 0 && number.to_string() == name)
 }
@@ -345,7 +348,7 @@ fn write_pair(folder: &Path, stem: &str, cert_pem: &str, key_pem: &str) -> Resul
     write_new(&folder.join(format!("{stem}.pem")), cert_pem, 0o644)
 }
 
-/// The mode is set when the file is made, so a key is never readable by others.
+/// Creates a new file. The mode is set at creation, so a key is never readable by other users.
 fn write_new(path: &Path, text: &str, mode: u32) -> Result<(), PkiError> {
     let mut options = fs::OpenOptions::new();
     options.write(true).create_new(true);

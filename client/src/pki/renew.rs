@@ -1,5 +1,5 @@
-//! Certificates and authorities that take the place of others, file by file: whoever reads
-//! one meanwhile finds the one before or the one after, whole.
+//! Renews certificates and replaces CAs. Each file is replaced atomically, so a concurrent reader
+//! sees either the old or the new file.
 
 use std::fs;
 use std::io;
@@ -15,21 +15,22 @@ use super::issue::{Authority, LEAF_DAYS, Subject};
 use super::{PkiError, Role, checked, history, node, revoke, user, write_new};
 use registry_core::holder::{self, Holder};
 
-/// Whose certificates an authority makes.
+/// Selects one of the two CAs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AuthorityOf {
-    /// Users, and nodes on the client port.
+    /// The client CA, for users and for the nodes' client port.
     Client,
-    /// Nodes among themselves.
+    /// The peer CA, for connections between nodes.
     Peer,
 }
 
-/// How a certificate is made anew.
+/// Options for renewing a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Renewal {
-    /// Days until it expires; one that has expired already for a number below 0.
+    /// Validity in days. A negative number gives an expired certificate.
     pub days: i64,
-    /// For a new key as well, as after a leak. Otherwise a single file changes.
+    /// Whether to generate a new key too, for example after a leak. Otherwise only the certificate
+    /// file changes.
     pub new_key: bool,
 }
 
@@ -42,18 +43,18 @@ impl Default for Renewal {
 /// A certificate in a folder made by [`super::init`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Issued {
-    /// Its file.
+    /// The certificate's file.
     pub path: PathBuf,
-    /// Whose it is, and until when.
+    /// The certificate's holder and expiry time.
     pub holder: Holder,
-    /// Who takes it.
+    /// The CA (client or peer) that the certificate belongs to.
     pub of: AuthorityOf,
-    /// Whether an authority made it that was replaced since.
+    /// Whether the certificate was issued by a CA that has since been replaced.
     pub by_former: bool,
 }
 
 impl AuthorityOf {
-    /// As in the names of files.
+    /// Returns the CA's name as used in file names.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -78,10 +79,10 @@ impl AuthorityOf {
     }
 }
 
-/// Renews a user's certificate; answers its file.
+/// Renews a user's certificate and returns its path.
 ///
 /// # Errors
-/// `File` if the user has none, or `dir` holds no authority.
+/// `File` if the user has no certificate or `dir` contains no CA.
 pub fn renew_user(
     dir: &Path,
     role: Role,
@@ -91,18 +92,18 @@ pub fn renew_user(
     renew_holder(dir, role.as_str(), name, renewal)
 }
 
-/// Renews the certificate of a screen that shows prices.
+/// Renews the certificate of a price display.
 ///
 /// # Errors
-/// As [`renew_user`].
+/// Same as [`renew_user`].
 pub fn renew_display(dir: &Path, name: &str, renewal: Renewal) -> Result<PathBuf, PkiError> {
     renew_later(dir, super::LaterRole::Display, name, renewal)
 }
 
-/// Renews the certificate of a role that came later.
+/// Renews the certificate of a holder that has a `LaterRole`.
 ///
 /// # Errors
-/// As [`renew_user`].
+/// Same as [`renew_user`].
 pub fn renew_later(
     dir: &Path,
     role: super::LaterRole,
@@ -118,16 +119,16 @@ fn renew_holder(dir: &Path, role: &str, name: &str, renewal: Renewal) -> Result<
     renew(dir, &dir.join("users"), &stem, &authority, &user(role, name, &stem), renewal)
 }
 
-/// Renews both certificates of a node; answers their folder.
+/// Renews both certificates of a node and returns their folder.
 ///
 /// # Errors
-/// As [`renew_user`].
+/// Same as [`renew_user`].
 pub fn renew_node(dir: &Path, name: &str, renewal: Renewal) -> Result<PathBuf, PkiError> {
     let folder = dir.join("nodes").join(checked(name)?);
     for port in [AuthorityOf::Client, AuthorityOf::Peer] {
         let path = folder.join(format!("{}.pem", port.as_str()));
         let id = holder_in(&path)?.name.parse().map_err(|_| {
-            let cause = io::Error::other("it is no node's certificate");
+            let cause = io::Error::other("it is not a node certificate");
             PkiError::File { path: path.clone(), cause }
         })?;
         renew(dir, &folder, port.as_str(), &port.load(dir)?, &node(id, name, port), renewal)?;
@@ -144,7 +145,7 @@ fn renew(
     renewal: Renewal,
 ) -> Result<PathBuf, PkiError> {
     let (path, key_path) = (folder.join(format!("{stem}.pem")), folder.join(format!("{stem}.key")));
-    // Only what is there is renewed.
+    // Only an existing certificate can be renewed.
     read(&path)?;
     // An older release may have issued the present certificate without recording it.
     history::record(dir, &path)?;
@@ -161,11 +162,11 @@ fn renew(
     Ok(path)
 }
 
-/// Makes a new authority, which signs from now on. Its file holds the one before as well:
-/// give it to everybody before anybody gets a certificate of the new one.
+/// Creates a new CA, which signs all further certificates. The CA file also keeps the previous CA.
+/// Distribute that file to everyone before issuing any certificate from the new CA.
 ///
 /// # Errors
-/// `Exists` while the one before is still kept: [`forget_authority`].
+/// `Exists` if an earlier replaced CA is still kept. Call [`forget_authority`] first.
 pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError> {
     let (path, key, former) =
         (of.file(dir, "pem"), of.file(dir, "key"), of.file(dir, "former.key"));
@@ -176,20 +177,21 @@ pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiErro
     let both = format!("{}{}", new.cert_pem, read(&path)?);
     let keep = |cause| PkiError::File { path: former.clone(), cause };
     fs::copy(&key, &former).map_err(keep)?;
-    // In this order what is signed meanwhile is of an authority that the file holds.
+    // In this order, any certificate signed concurrently is from a CA that the file contains.
     replace(&path, &both, 0o644)?;
     replace(&key, &new.key_pem(), 0o600)?;
     Ok(path)
 }
 
-/// Lets an authority go that was replaced: its certificates are good no more. The new CA signs the
-/// revocation list again, if there is one, so that nodes and clients can still verify it.
+/// Removes a replaced CA, which invalidates its certificates. The new CA signs the revocation list
+/// again, if there is one, so that nodes and clients can still verify it.
 ///
 /// # Errors
-/// `File` names a certificate of it that was not renewed; nothing is changed then.
+/// `File`, naming a certificate of the replaced CA that has not been renewed. Nothing is changed in
+/// that case.
 pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError> {
     if let Some(left) = list(dir)?.into_iter().find(|issued| issued.by_former && issued.of == of) {
-        let cause = io::Error::other("the authority before made it: renew it first");
+        let cause = io::Error::other("it was issued by the previous CA: renew it first");
         return Err(PkiError::File { path: left.path, cause });
     }
     let (path, former) = (of.file(dir, "pem"), of.file(dir, "former.key"));
@@ -206,10 +208,10 @@ pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError
     }
 }
 
-/// Every certificate in a folder, those that expire first before the others.
+/// Lists every certificate in a PKI folder, earliest expiry first.
 ///
 /// # Errors
-/// `File` names what cannot be read.
+/// `File`, naming the file that cannot be read.
 pub fn list(dir: &Path) -> Result<Vec<Issued>, PkiError> {
     let mut issued = Vec::new();
     for path in files(&dir.join("users"))? {
@@ -233,7 +235,7 @@ fn of_file(dir: &Path, path: PathBuf, of: AuthorityOf) -> Result<Option<Issued>,
     Ok(Some(Issued { path, holder, of, by_former }))
 }
 
-/// Whether this authority signed it, which may have expired since.
+/// Returns whether this CA signed the certificate, even if the certificate has since expired.
 fn is_by(leaf: &CertificateDer<'_>, authority: &CertificateDer<'_>, holder: &Holder) -> bool {
     let last_ms = u64::try_from(holder.expires_at_ms).unwrap_or(0);
     let at = UnixTime::since_unix_epoch(Duration::from_millis(last_ms));
@@ -273,11 +275,11 @@ pub(super) fn read(path: &Path) -> Result<String, PkiError> {
     fs::read_to_string(path).map_err(|cause| PkiError::File { path: path.to_owned(), cause })
 }
 
-/// Nobody finds half a file.
+/// Replaces a file atomically.
 pub(super) fn replace(path: &Path, text: &str, mode: u32) -> Result<(), PkiError> {
     let new = path.with_extension("new");
     let failed = |cause| PkiError::File { path: path.to_owned(), cause };
-    // Of an attempt that was broken off.
+    // Left by an interrupted earlier attempt.
     if new.exists() {
         fs::remove_file(&new).map_err(failed)?;
     }

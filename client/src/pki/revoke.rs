@@ -26,7 +26,7 @@ pub fn revoke_user(dir: &Path, role: &str, name: &str) -> Result<PathBuf, PkiErr
 /// Revokes every certificate that a node has had, on both ports. Returns both list files.
 ///
 /// # Errors
-/// As [`revoke_user`].
+/// Same as [`revoke_user`].
 pub fn revoke_node(dir: &Path, name: &str) -> Result<Vec<PathBuf>, PkiError> {
     let folder = dir.join("nodes").join(checked(name)?);
     let of = |port: AuthorityOf| revoke(dir, port, &folder.join(format!("{}.pem", port.as_str())));
@@ -46,7 +46,8 @@ fn unreadable(path: &Path) -> PkiError {
     PkiError::File { path: path.to_owned(), cause: io::Error::other("it is damaged") }
 }
 
-/// A serial number is derived from the key here, so a renewal with the same key stays revoked.
+/// Revokes all certificates in a holder's history. Serial numbers are derived from the key here, so
+/// a renewal with the same key stays revoked.
 fn revoke(dir: &Path, of: AuthorityOf, path: &Path) -> Result<PathBuf, PkiError> {
     let history = history::file_of(dir, path);
     // A holder whose file was deleted can still be revoked from its history.

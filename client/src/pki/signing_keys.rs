@@ -1,4 +1,5 @@
-//! Keys that sign checkpoints and requests. No authority certifies them: the ledger names them.
+//! Keys that sign log checkpoints and requests. No CA certifies them, because they are registered
+//! in the ledger.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -15,10 +16,10 @@ fn failed(path: &Path) -> impl Fn(registry_proof::KeyError) -> PkiError {
     |why| PkiError::File { path: path.to_owned(), cause: io::Error::other(why) }
 }
 
-/// Writes a new key, which only its owner may read; answers what checks its signatures.
+/// Writes a new private key that only its owner can read, and returns the public key.
 ///
 /// # Errors
-/// `Exists`: nothing is overwritten.
+/// `Exists` if the file exists. It is never overwritten.
 pub fn new_signing_key(path: &Path) -> Result<PublicKey, PkiError> {
     let pem = SecretKey::new_pem().map_err(failed(path))?;
     write_new(path, &pem, 0o600)?;
@@ -34,12 +35,14 @@ pub(super) fn add_to_node(dir: &Path, folder: &Path) -> Result<(), PkiError> {
     replace(&folder.join(LOG), &read(&dir.join(LOG))?, 0o600)
 }
 
-/// Gives every node of a folder made by [`super::init`] the keys for checkpoints that it lacks;
-/// answers their folders. Those named in `renewed`, nodes or `log`, get a new key in front of the
-/// ones that they have, which go on signing until a policy names the new one.
+/// Creates any missing log checkpoint keys for the nodes in a folder made by [`super::init`], and
+/// returns the nodes' folders.
+///
+/// Each name in `renewed` (a node or `log`) gets a new key in front of its existing keys. The
+/// existing keys keep signing until a policy lists the new key.
 ///
 /// # Errors
-/// `File` names what cannot be read or written.
+/// `File`, naming the file that cannot be read or written.
 pub fn add_signing_keys(dir: &Path, renewed: &[String]) -> Result<Vec<PathBuf>, PkiError> {
     read(&dir.join("peer-ca.pem"))?;
     for name in renewed {

@@ -1,4 +1,5 @@
-//! Whether nodes can be stopped while the others go on, judged as a switchover is.
+//! Checks whether the cluster keeps working if some nodes are stopped. It shares its checks with a
+//! switchover.
 
 use std::collections::BTreeSet;
 
@@ -7,42 +8,42 @@ use registry_proto::registry::{NodeRecord, VoterSet};
 use super::{CAUGHT_UP_ENTRIES, Check, Seen, check, names, takes_part};
 use crate::operator::NodeStatus;
 
-/// What would be left of one set of voters: every commit needs most of each.
+/// The part of one voter set that would remain. Every commit needs a majority of each set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VotersLeft {
-    /// Where they stand, e.g. `shanghai`.
+    /// The cities of the set's voters, e.g. `shanghai`.
     pub cities: String,
-    /// How many there are.
+    /// Number of voters in the set.
     pub voters: usize,
-    /// How many would be left that answer and have the log.
+    /// Number of remaining voters that respond and are caught up.
     pub left: usize,
-    /// How many are needed.
+    /// Number of voters needed for a majority.
     pub needed: usize,
-    /// Who is missing already: silent, fenced or behind.
+    /// Names of the voters that are already unavailable: unresponsive, fenced or lagging.
     pub missing: Vec<String>,
 }
 
-/// What stopping some nodes would do.
+/// The predicted effect of stopping some nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stopping {
-    /// All must have passed.
+    /// The checks, all of which must pass.
     pub checks: Vec<Check>,
-    /// What would be left of the voters.
+    /// The remaining part of each voter set.
     pub left: Vec<VotersLeft>,
-    /// The node that leads; 0 when none does.
+    /// Node id of the leader, or 0 if there is no leader.
     pub leader_id: u64,
 }
 
 impl Stopping {
-    /// Whether the others go on.
+    /// Returns whether the remaining nodes would keep serving.
     #[must_use]
     pub fn is_safe(&self) -> bool {
         self.checks.iter().all(|check| check.passed)
     }
 }
 
-/// Looks at what is left without these nodes. The statuses must have been asked for the
-/// digest at `at_log_index`.
+/// Checks whether the cluster keeps serving without the nodes in `stopped`. The statuses must have
+/// been requested with the digest at `at_log_index`.
 #[must_use]
 pub fn check_stop(nodes: &[NodeStatus], at_log_index: u64, stopped: &BTreeSet<u64>) -> Stopping {
     let seen = match Seen::of(nodes) {
@@ -71,11 +72,12 @@ fn enough(left: &[VotersLeft]) -> Check {
 }
 
 impl Seen<'_> {
-    /// Whoever is to vote, or to vote no more, may be needed until that is done.
+    /// Checks that no membership change is in progress. Both joining and leaving voters may be
+    /// needed until it completes.
     fn voters_stay(&self) -> Check {
         const WHAT: &str = "membership";
         match self.topology.commanded == self.topology.in_force {
-            true => check(WHAT, true, "the voters are as commanded"),
+            true => check(WHAT, true, "the voters match the desired membership"),
             false => check(WHAT, false, "the voters are changing"),
         }
     }
@@ -84,9 +86,9 @@ impl Seen<'_> {
         let waits = self.answers.iter().filter(|(_, status)| status.unfinished_epoch > 0);
         let waits: Vec<&str> = waits.map(|(_, status)| status.node_name.as_str()).collect();
         match waits.is_empty() {
-            true => check("recovery", true, "none is under way"),
+            true => check("recovery", true, "no recovery is in progress"),
             false => {
-                let found = format!("one is not finished at {}", waits.join(", "));
+                let found = format!("a recovery is unfinished on {}", waits.join(", "));
                 check("recovery", false, found)
             }
         }
@@ -114,7 +116,8 @@ impl Seen<'_> {
         }
     }
 
-    /// The record has no names of the first members; whoever knows them tells.
+    /// Returns a node's name. The topology has no names for the initial members, so the member
+    /// lists in the statuses are searched too.
     fn name_of(&self, id: u64) -> String {
         let recorded = self.topology.nodes.iter().map(|node| (node.node_id, &node.node_name));
         let told = self.answers.iter().flat_map(|(_, status)| &status.members);
@@ -168,7 +171,7 @@ mod tests {
         for nodes in [down, fenced, late, superseded, empty] {
             assert_eq!(failed(&nodes, &[13]), ["voters left"]);
             assert_eq!(stopping(&nodes, &[13]).left[0].missing, ["sh-2"]);
-            // It can go itself, and so can one of the other city.
+            // The missing node itself can be stopped, and so can one node of the other city.
             assert_eq!(failed(&nodes, &[12, 21]), Vec::<&str>::new());
         }
     }
@@ -190,7 +193,7 @@ mod tests {
         );
         assert_eq!(failed(&[], &[21]), ["cluster"]);
 
-        // All nodes of a city that is out of the quorum can go.
+        // All nodes of a city that is out of the quorum can be stopped.
         let mut alone = cluster();
         change(&mut alone, |status| {
             let topology = status.topology.as_mut().expect("recorded");

@@ -1,4 +1,4 @@
-//! What a probe saw, and what came of it.
+//! The samples that a probe recorded, and their analysis.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -9,38 +9,38 @@ use super::{ProbeAccount, Sample, Stalls, deposit};
 use crate::error::ClientError;
 use crate::registry::RegistryClient;
 
-/// The amount that each write names.
+/// The amount of each probe deposit.
 pub(super) const AMOUNT_YUAN: &str = "0.01";
-/// Writes retried at a time.
+/// Number of writes that are retried concurrently.
 const CALLERS: usize = 32;
-/// Time for one of them.
+/// Call timeout for each retried write.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What a probe saw.
+/// The samples that a probe recorded.
 #[derive(Clone, Debug)]
 pub struct ProbeLog {
-    /// Names it: part of each request id.
+    /// The probe's name, which is part of each request id.
     pub name: String,
-    /// Where it wrote.
+    /// The account that the probe wrote to.
     pub account: ProbeAccount,
-    /// When it began.
+    /// When the probe started.
     pub began: Instant,
-    /// When it ended.
+    /// When the probe stopped.
     pub ended: Instant,
-    /// Its writes; the place in the list is the number in the request id.
+    /// The probe's writes. A write's index in this list is the number in its request id.
     pub writes: Vec<Sample>,
-    /// Its linearizable reads.
+    /// The probe's linearizable reads.
     pub reads: Vec<Sample>,
 }
 
-/// Whether what was acknowledged is there.
+/// Result of checking that no acknowledged write was lost.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Presence {
-    /// Acknowledged writes that were retried.
+    /// Number of acknowledged writes that were retried.
     pub asked: usize,
-    /// Those that were answered otherwise than at first: what the answer was.
+    /// A description of each write whose retry got a different response.
     pub lost: Vec<String>,
-    /// Log positions of the lost ones.
+    /// Log indexes at which the lost writes had been acknowledged.
     pub lost_positions: BTreeSet<u64>,
 }
 
@@ -49,39 +49,40 @@ pub(super) fn request_id(name: &str, number: usize) -> String {
 }
 
 impl ProbeLog {
-    /// Writes that were answered.
+    /// Returns the number of acknowledged writes.
     #[must_use]
     pub fn acknowledged(&self) -> usize {
         self.writes.iter().filter(|sample| sample.outcome.is_ok()).count()
     }
 
-    /// What went wrong, writes and reads.
+    /// Returns the errors of all failed writes and reads.
     #[must_use]
     pub fn failures(&self) -> Vec<&str> {
         let all = self.writes.iter().chain(&self.reads);
         all.filter_map(|sample| sample.outcome.as_ref().err().map(String::as_str)).collect()
     }
 
-    /// Longest time in which no write was answered, from the start to the end.
+    /// Returns the longest interval of the whole run without an acknowledged write.
     #[must_use]
     pub fn longest_write_gap(&self) -> Duration {
         longest_gap(&self.writes, self.began, self.ended)
     }
 
-    /// Longest time in which no read was answered.
+    /// Returns the longest interval of the whole run without a successful read.
     #[must_use]
     pub fn longest_read_gap(&self) -> Duration {
         longest_gap(&self.reads, self.began, self.ended)
     }
 
-    /// Longest time between two moments in which no write, or no read, was answered.
+    /// Returns the longest interval between `from` and `until` without a successful write, or
+    /// without a successful read.
     #[must_use]
     pub fn longest_gap_within(&self, from: Instant, until: Instant) -> Duration {
         longest_gap(&self.writes, from, until).max(longest_gap(&self.reads, from, until))
     }
 
-    /// The same, but for how much of it the machine itself stood still: the registry's own
-    /// part.
+    /// Returns the longest gap between `from` and `until` after subtracting the time for which the
+    /// machine itself was stalled. This is the part caused by the registry.
     #[must_use]
     pub fn interruption_within(&self, from: Instant, until: Instant, stalls: &Stalls) -> Duration {
         let all = [&self.writes, &self.reads].into_iter();
@@ -91,9 +92,10 @@ impl ProbeLog {
         own.max().unwrap_or_default()
     }
 
-    /// What a limit can be held against: the same, but for times of which the machine stood
-    /// still for a tenth or more. Those tell nothing of the registry, and after them it may have
-    /// to elect another leader.
+    /// Returns the longest gap between `from` and `until` that can fairly be compared with a limit.
+    ///
+    /// Gaps during which the machine was stalled for 10% or more are ignored. They say nothing
+    /// about the registry, which may also need a new election after such a stall.
     #[must_use]
     pub fn undisturbed_gap_within(
         &self,
@@ -109,18 +111,19 @@ impl ProbeLog {
         lengths.max().unwrap_or_default()
     }
 
-    /// Times without an answered write that lasted so long at least: from and until.
+    /// Returns the start and end of every interval of at least `least` without an acknowledged
+    /// write.
     #[must_use]
     pub fn write_gaps(&self, least: Duration) -> Vec<(Instant, Instant)> {
         let gaps = gaps(&self.writes, self.began, self.ended).into_iter();
         gaps.filter(|(from, until)| until.saturating_duration_since(*from) >= least).collect()
     }
 
-    /// Retries every acknowledged write under its own request id: the answer
-    /// must be the same, at the same place in the log.
+    /// Retries every acknowledged write with its original request id, and checks that it gets the
+    /// same response with the same log index.
     ///
     /// # Errors
-    /// The first that could not be asked for.
+    /// Returns the first error, other than a rejection, that prevents a write from being checked.
     pub async fn presence(&self, registry: &RegistryClient) -> Result<Presence, ClientError> {
         let registry = &registry.with_timeout(PATIENCE);
         let acknowledged = self.writes.iter().enumerate().filter_map(|(number, sample)| {
@@ -138,8 +141,8 @@ impl ProbeLog {
             presence.asked += 1;
             let found = match again {
                 Ok(again) if again == position => continue,
-                Ok(again) => format!("is at {again} now"),
-                Err(ClientError::Rejected(rejected)) => format!("is refused now: {rejected}"),
+                Ok(again) => format!("is now at {again}"),
+                Err(ClientError::Rejected(rejected)) => format!("is now rejected: {rejected}"),
                 Err(other) => return Err(other),
             };
             presence.lost_positions.insert(position);
@@ -155,7 +158,8 @@ fn longest_gap(samples: &[Sample], from: Instant, until: Instant) -> Duration {
     lengths.max().unwrap_or_default()
 }
 
-/// The times between two answers, the first from the beginning and the last to the end.
+/// Returns the intervals between consecutive successful responses. The first starts at `from`, and
+/// the last ends at `until`.
 fn gaps(samples: &[Sample], from: Instant, until: Instant) -> Vec<(Instant, Instant)> {
     let answered = samples.iter().filter(|sample| sample.outcome.is_ok()).map(|of| of.ended);
     let within = answered.filter(|at| (from..until).contains(at));

@@ -1,6 +1,7 @@
-//! Clients from outside that write and read all the time and note what they get:
-//! how long the service was gone, what was acknowledged, and whether all of that
-//! is there afterwards. For drills and tests.
+//! Probes for drills and tests: clients that write and read continuously and record the results.
+//!
+//! They measure how long the service was unavailable, and check that every acknowledged write is
+//! still present afterwards.
 
 mod contest;
 mod log;
@@ -21,7 +22,7 @@ pub use contest::{Contest, ContestLog, Contested};
 pub use log::{Presence, ProbeLog};
 pub use stalls::{StallMonitor, Stalls};
 
-/// A node that is silent for so long is taken for lost.
+/// A probe treats a node as unavailable if it does not respond within this time.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
 const CONNECT_TIMEOUT: Duration = ATTEMPT_TIMEOUT;
 /// A bank id that the ledger never admits: under every version of the rules, settlement banks
@@ -30,7 +31,7 @@ const NONEXISTENT_BANK: u32 = 1;
 /// How the ledger rejects a deposit at that bank, under basic and under strict controls.
 const PROBE_REJECTIONS: [&str; 2] = ["UNKNOWN_BANK", "BANK_MUST_CONFIRM"];
 
-/// Where a probe writes.
+/// The account that a probe writes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProbeAccount {
     /// The account that the probe reads and names in its writes.
@@ -74,7 +75,7 @@ impl ProbeAccount {
     }
 }
 
-/// A probe at work.
+/// A running probe.
 #[derive(Debug)]
 pub struct Probe {
     stop: watch::Sender<bool>,
@@ -85,19 +86,19 @@ pub struct Probe {
 /// One write or read.
 #[derive(Clone, Debug)]
 pub struct Sample {
-    /// When it was asked.
+    /// When the request was sent.
     pub began: Instant,
-    /// When it was answered, or given up.
+    /// When the response arrived or the call failed.
     pub ended: Instant,
-    /// Log index of the answer, or what went wrong.
+    /// Log index of the response, or the error.
     pub outcome: Result<u64, String>,
 }
 
-/// A registry officer's client that soon gives up a silent node, the nearest first.
-/// `call_timeout` is the time for one call with all its attempts.
+/// Creates a registry officer's client that quickly abandons an unresponsive node. List the nearest
+/// endpoint first. `call_timeout` covers one call with all its attempts.
 ///
 /// # Errors
-/// `Setup` for an address or certificate that cannot be used.
+/// `Setup` if an address or certificate is invalid.
 pub fn impatient(
     identity: Identity,
     endpoints: Vec<String>,
@@ -106,10 +107,10 @@ pub fn impatient(
     Ok(RegistryClient::new(impatient_cluster(identity, endpoints, call_timeout).connector()?))
 }
 
-/// The same, which never asks another node than these.
+/// Creates a client like `impatient`, but restricted to the given endpoints.
 ///
 /// # Errors
-/// As [`impatient`].
+/// Same as [`impatient`].
 pub fn bound_to(
     identity: Identity,
     endpoints: Vec<String>,
@@ -133,8 +134,8 @@ fn impatient_cluster(
 }
 
 impl Probe {
-    /// Begins to write, each time when the write before was answered, and to read.
-    /// The name is part of each request id.
+    /// Starts a loop of sequential writes and a loop of sequential reads. `name` becomes part of
+    /// each request id.
     #[must_use]
     pub fn start(registry: RegistryClient, name: &str, account: ProbeAccount) -> Self {
         let (stop, stopped) = watch::channel(false);
@@ -151,7 +152,8 @@ impl Probe {
         Self { stop, acknowledged, task }
     }
 
-    /// Waits until so many more writes are acknowledged; says whether they were in time.
+    /// Waits until `writes` more writes are acknowledged. Returns whether that happened within
+    /// `timeout`.
     pub async fn more(&self, writes: usize, timeout: Duration) -> bool {
         let mut acknowledged = self.acknowledged.clone();
         let goal = *acknowledged.borrow() + writes;
@@ -159,13 +161,14 @@ impl Probe {
         matches!(tokio::time::timeout(timeout, reached).await, Ok(Ok(_)))
     }
 
-    /// How many writes are acknowledged so far, for whoever looks on.
+    /// Returns a receiver for observing the number of acknowledged writes.
     #[must_use]
     pub fn acknowledged(&self) -> watch::Receiver<usize> {
         self.acknowledged.clone()
     }
 
-    /// Ends it after what is under way; nothing when its task came to harm.
+    /// Stops the probe after its in-flight calls and returns its log. Returns `None` if the probe's
+    /// task panicked or was cancelled.
     pub async fn stop(self) -> Option<ProbeLog> {
         self.stop.send_replace(true);
         self.task.await.ok()

@@ -1,7 +1,8 @@
-//! How long the machine itself stood still beside a probe. Two threads ask it for little, half
-//! a millisecond of a processor and a few bytes on the disk, and note when they have to wait
-//! for it: whoever had more to do waited as well. Without that a measured interruption tells
-//! as much of a compiler next door as of the registry.
+//! Measures how long the machine itself was stalled while a probe ran.
+//!
+//! One thread repeatedly uses half a millisecond of CPU, another syncs a few bytes to disk, and
+//! both record when they have to wait. Any busier process had to wait too. Without this, a measured
+//! interruption could be caused by a compiler on the same machine as easily as by the registry.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -12,42 +13,44 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The thread that asks for a processor sleeps so long in between.
+/// How long the CPU thread sleeps between samples.
 const NAP: Duration = Duration::from_millis(20);
-/// So long it works: one that only wakes gets a processor before others that have more to do.
+/// How long the CPU thread spins. A thread that only woke up would be scheduled ahead of busier
+/// threads.
 const WORK: Duration = Duration::from_micros(500);
-/// The one that asks for the disk.
+/// How long the disk thread sleeps between samples.
 const PAUSE: Duration = Duration::from_millis(50);
-/// A disk that is fit for a log syncs a few bytes in a fraction of this.
+/// Sync time beyond which the disk counts as stalled. A disk suitable for a log needs a fraction of
+/// this.
 const SYNCED_WITHIN: Duration = Duration::from_millis(50);
-/// Who waits for less shares the machine as usual.
+/// Minimum wait that counts as a stall. Shorter waits are normal scheduling.
 const NOTABLE: Duration = Duration::from_millis(5);
 
-/// Monitors of this process, for the names of their files.
+/// Counts this process's monitors, to give their files unique names.
 static STARTED: AtomicU64 = AtomicU64::new(0);
 
-/// Watches the machine until it is dropped.
+/// Monitors the machine for stalls until it is dropped.
 #[derive(Debug)]
 pub struct StallMonitor {
     seen: Arc<Seen>,
-    /// The threads end when these are gone.
+    /// The threads exit when these senders are dropped.
     _running: [Sender<()>; 2],
 }
 
-/// Times in which the machine stood still, one after the other.
+/// The intervals in which the machine was stalled, sorted and without overlaps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Stalls(Vec<(Instant, Instant)>);
 
 impl StallMonitor {
-    /// Begins; the disk is the one that `folder` is on.
+    /// Starts monitoring the CPU and the disk that contains `folder`.
     ///
     /// # Errors
-    /// When nothing can be written there, or no thread be started.
+    /// Fails if a file cannot be created in `folder` or a thread cannot be started.
     pub fn start(folder: &Path) -> io::Result<Self> {
         let number = STARTED.fetch_add(1, Ordering::Relaxed);
         let path = folder.join(format!(".stalls-{}-{number}", std::process::id()));
         let file = File::create_new(&path)?;
-        // It lives for as long as it is open.
+        // The unlinked file exists for as long as it is open.
         fs::remove_file(&path)?;
         let seen = Arc::new(Seen::default());
         let (processors, disk) = (Arc::clone(&seen), Arc::clone(&seen));
@@ -60,7 +63,7 @@ impl StallMonitor {
         })
     }
 
-    /// When the machine has stood still so far.
+    /// Returns the stalls so far.
     #[must_use]
     pub fn stalls(&self) -> Stalls {
         self.seen.stalls(Instant::now())
@@ -86,7 +89,7 @@ impl Stalls {
         Self(joined)
     }
 
-    /// For how much of the time between two moments the machine stood still.
+    /// Returns the total stall time between `from` and `until`.
     #[must_use]
     pub fn within(&self, from: Instant, until: Instant) -> Duration {
         let stalls = self.0.iter();
@@ -95,7 +98,7 @@ impl Stalls {
     }
 }
 
-/// What each of the two threads waits for.
+/// The resource that a monitor thread waits for.
 #[derive(Clone, Copy)]
 enum Of {
     Processors,
@@ -108,12 +111,12 @@ struct Seen(Mutex<Waits>);
 #[derive(Debug, Default)]
 struct Waits {
     past: Vec<(Instant, Instant)>,
-    /// When the thread should have what it asks for at the moment.
+    /// For each thread, the time at which its current wait should end.
     due: [Option<Instant>; 2],
 }
 
-/// How long this thread has waited for a processor in all its time, as Linux counts it;
-/// nothing where nobody does.
+/// Returns the total time that this thread has waited for a CPU, from Linux's scheduler statistics.
+/// Returns `None` if they are unavailable.
 fn waited_for_processors() -> Option<Duration> {
     let told = fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     told.split_whitespace().nth(1)?.parse().ok().map(Duration::from_nanos)
@@ -141,12 +144,12 @@ impl Seen {
     fn wait_for_disk(&self, running: &Receiver<()>, mut file: &File) {
         let mut write = || file.write_all(&[0; 64]).and_then(|()| file.sync_data());
         while running.recv_timeout(PAUSE) == Err(RecvTimeoutError::Timeout) {
-            // A full disk tells nothing.
+            // A write error, such as a full disk, is not a stall.
             let _ = self.waited(Of::Disk, SYNCED_WITHIN, &mut write);
         }
     }
 
-    /// Does something that takes so long at most, unless the machine stands still.
+    /// Runs `ask`, and records any time beyond `at_most` as a stall.
     fn waited<T>(&self, of: Of, at_most: Duration, ask: impl FnOnce() -> T) -> T {
         let due = Instant::now() + at_most;
         self.waits().due[of as usize] = Some(due);
@@ -198,7 +201,7 @@ mod tests {
 
         let during = seen.waited(Of::Disk, Duration::ZERO, || {
             thread::sleep(2 * NOTABLE);
-            // The other thread is in time meanwhile.
+            // The other thread is not stalled meanwhile.
             seen.waited(Of::Processors, at_most, || ());
             seen.stalls(Instant::now())
         });

@@ -1,6 +1,7 @@
-//! Whether the survivors of a recovery hold everything that was acknowledged, by what each
-//! of them knows of the others: one disk that was put back from an older copy looks whole
-//! to itself.
+//! Determines whether the survivors of a recovery have every acknowledged log entry.
+//!
+//! It uses each survivor's records of the others, because a node whose disk was restored from an
+//! older copy cannot detect that itself.
 
 use std::collections::BTreeMap;
 
@@ -9,25 +10,26 @@ use registry_proto::registry::{Evidence, InspectReply, RecoveryPlan, Survivor};
 
 use super::plan::{Survey, sufficient};
 
-/// What is known of the entries that a recovery may lose.
+/// The evidence on whether a recovery loses acknowledged log entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Proof {
-    /// Last entry of the log that goes on.
+    /// Index of the last entry in the log that the cluster continues with.
     pub kept_through: u64,
-    /// An entry behind it that was acknowledged, the last one that anybody knows of.
+    /// The highest index after `kept_through` that is known to have been acknowledged, if there is
+    /// one.
     pub acknowledged_through: Option<u64>,
-    /// Names of survivors whose logs lack what they had acknowledged.
+    /// Names of the survivors whose logs are missing entries that they had acknowledged.
     pub lacking: Vec<String>,
-    /// Names of survivors for which nobody vouches: they were started after the others had
-    /// gone, or nobody wrote down what they acknowledged.
+    /// Names of the survivors whose logs cannot be confirmed as complete: they restarted after the
+    /// other nodes were gone, or no node recorded their acknowledgements.
     pub doubtful: Vec<String>,
-    /// Enough survivors are vouched for: nothing that was acknowledged is lost.
+    /// Whether enough survivors are confirmed to prove that no acknowledged entry is lost.
     pub is_proven: bool,
 }
 
 impl Survey {
-    /// What is proven of a plan. `archived` is where an archive of the log ends, which has
-    /// only what was committed.
+    /// Evaluates whether a plan provably loses nothing. `archived` is the end of a log archive,
+    /// which contains only committed entries.
     #[must_use]
     pub fn proof(&self, plan: &RecoveryPlan, archived: Option<LogPosition>) -> Proof {
         let before = |reply: &InspectReply| reply.recovery_epoch < plan.recovery_epoch;
@@ -41,7 +43,8 @@ impl Survey {
         let held = held(evidence.iter().map(|(_, evidence)| *evidence));
         let ends = plan.survivors.iter().map(Survivor::position).max().unwrap_or_default();
         let lacks = |of: &&Survivor| Some(&of.position()) < held.get(&of.node_id);
-        // Whoever ran all the time has what it ever had, and what it heard of others counts.
+        // A node that ran continuously has lost nothing, and its records of other nodes can be
+        // trusted.
         let is_vouched_for = |of: &&Survivor| {
             let mut confirmed = evidence.iter().filter(|(_, evidence)| evidence.confirmed);
             confirmed.any(|(by, evidence)| {
@@ -61,7 +64,7 @@ impl Survey {
                 let (whole, _, needed) = sufficient(topology, &sure);
                 whole >= needed
             }
-            // The record of that time is gone.
+            // The topology from before the recovery is unavailable.
             None => sure.len() == plan.survivors.len(),
         };
         let behind = held.into_values().chain(archived).filter(|position| *position > ends);
@@ -75,8 +78,8 @@ impl Survey {
         }
     }
 
-    /// Where each node's log must end at least, as those know it who have not begun another
-    /// epoch.
+    /// Returns the minimum log position of each node, according to the survivors that have not
+    /// started a new recovery epoch.
     pub(super) fn held(&self) -> BTreeMap<u64, LogPosition> {
         held(self.replies().filter_map(|reply| reply.evidence.as_ref()))
     }
@@ -102,11 +105,11 @@ mod tests {
 
     use super::*;
 
-    /// Node, last log index, whether it ran all the time, what it knows of others.
+    /// Node id, last log index, whether the node ran continuously, and its records of other nodes'
+    /// logs.
     type Survivor<'a> = (u64, u64, bool, &'a [(u64, u64)]);
 
-    /// Survivors of Wuhan: where the log of each ends, whether it ran all the time, and what
-    /// it knows that others held.
+    /// Builds a survey of the given survivors in Wuhan.
     fn survey(of: &[Survivor]) -> Survey {
         let set = |ids: [u64; 3]| VoterSet { node_ids: ids.to_vec() };
         let in_force = vec![set([11, 12, 13]), set([21, 22, 23])];
@@ -150,15 +153,15 @@ mod tests {
         let proven = proof(&ran, false);
         assert!(proven.is_proven && proven.doubtful.is_empty(), "{proven:?}");
         assert_eq!((proven.kept_through, proven.acknowledged_through), (81, None));
-        // One was started again, and the others know what it had.
+        // One node restarted, but another node knows how far its log reached.
         let one = survey(&[(21, 80, true, ALL), (22, 80, false, ALL)]);
         assert!(proof(&one, false).is_proven);
-        // Everybody was: all of them may have been put back together.
+        // All nodes restarted, so all their disks may have been rolled back together.
         let all = survey(&[(21, 80, false, ALL), (22, 80, false, ALL), (23, 80, false, ALL)]);
         let unknown = proof(&all, false);
         assert!(!unknown.is_proven);
         assert_eq!(unknown.doubtful, ["n-21", "n-22", "n-23"]);
-        // Programs that write nothing down.
+        // Older releases record no acknowledgements.
         assert!(!proof(&survey(&[(21, 80, false, &[]), (22, 80, false, &[])]), false).is_proven);
     }
 

@@ -1,7 +1,7 @@
-//! Going on without a lost city: asking the survivors what they hold, and having them
-//! carry the plan out that follows from it.
+//! Failover after the loss of a city: inspects the surviving nodes' logs, derives a recovery plan,
+//! and has the survivors execute it.
 //!
-//! There is no quorum and so no leader: every node is asked for itself.
+//! Without a quorum there is no leader, so every node is called individually.
 
 mod evidence;
 mod plan;
@@ -24,24 +24,25 @@ pub use self::plan::{PlanError, Survey, plan_sha256};
 use crate::error::{ClientError, Failure, classify};
 use crate::operator::{NodeStatus, OperatorClient};
 
-/// Inspecting asks the lost city's nodes in turn.
+/// Timeout for `Inspect`, during which the node tries the lost city's nodes in turn.
 const INSPECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What opens a sealed override.
+/// The credentials for using a sealed override.
 #[derive(Clone, Debug, Default)]
 pub struct SealedOverride {
-    /// Whose hash the ledger has.
+    /// The secret whose hash is stored in the ledger.
     pub secret: Vec<u8>,
-    /// What nodes of both cities signed.
+    /// The statements that nodes of both cities signed.
     pub statements: Vec<SignedDocument>,
 }
 
 impl OperatorClient {
-    /// Asks every node that answers what it holds and whether it reaches the lost
-    /// city.
+    /// Queries every responding node for the state of its log, and for whether it can reach the
+    /// lost city.
     ///
     /// # Errors
-    /// `Answering` when a node of the lost city lives, `NobodyLeft`, `City`, `Client`.
+    /// `Answering` if a node of the lost city still responds, `NobodyLeft` if no survivor responds,
+    /// `City` if the city cannot be failed over from, or `Client`.
     pub async fn survey(&self, lost_city: &str) -> Result<Survey, PlanError> {
         let nodes = self.statuses_of_all(0).await;
         let newest = nodes
@@ -53,7 +54,7 @@ impl OperatorClient {
         let in_part = nodes.iter().filter_map(|node| node.status.as_ref().ok());
         let in_part = in_part.filter(|status| status.superseded_by_epoch == 0);
         let epochs: BTreeSet<u64> = in_part.map(|status| status.recovery_epoch).collect();
-        // A recovery that stopped halfway may have given the city up in part.
+        // An interrupted recovery may already have removed the city on some nodes.
         if epochs.len() < 2 {
             check_city(&topology, lost_city)?;
         }
@@ -78,11 +79,11 @@ impl OperatorClient {
         if survivors.is_empty() { Err(nobody()) } else { Ok(Survey { survivors }) }
     }
 
-    /// What the nodes of the present recovery epoch hold, and the plan that began it;
-    /// none when nobody who answers came through a recovery into it.
+    /// Returns a survey of the current recovery epoch's nodes, and the plan that started that
+    /// epoch. Returns `None` if no responding node entered the epoch through a recovery.
     ///
     /// # Errors
-    /// `Client`.
+    /// `Client` if a node cannot be inspected.
     pub async fn last_recovery(&self) -> Result<Option<(Survey, RecoveryPlan)>, PlanError> {
         let nodes = self.statuses_of_all(0).await;
         let answers = nodes.iter().filter_map(|node| Some((node, node.status.as_ref().ok()?)));
@@ -100,7 +101,7 @@ impl OperatorClient {
         Ok(plan.map(|plan| (Survey { survivors }, plan)))
     }
 
-    /// What one node holds.
+    /// Returns the state of one node's log, and the nodes of `lost_city` that it can still reach.
     ///
     /// # Errors
     /// Any [`ClientError`].
@@ -124,7 +125,8 @@ impl OperatorClient {
         self.answer("inspect", client.inspect(request)).await
     }
 
-    /// Approves a plan at one survivor; who did so far there.
+    /// Approves a plan at one survivor. Returns the people who have approved it at that node so
+    /// far.
     ///
     /// # Errors
     /// Any [`ClientError`].
@@ -140,11 +142,11 @@ impl OperatorClient {
         Ok(reply.approved_by)
     }
 
-    /// Carries a plan out at one survivor.
+    /// Executes a plan at one survivor.
     ///
     /// # Errors
-    /// `Rejected` with `NOT_RECOVERED` says why not; this call changed nothing then.
-    /// `Unknown` when the node may have executed the plan without responding.
+    /// `Rejected` with `NOT_RECOVERED` and an explanation if the node refuses. This call then
+    /// changed nothing. `Unknown` if the node may have executed the plan without responding.
     pub async fn recover(
         &self,
         endpoint: &str,
@@ -162,11 +164,11 @@ impl OperatorClient {
         self.effect("recover", client.recover(request)).await
     }
 
-    /// Removes the data of a node that others went on without.
+    /// Deletes the data of a node that the cluster has continued without.
     ///
     /// # Errors
-    /// `Rejected` with `NOT_WIPED` when it takes part, or is another one.
-    /// `Unknown` when the node may have removed its data without responding.
+    /// `Rejected` with `NOT_WIPED` if the node still participates in the cluster or has another
+    /// name. `Unknown` if the node may have deleted its data without responding.
     pub async fn wipe_node(&self, endpoint: &str, node_name: &str) -> Result<(), ClientError> {
         let request = WipeNodeRequest { node_name: node_name.to_owned() };
         let request = self.connector().named(request);
@@ -174,7 +176,7 @@ impl OperatorClient {
         self.effect("wipe_node", client.wipe_node(request)).await
     }
 
-    /// One node's answer within a call's time.
+    /// Waits for one node's response, up to the call timeout.
     pub(crate) async fn answer<T>(
         &self,
         call: &'static str,

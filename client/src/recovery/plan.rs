@@ -1,4 +1,4 @@
-//! What the survivors of a lost city hold, and the plan that follows from it.
+//! Derives a recovery plan from the logs of the nodes that survived the loss of a city.
 
 use std::collections::BTreeSet;
 
@@ -8,120 +8,140 @@ use sha2::{Digest as _, Sha256};
 
 use crate::error::ClientError;
 
-/// How far terms go up: further than elections of a city that is cut off.
+/// How far a recovery raises the Raft term. It must exceed any term that a partitioned city could
+/// reach through elections.
 const TERM_STEP: u64 = 1_000;
 
-/// Why there is no plan.
+/// Why no recovery plan can be made.
 #[derive(Debug, thiserror::Error)]
 pub enum PlanError {
-    /// Nobody of the other city answers.
-    #[error("no node outside {0} that may go on answers: start one, or name it in --endpoints")]
+    /// No eligible node outside the lost city responds.
+    #[error("no eligible node outside {0} responds: start one, or list it in --endpoints")]
     NobodyLeft(String),
-    /// The city is not lost.
+    /// Nodes of the supposedly lost city still respond.
     #[error(
-        "{lost} is not lost, these still answer: {answering}. Stop every node of {lost} for good first; two halves that both go on would each record their own truth"
+        "{lost} is not lost, because these nodes still respond: {answering}. Stop every node of \
+         {lost} permanently first; if both halves continued, their ledgers would diverge"
     )]
     Answering {
-        /// The city.
+        /// The supposedly lost city.
         lost: String,
-        /// Names or addresses.
+        /// Names or addresses of the nodes that respond.
         answering: String,
     },
-    /// Not a city of the cluster, or not one that can be given up.
-    #[error("{city:?} cannot be given up; the cluster has {cities}")]
+    /// The city is not in the cluster, is a witness site, or is the cluster's only city.
+    #[error("cannot fail over from {city:?}: the lost city must be one of two main cities, not a \
+         witness site; the cluster has {cities}")]
     City {
-        /// As asked.
+        /// The requested city.
         city: String,
-        /// Those of the cluster.
+        /// The cluster's cities.
         cities: String,
     },
-    /// It was given up before.
-    #[error("{0} is out of the quorum already: the others go on without it")]
+    /// The city is already out of the quorum.
+    #[error("{0} is already out of the quorum: the other nodes are running without it")]
     CityOut(String),
-    /// Too few survived.
+    /// Too few voters survived to rule out the loss of acknowledged entries.
     #[error(
-        "{survivors} of {voters} voters survived, {needed} must: an entry that was acknowledged may be on the others only. Find another survivor, or accept the possible loss with --accept-loss: whatever was acknowledged after the last entry of the survivors would be gone. An archive of the log may reach further: compare first (`registryctl runbook restore-from-backup`)"
+        "{survivors} of {voters} voters survived, but {needed} are needed: an acknowledged \
+         entry may exist only on the missing voters. Find another survivor, or accept the \
+         possible loss with --accept-loss: any entries acknowledged after the survivors' last \
+         entry would be lost. A log archive may contain later entries, so compare it first \
+         (`registryctl runbook restore-from-backup`)"
     )]
     TooFew {
-        /// That answered.
+        /// Number of voters that responded.
         survivors: usize,
-        /// Of the set.
+        /// Number of voters in the set.
         voters: usize,
-        /// To be sure.
+        /// Number of survivors needed to rule out a loss.
         needed: usize,
     },
-    /// Disks were put back from older copies, and too few others survived.
+    /// Some survivors' disks were restored from older copies, and too few intact survivors remain.
     #[error(
-        "{names}: the log lacks what was acknowledged there, for the disk was put back from an older copy; only {whole} of the survivors have all of theirs, and {needed} must. {lost}. Find another survivor, or accept the loss with --accept-loss. An archive of the log may reach further: compare first (`registryctl runbook restore-from-backup`)"
+        "{names}: the log is missing entries that the node acknowledged, because its disk was \
+         restored from an older copy; only {whole} of the survivors have a complete log, but \
+         {needed} are needed. {lost}. Find another survivor, or accept the loss with \
+         --accept-loss. A log archive may contain later entries, so compare it first \
+         (`registryctl runbook restore-from-backup`)"
     )]
     Lacking {
-        /// Names of those that lack something.
+        /// Names of the survivors with incomplete logs.
         names: String,
-        /// Survivors that lack nothing, as far as is known.
+        /// Number of survivors whose logs are complete, as far as is known.
         whole: usize,
-        /// To be sure.
+        /// Number of complete logs needed to rule out a loss.
         needed: usize,
-        /// Which entries, as far as is known.
+        /// Description of the lost entries, as far as they are known.
         lost: String,
     },
-    /// A recovery was begun, and too few of its survivors answer to finish it.
+    /// A recovery was started, but too few of its survivors respond to finish it.
     #[error(
-        "recovery epoch {recovery_epoch} was begun with {survivors} and is not finished: {missing} does not answer. {needed}. Start it and run this command again; a copy of each data folder as it was before lies beside it"
+        "recovery epoch {recovery_epoch} was started with {survivors} and is not finished: \
+         {missing} does not respond. {needed}. Start the missing node and run this command \
+         again; a copy of each data folder from before the recovery is stored next to the folder"
     )]
     Unfinished {
-        /// The epoch.
+        /// The unfinished recovery epoch.
         recovery_epoch: u64,
-        /// Names of those it goes on with.
+        /// Names of the plan's survivors.
         survivors: String,
-        /// Names of those that do not answer.
+        /// Names of the survivors that do not respond.
         missing: String,
-        /// What is needed.
+        /// Description of the requirement that is not satisfied.
         needed: String,
     },
-    /// A recovery was begun, and the others went on with the city that had been lost.
+    /// Some nodes started a recovery, but the other survivors have since continued with the
+    /// supposedly lost city.
     #[error(
-        "recovery epoch {recovery_epoch} was begun by {begun} and never finished, and {gone_on} went on since. Stop {begun} for good, run this command again, and replace it later (`registryctl runbook node-replaced`)"
+        "recovery epoch {recovery_epoch} was started by {begun} but never finished, and \
+         {gone_on} continued without it. Stop {begun} permanently, run this command again, and \
+         replace the stopped node later (`registryctl runbook node-replaced`)"
     )]
     GoneOn {
-        /// The epoch.
+        /// The unfinished recovery epoch.
         recovery_epoch: u64,
-        /// Names of those that are in it.
+        /// Names of the nodes that entered the epoch.
         begun: String,
-        /// Names of survivors whose logs are no longer as the plan says.
+        /// Names of the survivors whose logs differ from the plan.
         gone_on: String,
     },
-    /// What the survivors know of the cluster may be of yesterday.
+    /// The survivors' view of the cluster topology may be out of date.
     #[error(
-        "{node_name}: {what}: the other city may be going on by itself, or may have the right to recover. Reach it if it lives; if it is surely lost, this needs a sealed override and --accept-loss"
+        "{node_name}: {what}: the other city may be running alone, or may have the right to \
+         recover. Restore contact if it is still up; if it is certainly lost, use a sealed \
+         override and --accept-loss"
     )]
     Uncertain {
-        /// Whose log holds it.
+        /// The node whose log shows the uncertainty.
         node_name: String,
-        /// What is uncertain.
+        /// Description of the uncertainty.
         what: String,
     },
-    /// The right is another city's.
+    /// Another city has the right to recover.
     #[error(
-        "{own} has not the right to recover, {holder} has it: use a sealed override that was issued to {own} in this recovery epoch (`--override FILE`, and `--with-override` for who approves)"
+        "{own} does not have the right to recover; {holder} has it: use a sealed override that \
+         was issued to {own} in this recovery epoch (`--override FILE`, and `--with-override` \
+         for the checker)"
     )]
     NoRight {
         /// The city of the survivors.
         own: String,
-        /// Who may.
+        /// The city that has the right to recover.
         holder: String,
     },
-    /// The survivors are not of one cluster and epoch.
+    /// The survivors belong to different clusters or recovery epochs.
     #[error("the survivors disagree: {0}")]
     Disagree(String),
-    /// A node could not be asked.
+    /// A node could not be queried.
     #[error(transparent)]
     Client(#[from] ClientError),
 }
 
-/// What the survivors hold.
+/// The inspected state of the surviving nodes.
 #[derive(Clone, Debug)]
 pub struct Survey {
-    /// Each with its client address.
+    /// Each survivor's client address and inspection result.
     pub survivors: Vec<(String, InspectReply)>,
 }
 
@@ -137,11 +157,12 @@ fn check_right(topology: &Topology, lost_city: &str) -> Result<(), PlanError> {
 }
 
 impl Survey {
-    /// The plan that follows: the survivor with the greatest log position goes on, and
-    /// the others follow it.
+    /// Derives the recovery plan: the cluster continues with the survivor that has the highest log
+    /// position, and the other survivors follow it.
     ///
     /// # Errors
-    /// `TooFew` unless a loss is accepted; `Disagree`.
+    /// A [`PlanError`] with the obstacle, such as `TooFew` unless a loss is accepted, or
+    /// `Disagree`.
     pub fn plan(
         &self,
         lost_city: &str,
@@ -164,8 +185,8 @@ impl Survey {
             let (node_name, what) = (reply.node_name.clone(), reply.uncertain.join("; "));
             return Err(PlanError::Uncertain { node_name, what });
         }
-        // Only who accepts that another city may be going on goes on with those who were
-        // taken out of the quorum.
+        // Nodes that were taken out of the quorum count only if the operator accepts that another
+        // city may still be running.
         let voters = match with_override && accept_loss {
             true => seated(&topology).chain(voters(&topology)).collect(),
             false => voters(&topology),
@@ -183,7 +204,8 @@ impl Survey {
                 committed_log_index: reply.committed_log_index,
             })
             .collect();
-        // A node that another one was replacing still votes, and holds the log; but it goes.
+        // A node that was being replaced still votes and has the log, but it is leaving the
+        // cluster.
         let goes = |of: &Survivor| {
             let mut nodes = topology.nodes.iter();
             nodes.any(|node| node.node_id == of.node_id && node.standing == "retired")
@@ -231,12 +253,13 @@ impl Survey {
         })
     }
 
-    /// The plan of a recovery that was begun and is not finished at every survivor that
-    /// answers.
+    /// Returns the plan of a recovery that was started but has not finished at every responding
+    /// survivor.
     ///
     /// # Errors
-    /// `Unfinished` when those that answer cannot go on: fewer than a majority of the
-    /// plan, or nobody of those whose log is the newest. `GoneOn` when they never will.
+    /// `Unfinished` if the responding nodes cannot continue yet, because they are not a majority of
+    /// the plan's survivors or none of them has the newest log. `GoneOn` if the plan can never be
+    /// completed.
     pub fn unfinished(&self) -> Result<Option<RecoveryPlan>, PlanError> {
         let replies = || self.survivors.iter().map(|(_, reply)| reply);
         let plans = replies().flat_map(|reply| [&reply.kept_plan, &reply.later_plan]);
@@ -262,7 +285,7 @@ impl Survey {
             of.map(|of| of.node_name.as_str()).collect::<Vec<_>>().join(", ")
         };
         let majority = plan.survivors.len() / 2 + 1;
-        // They answer, and their logs are not as the plan says any more.
+        // These nodes respond, but their logs have changed since the plan was made.
         let gone_on = |of: &&Survivor| !takes_part(of) && self.endpoint_of(of.node_id).is_some();
         let gone_on: Vec<&Survivor> = plan.survivors.iter().filter(gone_on).collect();
         if plan.survivors.len() - gone_on.len() < majority {
@@ -274,7 +297,7 @@ impl Survey {
             });
         }
         let needed = if there.len() < majority {
-            format!("{majority} of them must answer")
+            format!("{majority} of them must respond")
         } else if !there.iter().any(|of| Some(of.position()) == newest) {
             let mut newest = plan.survivors.iter().filter(|of| Some(of.position()) == newest);
             format!("{} has the newest log", names(&mut newest))
@@ -290,7 +313,7 @@ impl Survey {
         })
     }
 
-    /// Whether a survivor can still begin the plan's epoch as the plan says.
+    /// Returns whether a survivor is still in the state from which it can start the plan's epoch.
     fn waits(&self, survivor: &Survivor, plan: &RecoveryPlan) -> bool {
         let mut replies = self.survivors.iter().map(|(_, reply)| reply);
         replies.any(|reply| {
@@ -300,19 +323,19 @@ impl Survey {
         })
     }
 
-    /// Those of the plan that have not begun its epoch, and answer.
+    /// Returns the plan's survivors that respond and have not yet started its epoch.
     pub fn waiting<'a>(&'a self, plan: &'a RecoveryPlan) -> impl Iterator<Item = &'a Survivor> {
         plan.survivors.iter().filter(|of| self.waits(of, plan))
     }
 
-    /// Names of the plan's survivors that do not answer.
+    /// Returns the names of the plan's survivors that do not respond.
     #[must_use]
     pub fn absent(&self, plan: &RecoveryPlan) -> Vec<String> {
         let absent = plan.survivors.iter().filter(|of| self.endpoint_of(of.node_id).is_none());
         absent.map(|of| of.node_name.clone()).collect()
     }
 
-    /// Names of the voters outside the lost city that the plan goes on without.
+    /// Returns the names of the voters outside the lost city that the plan excludes.
     #[must_use]
     pub fn left_out(&self, plan: &RecoveryPlan) -> Vec<String> {
         let replies = self.survivors.iter().map(|(_, reply)| reply);
@@ -329,14 +352,14 @@ impl Survey {
         left_out.map(|node| node.node_name.clone()).collect()
     }
 
-    /// Whether a node has begun the plan's epoch already.
+    /// Returns whether a node has already started the plan's epoch.
     #[must_use]
     pub fn has_begun(&self, node_id: u64, plan: &RecoveryPlan) -> bool {
         let found = self.survivors.iter().find(|(_, reply)| reply.node_id == node_id);
         found.is_some_and(|(_, reply)| reply.recovery_epoch >= plan.recovery_epoch)
     }
 
-    /// Client address of a survivor.
+    /// Returns the client address of a survivor.
     #[must_use]
     pub fn endpoint_of(&self, node_id: u64) -> Option<&str> {
         let found = self.survivors.iter().find(|(_, reply)| reply.node_id == node_id);
@@ -344,16 +367,17 @@ impl Survey {
     }
 }
 
-/// Whether the city is out of the quorum for sure: until the voters in force are
-/// confirmed it may still be needed.
+/// Returns whether the city is definitely out of the quorum. It may still be needed until the
+/// membership change is confirmed.
 fn is_out(topology: &Topology, city: &str) -> bool {
     let out = topology.one_city.as_ref().is_some_and(|one| one.city_out == city);
     out && topology.in_force == topology.commanded
 }
 
-/// A city that is out already stops nobody. But the others stop when most of them are
-/// lost, and then go on when it is accepted that those who do not answer may know more,
-/// or live.
+/// Handles a lost city that is already out of the quorum, which needs no recovery.
+///
+/// If the remaining voters have also lost their majority, recovery is allowed only with
+/// `accept_loss`, because the unresponsive voters may have later entries or may still be running.
 fn check_stopped(
     topology: &Topology,
     lost_city: &str,
@@ -372,21 +396,23 @@ fn check_stopped(
     }
 }
 
-/// Whoever may have acknowledged: the voters in force, and those that are commanded.
+/// Returns all nodes that may have acknowledged entries: the current voters and the desired voters.
 fn voters(topology: &Topology) -> BTreeSet<u64> {
     let sets = topology.in_force.iter().chain(&topology.commanded);
     sets.flat_map(|set| set.node_ids.iter().copied()).collect()
 }
 
-/// Whoever votes, or will once its city returns.
+/// Returns the nodes that vote, or will vote once their city rejoins the quorum.
 fn seated(topology: &Topology) -> impl Iterator<Item = u64> {
     let nodes = topology.nodes.iter().filter(|node| node.standing == "voter");
     nodes.map(|node| node.node_id)
 }
 
-/// Of the voter set of which most survived: how many, how many there were, and how
-/// many hold together all that any majority of it held. While voters change, of those
-/// before or those after, whichever may hold less.
+/// Returns `(survivors, voters, needed)` for the voter set that survived best.
+///
+/// `needed` is the number of survivors that must overlap every majority of the set, for example 2
+/// of 3. During a membership change, the desired voters are returned if they have too few
+/// survivors, and otherwise the current voters.
 pub(super) fn sufficient(topology: &Topology, survivors: &[Survivor]) -> (usize, usize, usize) {
     let alive: BTreeSet<u64> = survivors.iter().map(|of| of.node_id).collect();
     let judged = |set: &VoterSet| {
@@ -402,17 +428,17 @@ pub(super) fn sufficient(topology: &Topology, survivors: &[Survivor]) -> (usize,
     if after.0 < after.2 { after } else { before }
 }
 
-/// Which entries are gone, if any are: the log that goes on ends with one, and another one
-/// behind it is known to have been acknowledged.
+/// Describes the lost entries. `kept_through` is the end of the surviving log, and
+/// `acknowledged_through` is the highest later index known to have been acknowledged.
 pub(super) fn lost(kept_through: u64, acknowledged_through: Option<u64>) -> String {
     let first = kept_through + 1;
     match acknowledged_through {
-        Some(last) => format!("Log entries {first} to {last} at least are lost"),
-        None => format!("Whatever was acknowledged behind log entry {kept_through} is lost"),
+        Some(last) => format!("At least log entries {first} to {last} are lost"),
+        None => format!("Any entries acknowledged after log entry {kept_through} are lost"),
     }
 }
 
-/// The hash by which people name a plan.
+/// Returns the SHA-256 by which operators identify a plan.
 #[must_use]
 pub fn plan_sha256(plan: &RecoveryPlan) -> [u8; 32] {
     Sha256::digest(plan.encode_to_vec()).into()

@@ -1,6 +1,6 @@
-//! Quantities and prices of a day's one-way auction.
+//! Generates the quantities and prices of a day's one-way auction.
 //!
-//! The day's other trades are the same with it and without, but for their numbers.
+//! Adding an auction does not change the day's other trades, apart from their numbers.
 
 use registry_core::random::Random;
 
@@ -9,21 +9,21 @@ use super::generate::GenerateError;
 use super::money::{MAX_AMOUNT_FEN, MAX_PRICE_FEN, MAX_QUANTITY_TCO2E, yuan};
 use super::trade::{DayTrade, Method};
 
-/// Bids that win at each price, if there are as many tonnes.
+/// Number of winning bids at each price, if the quantity allows that many.
 const BIDS: i64 = 2;
 const ROUND_TO_TCO2E: i64 = 100;
 
 /// Sums of a day's one-way auctions (单向竞价) of one instrument.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct AuctionFigures {
-    /// Whole tonnes.
+    /// Total quantity in whole tonnes.
     pub quantity_tco2e: i64,
     /// Sum of quantity x price.
     pub amount_fen: i64,
 }
 
 impl AuctionFigures {
-    /// What the auctions among these trades add up to.
+    /// Sums the auction trades among `trades`.
     #[must_use]
     pub fn of_trades(trades: &[DayTrade]) -> Self {
         let auctioned = trades.iter().filter(|trade| trade.kind == Method::Auction);
@@ -35,8 +35,8 @@ impl AuctionFigures {
         })
     }
 
-    /// Bids at the two prices next to the average, together worth the amount. No band or
-    /// threshold applies, so every amount can be met that is a price per tonne at all.
+    /// Generates bids at the two prices next to the average, which together match the amount
+    /// exactly. No price band or size threshold applies, so any valid average price can be matched.
     pub(super) fn fills(self, random: &mut Random) -> Result<Vec<Fill>, GenerateError> {
         self.check()?;
         let Some(price_fen) = self.amount_fen.checked_div(self.quantity_tco2e) else {
@@ -64,7 +64,8 @@ impl AuctionFigures {
             return Ok(());
         }
         Err(GenerateError::Contradiction(vec![format!(
-            "auction_yuan {} is not what {quantity} t cost at a price from 0.01 to {}",
+            "auction_yuan {} is not a possible amount for {quantity} t at a price from 0.01 to \
+             {}",
             yuan(amount),
             yuan(MAX_PRICE_FEN.into()),
         )]))

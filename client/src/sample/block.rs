@@ -1,7 +1,7 @@
-//! Quantities and prices of a day's block trades.
+//! Generates the quantities and prices of a day's block trades.
 //!
-//! From 300,000 t on the search is not complete: a day that can just be met could in principle be
-//! refused. Among 40,000 random days none was.
+//! From 300,000 t upwards the search is not exhaustive, so barely feasible figures could in
+//! principle be refused. That did not happen in 40,000 random days.
 
 use super::figures::DayFigures;
 use super::fill::{Bounds, Fill, fit, split};
@@ -13,15 +13,15 @@ use registry_core::random::Random;
 /// Mean size of a block trade, if the exact total allows.
 const MEAN_TCO2E: i64 = 175_000;
 const ROUND_TO_TCO2E: i64 = 1_000;
-/// Block prices spread over this part of the average, within the limits.
+/// Spread of block prices around the average, in percent. Prices also stay within the limits.
 const SPREAD_PERCENT: i64 = 5;
-/// Random days tried, with fewer and fewer trades, before the searches.
+/// Number of random attempts, each with fewer trades, before the systematic searches.
 const ATTEMPTS: usize = 24;
-/// Pairs of prices that a search looks at before it gives up: a second or so,
-/// and all there are up to a price of some 100 yuan.
+/// Maximum number of price pairs that a search examines. This takes about a second, and covers all
+/// pairs up to a price of about 100 yuan.
 const SEARCH_LIMIT: u64 = 20_000_000;
 
-/// The block trades in no particular order, together worth the published
+/// Generates block trades, in no particular order, that add up to the published quantity and
 /// amount.
 pub(super) fn block_fills(
     figures: &DayFigures,
@@ -54,13 +54,12 @@ pub(super) fn block_fills(
     })
 }
 
-/// Sizes that add up, and prices about the average.
+/// Draws sizes that add up to the total quantity, and prices around the average.
 fn draw(figures: &DayFigures, count: usize, bounds: &Bounds, random: &mut Random) -> Vec<Fill> {
     let quantity = figures.block_quantity_tco2e;
     let average = figures.block_amount_fen / quantity;
     let (low, high) = (*bounds.price_fen.start(), *bounds.price_fen.end());
-    // As far below the average as above it, or fitting would pile prices up
-    // at a limit.
+    // The spread is symmetric, because fitting would otherwise pile prices up at a limit.
     let spread = (average * SPREAD_PERCENT / 100).min(average - low).min(high - average).max(0);
     split(quantity, count, bounds.quantity_tco2e.clone(), ROUND_TO_TCO2E, random)
         .into_iter()
@@ -73,7 +72,7 @@ fn draw(figures: &DayFigures, count: usize, bounds: &Bounds, random: &mut Random
         .collect()
 }
 
-/// What a few trades must add up to when random ones cannot.
+/// The totals and price limits for the systematic search, which runs when random attempts fail.
 struct Target {
     quantity: i64,
     total: i128,
@@ -82,9 +81,8 @@ struct Target {
 }
 
 impl Target {
-    /// Looks through all pairs of prices for one trade each. Complete: below
-    /// 300,000 t, where no third trade is possible, it decides whether the
-    /// figures can be met.
+    /// Searches all pairs of prices for a solution with two trades. Below 300,000 t a third trade
+    /// is impossible, so this search decides whether the figures are feasible.
     fn two_trades(&self) -> Option<Vec<Fill>> {
         let least = i128::from(BLOCK_MIN_TCO2E);
         let most = i128::from(self.quantity) - least;
@@ -93,7 +91,7 @@ impl Target {
         }
         let mut looked_at = 0;
         for (lower, above) in self.lower_prices() {
-            // `above` = tonnes at the upper price x its distance from the lower.
+            // `above` = quantity at the upper price x (upper price - lower price).
             let nearest = ceil_div(above, most).max(1);
             let farthest = (above / least).min(i128::from(self.high - lower));
             for distance in nearest..=farthest {
@@ -113,8 +111,8 @@ impl Target {
         None
     }
 
-    /// Looks for one trade at some price and two at neighbouring prices above
-    /// it, or two at neighbouring prices and one above them.
+    /// Searches for three trades: one at some price and two at adjacent prices above it, or two at
+    /// adjacent prices and one above them.
     fn three_trades(&self) -> Option<Vec<Fill>> {
         let least = i128::from(BLOCK_MIN_TCO2E);
         let quantity = i128::from(self.quantity);
@@ -163,8 +161,8 @@ impl Target {
         None
     }
 
-    /// Prices up to the average, nearest first, each with what the total is
-    /// worth above it.
+    /// Iterates over prices from the average downwards, each with the excess of the total amount
+    /// over quantity x price.
     fn lower_prices(&self) -> impl Iterator<Item = (i64, i128)> {
         let average = i64::try_from(self.total / i128::from(self.quantity)).unwrap_or(self.high);
         (self.low..=average.min(self.high))
@@ -182,7 +180,7 @@ fn fills<const COUNT: usize>(parts: [(i128, i128); COUNT]) -> Option<Vec<Fill>> 
         .collect()
 }
 
-/// For a positive divisor.
+/// Divides and rounds up. The divisor must be positive.
 fn ceil_div(dividend: i128, divisor: i128) -> i128 {
     -(-dividend).div_euclid(divisor)
 }

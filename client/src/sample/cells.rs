@@ -1,4 +1,4 @@
-//! What the cells of the sample files may hold, and why a file cannot be read.
+//! Parses the cells of sample files, and defines the errors of reading such files.
 
 use std::io;
 
@@ -10,31 +10,31 @@ use crate::amount::parse_fen;
 use super::money::{self, MAX_AMOUNT_FEN, MAX_PRICE_FEN, MAX_QUANTITY_TCO2E};
 use super::uscc;
 
-/// Why a sample file cannot be read or written. Programs match these variants, so every fault is one
-/// of them.
+/// Why a sample file cannot be read or written. Programs match on this enum exhaustively, so every
+/// error maps to one of these variants.
 #[derive(Debug, thiserror::Error)]
 pub enum SampleFileError {
-    /// An input-output fault, or one of the whole file or of a whole row.
+    /// An I/O error, or an error in the whole file or a whole row.
     #[error("{0}")]
     Csv(#[from] csv::Error),
-    /// No row has the names of this kind of file's columns.
+    /// No row contains the column names that this kind of file requires.
     #[error("the header must be {expected:?}, found {found:?}")]
     Header {
-        /// The header this kind of file has.
+        /// The required header.
         expected: String,
-        /// The row that comes nearest to it.
+        /// The row that is most similar to the required header.
         found: String,
     },
-    /// A field that is malformed or does not go with the rest of its row.
-    #[error("line {line}, column {column}: {value:?} cannot stand here; {expected}")]
+    /// A field is malformed or inconsistent with the rest of its row.
+    #[error("line {line}, column {column}: {value:?} is not valid here; {expected}")]
     Field {
-        /// Line of the file, the first being 1.
+        /// Line number in the file, starting at 1.
         line: u64,
         /// Name of the column.
         column: &'static str,
-        /// What the file holds there, cut to 64 characters.
+        /// The field's value, truncated to 64 characters.
         value: String,
-        /// What to do about it.
+        /// How to correct the field.
         expected: String,
     },
 }
@@ -64,17 +64,17 @@ impl From<Fault> for SampleFileError {
     }
 }
 
-/// Cells that hold what the market knows.
+/// Parsers for cells that contain market values.
 pub(super) trait Values {
-    /// A price in fen, at least one tick.
+    /// Parses a price of at least one tick into fen.
     fn price_fen(&self, column: &str) -> Result<i64, Fault>;
-    /// An amount in fen, zero allowed.
+    /// Parses an amount into fen. Zero is allowed.
     fn amount_fen(&self, column: &str) -> Result<i64, Fault>;
-    /// A quantity in whole tonnes, zero allowed.
+    /// Parses a quantity in whole tonnes. Zero is allowed.
     fn quantity_tco2e(&self, column: &str) -> Result<i64, Fault>;
-    /// An identifier: a whole number of at least 1.
+    /// Parses an identifier: a whole number of at least 1.
     fn id(&self, column: &str) -> Result<u64, Fault>;
-    /// A calendar date.
+    /// Parses a calendar date.
     fn date(&self, column: &str) -> Result<Date, Fault>;
 }
 
@@ -127,18 +127,18 @@ impl Values for Row<'_> {
 
     fn date(&self, column: &str) -> Result<Date, Fault> {
         parse_date(self.text(column))
-            .ok_or_else(|| self.refuse(column, "write a day of the calendar, such as 2021-12-16"))
+            .ok_or_else(|| self.refuse(column, "write a valid date, such as 2021-12-16"))
     }
 }
 
-/// The credit code of a table's row.
+/// Reads and validates the unified social credit code in a row.
 ///
 /// # Errors
-/// What is wrong with it; where a spreadsheet rounded it, that.
+/// Fails if the code is invalid. A code that a spreadsheet has rounded is reported as such.
 pub fn credit_code<'r>(row: &'r Row<'_>, column: &str) -> Result<&'r str, Fault> {
     let code = row.text(column);
     let checked = uscc::validate(code);
-    // Of the codes that end in zeros by rounding, one in 31 has the right last character by chance.
+    // One in 31 codes that were rounded to trailing zeros has a correct check character by chance.
     let body = code.get(8..16).and_then(uscc::organisation_check_character);
     let is_whole = checked.is_ok() && body == code.chars().nth(16);
     if !is_whole && registry_tables::looks_rounded(code) {
@@ -146,13 +146,14 @@ pub fn credit_code<'r>(row: &'r Row<'_>, column: &str) -> Result<&'r str, Fault>
     }
     checked.map(|()| code).map_err(|error| {
         let remedy = format!(
-            "write the firm's credit code (统一社会信用代码) as its licence has it: {error}"
+            "write the firm's credit code (统一社会信用代码) as it appears on its business licence: \
+             {error}"
         );
         row.refuse(column, remedy)
     })
 }
 
-/// `2021-12-16`, and nothing else.
+/// Parses a date strictly in the form `2021-12-16`.
 fn parse_date(text: &str) -> Option<Date> {
     let mut parts = text.split('-').map(|part| (part.len(), part.parse::<u16>().ok()));
     let (year_length, year) = parts.next()?;
@@ -172,8 +173,8 @@ mod tests {
     use super::*;
     use crate::sample::read_trades;
 
-    /// As programs do it that were written for a release: this compiles only without other
-    /// variants.
+    /// Matches exhaustively, as programs written for an earlier release do. Adding a variant breaks
+    /// this function.
     fn kind(error: &SampleFileError) -> &'static str {
         match error {
             SampleFileError::Csv(_) => "csv",

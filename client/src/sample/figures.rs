@@ -31,24 +31,24 @@ pub(super) const WITH_AUCTIONS: &[Column] = &[
 pub(super) const WITH_INSTRUMENT: &[Column] = WITH_AUCTIONS.split_at(WITH_AUCTIONS.len() - 2).0;
 const COLUMNS: &[Column] = WITH_INSTRUMENT.split_at(WITH_INSTRUMENT.len() - 1).0;
 
-/// What the market publishes of one trading day. Prices in fen per tonne,
-/// amounts in fen, quantities in whole tonnes.
+/// The published figures of one trading day. Prices are in fen per tonne, amounts in fen, and
+/// quantities in whole tonnes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DayFigures {
     /// The trading day.
     pub date: Date,
-    /// Closing price of the trading day before; the base of the price limits.
+    /// Closing price of the previous trading day, on which the price limits are based.
     pub previous_close_fen: i64,
-    /// Prices of the listed trades; `None` on a day without one.
+    /// Open, high and low of the listed trades. `None` on a day without listed trades.
     pub session: Option<SessionPrices>,
     /// Closing price: the volume-weighted average of the listed trades, or
     /// the previous close on a day without one.
     pub close_fen: i64,
-    /// Sum of the listed trades (挂牌协议交易).
+    /// Total quantity of the listed trades (挂牌协议交易).
     pub listed_quantity_tco2e: i64,
     /// Sum of quantity x price of the listed trades.
     pub listed_amount_fen: i64,
-    /// Sum of the block trades (大宗协议交易).
+    /// Total quantity of the block trades (大宗协议交易).
     pub block_quantity_tco2e: i64,
     /// Sum of quantity x price of the block trades.
     pub block_amount_fen: i64,
@@ -57,16 +57,16 @@ pub struct DayFigures {
 /// Prices of a day's listed trades, fen per tonne.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SessionPrices {
-    /// Of the first trade.
+    /// Price of the first trade.
     pub open_fen: i64,
-    /// The greatest.
+    /// The highest price.
     pub high_fen: i64,
-    /// The least.
+    /// The lowest price.
     pub low_fen: i64,
 }
 
 impl DayFigures {
-    /// The figures that a day's trades, given in order, add up to.
+    /// Computes a day's figures from its trades, which must be in chronological order.
     #[must_use]
     pub fn of_trades(date: Date, previous_close_fen: i64, trades: &[SampleTrade]) -> Self {
         let mut figures = Self {
@@ -109,60 +109,61 @@ impl DayFigures {
         figures
     }
 
-    /// Limits of the listed prices, fen: 10 % either side of the previous close.
+    /// Returns the price limits of listed trades in fen: 10 % either side of the previous close.
     #[must_use]
     pub fn listed_limits_fen(&self) -> (i64, i64) {
         rules::limits_fen(self.previous_close_fen, rules::LISTED_LIMIT_PERCENT)
     }
 
-    /// Limits of the block prices, fen: 30 % either side of the previous close.
+    /// Returns the price limits of block trades in fen: 30 % either side of the previous close.
     #[must_use]
     pub fn block_limits_fen(&self) -> (i64, i64) {
         rules::limits_fen(self.previous_close_fen, rules::BLOCK_LIMIT_PERCENT)
     }
 }
 
-/// Reads published figures, one day a row, whatever their instrument: for a file with several
-/// see [`read_instrument_figures`].
+/// Reads published figures, one day per row, ignoring the instrument. For a file with several
+/// instruments, use [`read_instrument_figures`].
 ///
-/// Refuses what no publication can mean. Figures that are well-formed but
-/// break a market rule are read as they are: [`super::contradictions`] lists
-/// them.
+/// Malformed or impossible values are refused. Well-formed figures that break a market rule are
+/// read unchanged, and [`super::contradictions`] lists the violations.
 ///
 /// # Errors
-/// The first bad row, with the column, its value and what to do.
+/// Returns the first bad row, with the column, its value and how to correct it.
 pub fn read_figures<R: Read>(input: R) -> Result<Vec<DayFigures>, SampleFileError> {
     Ok(read_figure_table(input)?.rows)
 }
 
-/// As [`read_figures`], with where each day stands and what people should know of the file.
+/// Reads figures like [`read_figures`], and also returns each day's line number and notes about the
+/// file.
 ///
 /// # Errors
-/// As [`read_figures`].
+/// Same as [`read_figures`].
 pub fn read_figure_table<R: Read>(input: R) -> Result<Table<DayFigures>, Fault> {
     let mut dates = BTreeSet::new();
     registry_tables::read(input, COLUMNS, |row| {
         let figures = read_row(row)?;
         if !dates.insert(figures.date) {
-            return Err(row.refuse("date", "give every day one row; this one stands above"));
+            return Err(row.refuse("date", "give every day one row; this day already appears above"));
         }
         Ok(figures)
     })
 }
 
-/// Reads published figures with their instrument, one day of one instrument a row, in the file's
-/// order. A file without the column `instrument` is of [`DEFAULT_INSTRUMENT`]. The exchange's
-/// codes arrive as the registry's: `CEA` as `CEA-2020`, `CEA24` as `CEA-2024`. Auctions are
+/// Reads published figures with their instrument, one row per day and instrument, in file order.
+///
+/// Without an `instrument` column, all rows are for [`DEFAULT_INSTRUMENT`]. The exchange's codes
+/// are converted to the registry's: `CEA` to `CEA-2020`, and `CEA24` to `CEA-2024`. Auctions are
 /// not read: see [`super::read_published_days`].
 ///
 /// # Errors
-/// As [`read_figures`]; a date that comes twice with one instrument.
+/// Same as [`read_figures`]. Also fails if a date appears twice for one instrument.
 pub fn read_instrument_figures<R: Read>(input: R) -> Result<Table<(String, DayFigures)>, Fault> {
     let mut seen = BTreeSet::new();
     registry_tables::read(input, WITH_INSTRUMENT, |row| read_new_row(row, &mut seen))
 }
 
-/// A row whose day and instrument are not among those seen.
+/// Reads a row, and refuses it if its day and instrument are already in `seen`.
 pub(super) fn read_new_row(
     row: &Row<'_>,
     seen: &mut BTreeSet<(Date, String)>,
@@ -171,8 +172,10 @@ pub(super) fn read_new_row(
     let instrument = read_instrument(row)?;
     if !seen.insert((figures.date, instrument.clone())) {
         let remedy = match row.text("instrument") {
-            "" => "give every day one row, or add the column instrument; this day stands above",
-            _ => "give every day one row for each instrument; this one stands above",
+            "" => "give every day one row, or add the column instrument; this day already appears \
+                 above",
+            _ => "give every day one row for each instrument; this day and instrument already \
+                 appear above",
         };
         return Err(row.refuse("date", remedy));
     }
@@ -185,7 +188,7 @@ fn read_instrument(row: &Row<'_>) -> Result<String, Fault> {
         code => instrument_on_wire(code),
     };
     if !is_instrument(&instrument) {
-        return Err(row.refuse("instrument", "write an instrument: CEA-2020 and the like, or CCER"));
+        return Err(row.refuse("instrument", "write an instrument, such as CEA-2020 or CCER"));
     }
     Ok(instrument)
 }
@@ -223,7 +226,7 @@ fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<Sess
     if listed_quantity_tco2e == 0 {
         for column in ["open_yuan", "high_yuan", "low_yuan"] {
             if !row.text(column).is_empty() {
-                return Err(row.refuse(column, "leave it empty on a day without listed tonnes"));
+                return Err(row.refuse(column, "leave it empty on a day without listed trades"));
             }
         }
         return Ok(None);
@@ -245,7 +248,7 @@ fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<Sess
 /// Writes figures in the form that [`read_figures`] reads.
 ///
 /// # Errors
-/// Only a fault of `output`.
+/// Fails only if writing to `output` fails.
 pub fn write_figures<W: Write>(output: W, days: &[DayFigures]) -> Result<(), SampleFileError> {
     let mut writer = csv::Writer::from_writer(output);
     writer.write_record(COLUMNS.iter().map(|column| column.name))?;
@@ -259,7 +262,7 @@ pub fn write_figures<W: Write>(output: W, days: &[DayFigures]) -> Result<(), Sam
 /// Writes figures in the form that [`read_instrument_figures`] reads.
 ///
 /// # Errors
-/// Only a fault of `output`.
+/// Fails only if writing to `output` fails.
 pub fn write_instrument_figures<W: Write>(
     output: W,
     rows: &[(String, DayFigures)],
@@ -339,7 +342,7 @@ mod tests {
         assert!(String::from_utf8(text).unwrap().contains(&quiet.join(",")));
     }
 
-    /// The same day once for each of these instruments.
+    /// Builds a file with the same day once for each of these instruments.
     fn file_of(heading: &str, instruments: &[&str]) -> String {
         let rows = instruments.iter().map(|instrument| format!("{},{instrument}", GOOD.join(",")));
         format!("{},{heading}\n{}\n", names(), rows.collect::<Vec<_>>().join("\n"))
@@ -387,7 +390,7 @@ mod tests {
         }
     }
 
-    /// As Excel saves them again.
+    /// These are the forms in which Excel saves the values.
     #[test]
     fn other_spellings_mean_the_same_figures() {
         let expected = read(&GOOD).unwrap();

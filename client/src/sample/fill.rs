@@ -1,17 +1,17 @@
-//! Quantities and prices of trades before they have parties and times, and
-//! the arithmetic that makes them add up exactly.
+//! Quantities and prices of trades before parties and times are assigned, and the arithmetic that
+//! makes them add up exactly.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use registry_core::random::Random;
 
-/// Tonnes at a price.
+/// A quantity at a price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Fill {
     pub(super) quantity_tco2e: i64,
     pub(super) price_fen: i64,
-    /// The open, high or low of the day: its price must stay.
+    /// Whether the price must not change, because it is the day's open, high or low.
     pub(super) price_fixed: bool,
 }
 
@@ -21,18 +21,18 @@ impl Fill {
     }
 }
 
-/// What each fill of a kind must keep.
+/// The price and quantity limits for every fill of one kind of trade.
 #[derive(Debug, Clone)]
 pub(super) struct Bounds {
     pub(super) price_fen: RangeInclusive<i64>,
     pub(super) quantity_tco2e: RangeInclusive<i64>,
 }
 
-/// Splits `total` into `count` random parts within `part`, most of them
-/// multiples of `round_to`, small ones common and great ones rare.
+/// Splits `total` into `count` random parts within the range `part`. Most parts are multiples of
+/// `round_to`. Small parts are common and large parts rare.
 ///
-/// The caller has seen to it that `count` parts within `part` can add up to
-/// `total`; otherwise they add up to what they can.
+/// The caller must ensure that `count` parts within `part` can add up to `total`. Otherwise the sum
+/// is only as close as the range allows.
 pub(super) fn split(
     total: i64,
     count: usize,
@@ -62,8 +62,8 @@ pub(super) fn split(
     parts
 }
 
-/// Adds what rounding and the upper bound have left over to the parts that
-/// have room, from a random one on.
+/// Distributes the remainder left by rounding and by the upper bound among the parts that are below
+/// the bound, starting at a random part.
 fn give_out(mut left: i64, parts: &mut [i64], most: i64, random: &mut Random) {
     let count = parts.len();
     let start = random.below(count);
@@ -78,9 +78,10 @@ fn give_out(mut left: i64, parts: &mut [i64], most: i64, random: &mut Random) {
     }
 }
 
-/// Changes prices, then a few quantities, until the fills are worth exactly
-/// `total_fen`, keeping the sum of tonnes, the bounds and the fixed prices.
-/// False when it has not found a way; the fills are then of no use.
+/// Adjusts prices, then a few quantities, until the fills are worth exactly `total_fen`.
+///
+/// The total quantity, the bounds and the fixed prices are preserved. Returns `false` if no
+/// solution was found, in which case the fills must be discarded.
 pub(super) fn fit(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> bool {
     let Some(missing) = shift_all(fills, total_fen, bounds) else {
         return false;
@@ -89,8 +90,8 @@ pub(super) fn fit(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> bool 
     move_tonnes(fills, missing, bounds)
 }
 
-/// Moves all free prices by the same number of ticks, within the bounds, as
-/// far up as the total allows. Gives what is then missing to the total.
+/// Shifts all non-fixed prices by the same number of ticks, within the bounds, as high as possible
+/// without exceeding the total. Returns the remaining shortfall.
 fn shift_all(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> Option<i128> {
     let (low, high) = (*bounds.price_fen.start(), *bounds.price_fen.end());
     let shifted = |fill: &Fill, ticks: i64| {
@@ -106,7 +107,7 @@ fn shift_all(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> Option<i12
     if worth(-span) > total_fen || worth(span) < total_fen {
         return None;
     }
-    // Greatest shift that is not worth too much; worth() never falls.
+    // Binary search for the largest shift that does not exceed the total. `worth` is monotonic.
     let (mut fits, mut too_much) = (-span, span + 1);
     while too_much - fits > 1 {
         let middle = fits + (too_much - fits) / 2;
@@ -123,8 +124,8 @@ fn shift_all(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> Option<i12
     Some(missing)
 }
 
-/// Raises free fills by one tick, the greatest first, as long as it is not
-/// too much. Gives what is still missing.
+/// Raises non-fixed fills by one tick, largest first, without exceeding the total. Returns the
+/// remaining shortfall.
 fn raise_some(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> i128 {
     let mut order: Vec<usize> = (0..fills.len()).collect();
     order.sort_by_key(|index| std::cmp::Reverse(fills[*index].quantity_tco2e));
@@ -139,9 +140,9 @@ fn raise_some(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> i128 {
     missing
 }
 
-/// Moves tonnes from fills to dearer ones until nothing is missing.
+/// Moves quantity from cheaper to more expensive fills until the shortfall is zero.
 fn move_tonnes(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> bool {
-    // Each turn settles most of what is missing; a bound in case it does not.
+    // Each iteration removes most of the shortfall. The bound is only a safeguard.
     for _ in 0..128 {
         if missing == 0 {
             return true;
@@ -157,9 +158,11 @@ fn move_tonnes(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> bool {
     missing == 0
 }
 
-/// The move that settles most, among neighbouring prices and between the
-/// lowest and the highest. At each price, tonnes leave the fill with the most
-/// to spare and go to the one with the most room.
+/// Finds the move that reduces the shortfall most, between adjacent prices or between the lowest
+/// and the highest price.
+///
+/// Quantity moves from the largest fill at the lower price to the smallest fill at the higher
+/// price.
 fn best_move(fills: &[Fill], missing: i128, bounds: &Bounds) -> Option<(usize, usize, i64)> {
     let mut levels: BTreeMap<i64, (usize, usize)> = BTreeMap::new();
     for (index, fill) in fills.iter().enumerate() {

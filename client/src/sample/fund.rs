@@ -1,17 +1,17 @@
-//! What the firms must hold before a day so that its trades can deliver.
+//! Computes the opening holdings and cash that firms need for a day's trades to be delivered.
 
 use std::collections::{BTreeMap, HashSet};
 
 use super::population::Population;
 use super::trade::{DayTrade, Method, SampleTrade};
 
-/// How many trades shall be held for want of goods or cash, at most: a day
-/// with too few suitable trades has fewer.
+/// The maximum number of trades to be held for lack of allowances or cash. A day with too few
+/// suitable trades has fewer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HeldPlan {
-    /// Trades whose seller lacks some of the tonnes.
+    /// Number of trades whose seller is short of allowances.
     pub goods_short: usize,
-    /// Trades whose buyer lacks some of the money.
+    /// Number of trades whose buyer is short of money.
     pub cash_short: usize,
 }
 
@@ -21,33 +21,33 @@ impl Default for HeldPlan {
     }
 }
 
-/// What lets one held trade deliver.
+/// The top-up that allows one held trade to be delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TopUp {
-    /// Tonnes for the seller.
+    /// Allowances for the seller.
     Goods {
-        /// The held trade.
+        /// Number of the held trade.
         trade_number: u64,
-        /// Its seller.
+        /// The seller's account.
         account_id: u64,
-        /// What is missing; some or all of the trade's quantity.
+        /// The missing quantity, which is part or all of the trade's quantity.
         quantity_tco2e: i64,
     },
     /// Money for the buyer.
     Cash {
-        /// The held trade.
+        /// Number of the held trade.
         trade_number: u64,
-        /// Its buyer.
+        /// The buyer's account.
         account_id: u64,
         /// The buyer's bank.
         bank_id: u32,
-        /// What is missing; some or all of the trade's amount.
+        /// The missing amount, which is part or all of the trade's amount.
         amount_fen: i64,
     },
 }
 
 impl TopUp {
-    /// The held trade.
+    /// Returns the number of the held trade.
     #[must_use]
     pub fn trade_number(&self) -> u64 {
         match self {
@@ -56,25 +56,25 @@ impl TopUp {
     }
 }
 
-/// Why firms cannot be given what the trades need.
+/// Why the firms cannot be funded for the trades.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FundError {
-    /// The trade is of an account that is not in the population.
-    #[error("trade {trade_number} is of account {account_id}, which is no firm's")]
+    /// The trade uses an account that is not in the population.
+    #[error("trade {trade_number} uses account {account_id}, which does not belong to any firm")]
     UnknownAccount {
-        /// The trade.
+        /// The trade's number.
         trade_number: u64,
-        /// Its buyer or seller.
+        /// The buyer's or seller's account.
         account_id: u64,
     },
-    /// The trade settles through another bank than the firm's.
+    /// The trade settles through a bank other than the firm's.
     #[error(
         "trade {trade_number} settles at bank {bank_id}, but account {account_id} has its money at {firm_bank_id}"
     )]
     WrongBank {
-        /// The trade.
+        /// The trade's number.
         trade_number: u64,
-        /// Its buyer or seller.
+        /// The buyer's or seller's account.
         account_id: u64,
         /// The trade's bank.
         bank_id: u32,
@@ -84,23 +84,24 @@ pub enum FundError {
     /// The trade has the same buyer and seller.
     #[error("trade {0} has the same buyer and seller")]
     SelfTrade(u64),
-    /// The trades add up to more than can be counted.
-    #[error("account {0} trades more than can be counted")]
+    /// The totals of this account's trades overflow.
+    #[error("the trade totals of account {0} are out of range")]
     Overflow(u64),
 }
 
-/// Sets holdings and cash so that every trade delivers when they are settled
-/// in order, each or not at all, except the few that the plan wants held.
+/// Sets holdings and cash so that all trades are delivered when settled in order, each atomically,
+/// except the few that `plan` requires to be held.
 ///
-/// Firms keep what they have if it suffices; only the short side of a held
-/// trade can be left with less. Sale cash serves later purchases of the same
-/// day, bought tonnes serve no sale of the day. Held trades do not touch the
-/// others: the short side does not trade afterwards, and nobody counts on
-/// what a held trade would have brought. Once topped up, each held trade
-/// delivers whatever the order in which they are tried.
+/// - A firm keeps its existing balances if they suffice. Only the short side of a held trade can
+///   end up with less.
+/// - Proceeds of sales fund later purchases of the same day. Allowances bought cannot be sold on
+///   the same day.
+/// - Held trades do not affect other trades: the short side does not trade afterwards, and no firm
+///   depends on the proceeds of a held trade.
+/// - After their top-ups, the held trades can be delivered in any order.
 ///
 /// # Errors
-/// A trade that does not fit the population; nothing is changed then.
+/// Fails if a trade does not match the population. Nothing is changed in that case.
 pub fn fund(
     population: &mut Population,
     trades: &[SampleTrade],
@@ -109,10 +110,10 @@ pub fn fund(
     fund_day(population, &DayTrade::all_of(trades), plan)
 }
 
-/// As [`fund`], of trades of any method. No trade of an auction is left short.
+/// Like [`fund`], but for trades of any method. Auction trades are never left short.
 ///
 /// # Errors
-/// As [`fund`].
+/// Same as [`fund`].
 pub fn fund_day(
     population: &mut Population,
     trades: &[DayTrade],
@@ -168,7 +169,7 @@ fn check(population: &Population, trade: &DayTrade) -> Result<(), FundError> {
     Ok(())
 }
 
-/// Which trades are to be held, by their place in the day.
+/// The trades that will be held, by their index in the day.
 #[derive(Default)]
 struct Held {
     goods_short: Vec<usize>,
@@ -176,8 +177,8 @@ struct Held {
 }
 
 impl Held {
-    /// Takes the latest listed trades, then block trades, in which the short
-    /// side trades for the last time and that share no party.
+    /// Picks the latest listed trades, then block trades, that are the short side's last trade of
+    /// the day and that share no party.
     fn choose(trades: &[DayTrade], plan: HeldPlan) -> Self {
         let mut last_trade = BTreeMap::new();
         for (place, trade) in trades.iter().enumerate() {
@@ -214,8 +215,8 @@ impl Held {
     }
 }
 
-/// Whether the buyer can pay for the trade out of what its earlier trades of
-/// the day leave it even if it started with no more than they need.
+/// Returns whether the buyer could pay for the trade from the proceeds of its earlier trades, even
+/// if it started with only the cash that those trades need.
 fn pays_from_proceeds(trades: &[DayTrade], place: usize) -> bool {
     let buyer = trades[place].buyer_account;
     let mut balance = 0;
@@ -231,7 +232,7 @@ fn pays_from_proceeds(trades: &[DayTrade], place: usize) -> bool {
     balance - lowest >= amount_fen(&trades[place])
 }
 
-/// What the accounts need at the start of the day, by index.
+/// The opening balances that the accounts need, by account index.
 struct Needs {
     accounts: Vec<Need>,
 }
@@ -240,16 +241,15 @@ struct Needs {
 struct Need {
     goods: i128,
     cash: i128,
-    /// Cash less what the day has cost so far, if it started with none.
+    /// Running cash balance during the day, assuming an opening balance of zero.
     balance: i128,
     goods_exact: bool,
     cash_exact: bool,
 }
 
 impl Needs {
-    /// Goods for all sales, cash for all purchases at the time they come.
-    /// Held trades are paid for, so that the money is there when they are
-    /// tried again, but bring nothing to their sellers.
+    /// Computes the allowances for all sales, and the cash for each purchase at its time. A held
+    /// trade's payment is funded, so that it can be retried, but its seller gets no proceeds.
     fn without_proceeds_of(trades: &[DayTrade], held: &Held, accounts: usize) -> Self {
         let mut needs = vec![Need::default(); accounts];
         for (place, trade) in trades.iter().enumerate() {
@@ -267,8 +267,8 @@ impl Needs {
         Self { accounts: needs }
     }
 
-    /// Takes from the short sides about half of the held trade, or of what
-    /// they can be denied without touching earlier trades.
+    /// Leaves each short side short by about half of the held trade, or half of the amount that can
+    /// be withheld without affecting earlier trades.
     fn leave_short(&mut self, trades: &[DayTrade], held: &Held) -> Vec<TopUp> {
         let mut top_ups = Vec::new();
         for place in &held.goods_short {
@@ -286,7 +286,7 @@ impl Needs {
         for place in &held.cash_short {
             let trade = &trades[*place];
             let need = &mut self.accounts[index_of(trade.buyer_account)];
-            // The trade is the account's last: `balance` has it paid in full.
+            // This is the account's last trade, so `balance` includes its full payment.
             let full = -need.balance;
             let shortage = full - need.cash;
             need.cash += shortage / 2;
@@ -295,7 +295,7 @@ impl Needs {
                 trade_number: trade.trade_number,
                 account_id: trade.buyer_account,
                 bank_id: trade.buyer_bank,
-                // Fits: it is no more than the trade's own amount.
+                // The conversion cannot fail: the shortage is at most the trade's own amount.
                 amount_fen: i64::try_from(shortage - shortage / 2).unwrap_or(i64::MAX),
             });
         }

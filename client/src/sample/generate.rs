@@ -1,4 +1,4 @@
-//! A day's trades from its published figures.
+//! Generates a day's trades from its published figures.
 
 use time::{Date, OffsetDateTime, Time};
 
@@ -12,11 +12,11 @@ use super::rules::contradictions;
 use super::trade::{BEIJING, SampleTrade, TradeKind, is_instrument};
 use registry_core::random::Random;
 
-/// Instrument of the first compliance cycle, 2019-2020, named by its last
-/// year: what was traded on the days of 2021.
+/// The instrument of the first compliance cycle (2019-2020), named after its last year. It is the
+/// instrument that was traded in 2021.
 pub const DEFAULT_INSTRUMENT: &str = "CEA-2020";
 
-/// Most listed trades a day can be made of.
+/// Maximum number of listed trades in a generated day.
 pub const MAX_LISTED_TRADES: u64 = 10_000_000;
 
 /// Trading hours: 9:30-11:30 and 13:00-15:00 Beijing time.
@@ -24,12 +24,12 @@ const MORNING_START_MS: i64 = (9 * 60 + 30) * 60_000;
 const AFTERNOON_START_MS: i64 = 13 * 3_600_000;
 const SESSION_MS: i64 = 2 * 3_600_000;
 
-/// What the figures leave open.
+/// Options for the details that the published figures do not determine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DayOptions {
-    /// What is traded: `CEA-` and the vintage, or `CCER`.
+    /// The traded instrument: `CEA-` followed by the vintage, or `CCER`.
     pub instrument: String,
-    /// Number of listed trades, up to the listed tonnes; `None` for a mean of
+    /// Number of listed trades, at most the listed quantity in tonnes. With `None`, trades average
     /// about 500 t.
     pub listed_trades: Option<u64>,
 }
@@ -40,20 +40,20 @@ impl Default for DayOptions {
     }
 }
 
-/// Why no trades can be made.
+/// Why trades cannot be generated.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GenerateError {
     /// The published figures break rules of the market.
     #[error("the figures contradict the market's rules: {}", .0.join("; "))]
     Contradiction(Vec<String>),
-    /// Too few tonnes for one trade at each of open, high and low.
+    /// The quantity is too small for one trade at each of open, high and low.
     #[error(
         "listed_tco2e {listed_tco2e} contradicts open, high and low: {prices} different prices need a tonne each"
     )]
     TooFewTonnes {
         /// Published listed quantity.
         listed_tco2e: i64,
-        /// Different prices among open, high and low.
+        /// Number of distinct prices among open, high and low.
         prices: usize,
     },
     /// The amount cannot come from trades within low and high that include
@@ -64,9 +64,9 @@ pub enum GenerateError {
     ListedAmount {
         /// Published listed amount.
         listed_yuan: String,
-        /// Least amount.
+        /// Smallest possible amount.
         least_yuan: String,
-        /// Greatest amount.
+        /// Largest possible amount.
         most_yuan: String,
     },
     /// No block trades add up to both totals.
@@ -83,46 +83,46 @@ pub enum GenerateError {
         /// Upper price limit.
         high_yuan: String,
     },
-    /// Fewer listed trades asked for than the figures need.
+    /// Fewer listed trades were requested than the figures need.
     #[error(
         "{requested} listed trades are too few: these figures need {at_least}, each under 100000 t"
     )]
     TooFewTrades {
-        /// What was asked for.
+        /// The requested number of trades.
         requested: u64,
-        /// What is needed.
+        /// The minimum number of trades.
         at_least: u64,
     },
-    /// More listed trades asked for, or needed, than can be made.
+    /// More listed trades were requested, or are needed, than can be generated.
     #[error(
         "{requested} listed trades are too many: at most {at_most} can be made, a tonne or more each"
     )]
     TooManyTrades {
-        /// What was asked for, or is needed.
+        /// The requested or needed number of trades.
         requested: u64,
-        /// Listed tonnes, up to `MAX_LISTED_TRADES`.
+        /// The maximum: the listed quantity in tonnes, capped at `MAX_LISTED_TRADES`.
         at_most: u64,
     },
     /// A trade needs two firms.
     #[error("{0} firms are too few to trade with each other")]
     TooFewFirms(usize),
-    /// Beyond what a figures file can hold.
-    #[error("{0} is greater than any figure can be")]
+    /// The named figure exceeds the maximum that a figures file allows.
+    #[error("{0} exceeds the allowed maximum")]
     TooGreat(&'static str),
-    /// Not an instrument.
+    /// The text is not a valid instrument code.
     #[error("{0:?} is not an instrument (CEA-YYYY or CCER)")]
     Instrument(String),
 }
 
-/// Makes a day's trades whose totals, open, high, low and close equal the
-/// published figures exactly, in the order of the day.
+/// Generates a day's trades, in chronological order, whose totals, open, high, low and close equal
+/// the published figures exactly.
 ///
-/// Individual trades are not published: sizes, prices between low and high,
-/// times and parties are made from the seed. Same inputs, same trades.
+/// Individual trades are not published, so sizes, prices between low and high, times and parties
+/// are derived from the seed. The same inputs always give the same trades.
 ///
 /// # Errors
-/// When the figures contradict each other or a rule of the market, which, and
-/// when the options ask for what the figures cannot give.
+/// Fails if the figures contradict each other or a market rule, or if the options cannot be
+/// satisfied with these figures.
 pub fn generate_day(
     figures: &DayFigures,
     population: &Population,
@@ -140,14 +140,14 @@ pub fn generate_day(
     if !found.is_empty() {
         return Err(GenerateError::Contradiction(found));
     }
-    // One seed for several days must not give them all the same pattern.
+    // Mix in the date, so that one seed does not give several days the same pattern.
     let random = |purpose: &str| Random::new(seed, &format!("{} {purpose}", figures.date));
     let listed = listed_fills(figures, options.listed_trades, &mut random("listed"))?;
     let block = block_fills(figures, &mut random("block"))?;
 
     let mut timed = at_times(TradeKind::Listed, listed, &mut random("listed times"));
     timed.extend(at_times(TradeKind::Block, block, &mut random("block times")));
-    // Stable: listed trades of the same millisecond keep their order.
+    // The sort is stable, so listed trades in the same millisecond keep their order.
     timed.sort_by_key(|(time_of_day_ms, _, _)| *time_of_day_ms);
 
     let midnight_ms = midnight_ms(figures.date);
@@ -171,13 +171,13 @@ pub fn generate_day(
     Ok(trades.collect())
 }
 
-/// When a day begins in Beijing.
+/// Returns the start of a day in Beijing time, in Unix milliseconds.
 pub(super) fn midnight_ms(date: Date) -> i64 {
     OffsetDateTime::new_in_offset(date, Time::MIDNIGHT, BEIJING).unix_timestamp() * 1_000
 }
 
-/// Keeps the arithmetic below far from overflow, for figures that come from
-/// elsewhere than a file.
+/// Refuses figures that could overflow the arithmetic below. Figures that do not come from a file
+/// have not been checked yet.
 fn check_magnitudes(figures: &DayFigures) -> Result<(), GenerateError> {
     let high_fen = figures.session.map_or(0, |session| session.high_fen);
     let magnitudes = [
@@ -194,7 +194,7 @@ fn check_magnitudes(figures: &DayFigures) -> Result<(), GenerateError> {
     }
 }
 
-/// Gives the fills times in trading hours, in their order.
+/// Assigns ascending random times within trading hours to the fills.
 pub(super) fn at_times<Kind: Copy>(
     kind: Kind,
     fills: Vec<Fill>,
@@ -211,8 +211,8 @@ pub(super) fn at_times<Kind: Copy>(
     times.into_iter().zip(fills).map(|(time, fill)| (time, kind, fill)).collect()
 }
 
-/// Who trades: few firms often, most seldom, a quarter of all sides a firm of
-/// the greatest group.
+/// Picks the trading parties. A few firms trade often and most trade rarely. A quarter of all sides
+/// are firms of the largest group.
 struct Parties {
     by_activity: Vec<usize>,
     greatest_group: Vec<usize>,
@@ -226,7 +226,7 @@ impl Parties {
         Self { by_activity, greatest_group: population.greatest_group(), random }
     }
 
-    /// Indexes of a buyer and another firm as seller.
+    /// Returns the indexes of a buyer and of a different firm as seller.
     fn pair(&mut self) -> (usize, usize) {
         let buyer = self.one();
         let seller = self.one();
@@ -242,7 +242,7 @@ impl Parties {
             return self.greatest_group[self.random.below(self.greatest_group.len())];
         }
         let count = self.by_activity.len();
-        // The smaller of two is skewed to the front without floating point.
+        // The minimum of two draws favours low ranks without using floating point.
         let rank = self.random.below(count).min(self.random.below(count));
         self.by_activity[rank]
     }

@@ -1,4 +1,4 @@
-//! Quantities and prices of a day's listed trades.
+//! Generates the quantities and prices of a day's listed trades.
 
 use super::figures::{DayFigures, SessionPrices};
 use super::fill::{Bounds, Fill, fit, split};
@@ -10,11 +10,11 @@ use registry_core::random::Random;
 /// Mean size of a listed trade unless the caller asks for a number of trades.
 const MEAN_TCO2E: i64 = 500;
 const ROUND_TO_TCO2E: i64 = 10;
-/// Random days tried before the plain one.
+/// Number of random attempts before falling back to `PlainDay`.
 const ATTEMPTS: usize = 8;
 
-/// The listed trades in the order of the day: the first at the open, at least
-/// one at the high and one at the low, together worth the published amount.
+/// Generates the listed trades in chronological order. The first is at the open, at least one each
+/// is at the high and the low, and together they match the published amount.
 pub(super) fn listed_fills(
     figures: &DayFigures,
     wanted: Option<u64>,
@@ -61,14 +61,15 @@ fn trade_count(
     Ok(usize::try_from(requested).unwrap_or(usize::MAX))
 }
 
-/// 1803 as 1800: nobody knows the number of trades, so it is a round one.
+/// Rounds down to two significant digits (1803 to 1800). The real number of trades is unknown, so a
+/// round number is used.
 fn two_significant_digits(number: u64) -> u64 {
     let unit = 10_u64.pow(number.checked_ilog10().unwrap_or(0).saturating_sub(1));
     number / unit * unit
 }
 
-/// A random day with the right tonnes, open, high and low; its amount is
-/// still to be fitted.
+/// Draws a random day with the correct quantity, open, high and low. Its amount still has to be
+/// fitted.
 fn draw(
     figures: &DayFigures,
     session: SessionPrices,
@@ -88,7 +89,7 @@ fn draw(
         .map(|(quantity, price)| Fill::new(quantity, price))
         .collect();
     for (place, price_fen) in &marked {
-        // A great trade at the day's extreme could pull the average too far.
+        // A large trade at the day's extreme price could pull the average too far.
         let smallest =
             (0..8).map(|_| random.below(count)).min_by_key(|index| fills[*index].quantity_tco2e);
         let swapped = smallest.unwrap_or(*place);
@@ -103,7 +104,7 @@ fn draw(
     fills
 }
 
-/// Place 0 and `wanted - 1` others (two at most), all different.
+/// Returns index 0 and `wanted - 1` other distinct indexes (at most two).
 fn distinct_places(count: usize, wanted: usize, random: &mut Random) -> Vec<usize> {
     let mut places = vec![0];
     if wanted > 1 && count > 1 {
@@ -116,8 +117,8 @@ fn distinct_places(count: usize, wanted: usize, random: &mut Random) -> Vec<usiz
     places
 }
 
-/// Prices that set out from the open, make for the close in the first fifth
-/// of the day and waver about it, with an excursion to each marked price.
+/// Generates prices that start at the open, move to the close during the first fifth of the day and
+/// then fluctuate around it, with an excursion to each marked price.
 fn walk(
     count: usize,
     session: SessionPrices,
@@ -146,10 +147,11 @@ fn walk(
         .collect()
 }
 
-/// The plainest day there is: one tonne at each of open, high and low, and
-/// the rest at two neighbouring prices. It exists whenever any day does, so it
-/// decides whether the figures can be met, and is the day when no random one
-/// fits.
+/// The simplest possible day: one tonne at each of open, high and low, and the rest at two adjacent
+/// prices.
+///
+/// It exists whenever any solution does. It therefore decides whether the figures are feasible, and
+/// is the fallback when no random day fits.
 struct PlainDay {
     /// Open, then high and low where they differ from it.
     marks: Vec<i64>,
@@ -187,7 +189,7 @@ impl PlainDay {
         let amount_of_rest = amount - marked_fen;
         let lower = amount_of_rest.checked_div_euclid(rest.into()).unwrap_or(0);
         let at_upper = amount_of_rest - lower * i128::from(rest);
-        // Both lie within the figures' own ranges.
+        // Both values are within the figures' own ranges, so the conversions cannot fail.
         let at_upper_tco2e = i64::try_from(at_upper).unwrap_or(0);
         Ok(Self {
             marks,
@@ -197,7 +199,7 @@ impl PlainDay {
         })
     }
 
-    /// Fewest trades this day can be cut into.
+    /// Returns the minimum number of trades that this day can be split into.
     fn least_count(&self) -> u64 {
         if self.marks.len() == 1 {
             let all = self.at_lower_tco2e + self.at_upper_tco2e + 1;
@@ -215,7 +217,8 @@ impl PlainDay {
             return parts.into_iter().map(|quantity| Fill::new(quantity, self.marks[0])).collect();
         }
         let rest = (count - self.marks.len()) as i64;
-        // In proportion to the tonnes, within what each side can be cut into.
+        // Proportional to the quantities, within the number of parts that each side can be split
+        // into.
         let proportional =
             i128::from(rest) * i128::from(self.at_upper_tco2e) / i128::from(all.max(1));
         let upper_count = i64::try_from(proportional)

@@ -1,13 +1,14 @@
-//! Sample days: trades and firms made from a seed for a day of which only the
-//! daily figures are published.
+//! Sample days: trades and firms generated from a seed, for a day of which only the daily figures
+//! are published.
 //!
-//! Reading order: [`DayFigures`] is one published row; [`contradictions`]
-//! holds it against the market's rules; [`Population`] makes the banks and
-//! firms; [`generate_day`] makes trades whose totals and prices are exactly
-//! the published ones; [`fund()`] gives the firms what they need to deliver
-//! them, save for a chosen few. A [`PublishedDay`] is such a row with its
-//! instrument and its auctions. Everything is a pure function of its inputs,
-//! in integers only: a seed gives the same day for ever, on every machine.
+//! - [`DayFigures`] is one published row. A [`PublishedDay`] adds its instrument and its auctions.
+//! - [`contradictions`] validates a row against the market's rules.
+//! - [`Population`] generates the banks and firms.
+//! - [`generate_day`] generates trades whose totals and prices equal the published figures exactly.
+//! - [`fund()`] gives the firms the balances to deliver all but a chosen few of those trades.
+//!
+//! All functions are pure and use only integers, so a seed gives the same day in every release and
+//! on every machine.
 
 mod auction;
 mod block;

@@ -1,12 +1,12 @@
-//! The greatest figures, whole numbers as text, and amounts of any size as
-//! text. Plain amounts are read by [`crate::amount`].
+//! Upper limits of sample figures, parsing of whole numbers, and formatting of amounts of any size.
+//! Ordinary amounts are parsed by [`crate::amount`].
 
 pub(super) const FEN_PER_YUAN: i64 = 100;
-/// Greatest price a sample file may hold, fen per tonne.
+/// Maximum price in a sample file, in fen per tonne.
 pub(super) const MAX_PRICE_FEN: i64 = 1_000_000 * FEN_PER_YUAN;
-/// Greatest amount a sample file may hold, fen (ten trillion yuan).
+/// Maximum amount in a sample file, in fen (ten trillion yuan).
 pub(super) const MAX_AMOUNT_FEN: i64 = 10_000_000_000_000 * FEN_PER_YUAN;
-/// Greatest quantity a sample file may hold, tonnes.
+/// Maximum quantity in a sample file, in tonnes.
 pub(super) const MAX_QUANTITY_TCO2E: i64 = 100_000_000_000;
 
 /// Reads a whole number of ASCII digits, without sign or leading zero.
@@ -18,7 +18,8 @@ pub(super) fn parse_digits(text: &str) -> Option<i64> {
     text.parse().ok()
 }
 
-/// `4422` as `44.22`; also for products that an amount in a file cannot be.
+/// Formats fen as yuan (`4422` as `44.22`). It takes `i128` so that it also handles products too
+/// large for a file's amounts.
 pub(super) fn yuan(fen: i128) -> String {
     let sign = if fen < 0 { "-" } else { "" };
     let fen = fen.unsigned_abs();

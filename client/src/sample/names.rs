@@ -1,5 +1,5 @@
-//! Names that sample firms and banks are made of. The banks are real, with
-//! their interbank category codes; the groups and firms are invented.
+//! Names for sample firms and banks. The banks are real and have their real interbank category
+//! codes. The groups and firms are invented.
 
 /// A bank at which accounts hold their money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,10 +28,10 @@ const fn bank(bank_id: u32, name: &'static str, chinese_name: &'static str) -> S
     SettlementBank { bank_id, name, chinese_name }
 }
 
-/// The one group that is far greater than the others.
+/// Name of the one corporate group that is far larger than the others.
 pub(super) const GREAT_GROUP: &str = "Shuangjiang";
 
-/// The other groups are a first and a second syllable.
+/// The other groups' names consist of a first and a second syllable.
 pub(super) const FIRST_SYLLABLES: [&str; 16] = [
     "An", "Bei", "Chun", "Dan", "Gui", "Hui", "Jing", "Lan", "Meng", "Ning", "Qi", "Rui", "Song",
     "Wan", "Xun", "Yan",

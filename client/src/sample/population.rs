@@ -1,4 +1,4 @@
-//! The firms of a sample day: made from a seed, or read from a file.
+//! The firms of a sample day, generated from a seed or read from a file.
 
 use std::collections::{BTreeMap, HashSet};
 use std::io::{Read, Write};
@@ -16,12 +16,12 @@ use registry_core::random::Random;
 /// Number of firms in the national market that sample days are made for.
 pub const DEFAULT_FIRM_COUNT: usize = 3_768;
 
-/// Firms of the great group among `DEFAULT_FIRM_COUNT`; in proportion for
+/// Number of firms in the largest group out of `DEFAULT_FIRM_COUNT`. It scales proportionally for
 /// other counts.
 const GREAT_GROUP_FIRMS: usize = 100;
-/// Fewer firms with one name in front are no group.
+/// Minimum number of firms whose names share a first word for them to count as a group.
 const LEAST_GROUP: usize = 10;
-/// Of a name, in bytes.
+/// Maximum length of a name in bytes.
 const LONGEST_NAME: usize = 200;
 const COLUMNS: &[Column] = &[
     Column::needed("account_id", &["登记账户", "账户编号", "账号"], Holds::Id),
@@ -35,12 +35,12 @@ const COLUMNS: &[Column] = &[
 /// One firm, which has one holding account and money at one bank.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Firm {
-    /// 1 for the first firm of the file, and so on: the ids a fresh registry
-    /// gives to accounts opened in this order.
+    /// The firm's position in the file, starting at 1. An empty registry assigns the same ids to
+    /// accounts opened in this order.
     pub account_id: u64,
     /// Unified social credit code.
     pub uscc: String,
-    /// Invented legal name; the first word is the group's.
+    /// Invented legal name. Its first word is the group's name.
     pub name: String,
     /// Settlement bank.
     pub bank_id: u32,
@@ -57,7 +57,7 @@ pub struct Population {
 }
 
 impl Population {
-    /// Makes `firm_count` firms. A seed gives the same firms for ever.
+    /// Generates `firm_count` firms. A seed gives the same firms in every release.
     #[must_use]
     pub fn generate(firm_count: usize, seed: u64) -> Self {
         let mut random = Random::new(seed, "population");
@@ -84,13 +84,13 @@ impl Population {
         Self { firms }
     }
 
-    /// The firms in the order of their account ids.
+    /// Returns the firms in order of account id.
     #[must_use]
     pub fn firms(&self) -> &[Firm] {
         &self.firms
     }
 
-    /// The firm of an account.
+    /// Returns the firm that owns an account.
     #[must_use]
     pub fn firm(&self, account_id: u64) -> Option<&Firm> {
         self.firms.get(usize::try_from(account_id).ok()?.checked_sub(1)?)
@@ -100,7 +100,8 @@ impl Population {
         &mut self.firms
     }
 
-    /// Indexes of the firms of the greatest group; empty when no group stands out.
+    /// Returns the indexes of the largest group's firms, or nothing if no group has `LEAST_GROUP`
+    /// firms.
     pub(super) fn greatest_group(&self) -> Vec<usize> {
         let mut groups: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (index, firm) in self.firms.iter().enumerate() {
@@ -114,23 +115,23 @@ impl Population {
     /// Reads firms from a file.
     ///
     /// # Errors
-    /// The first bad row, with the column, its value and what to do;
-    /// accounts not numbered 1, 2, 3, ...; a code that comes twice.
+    /// Returns the first bad row, with the column, its value and how to correct it. Accounts must
+    /// be numbered 1, 2, 3, ..., and credit codes must be unique.
     pub fn read<R: Read>(input: R) -> Result<Self, SampleFileError> {
         Ok(Self::read_table(input)?.0)
     }
 
-    /// As [`Population::read`], with what people should know of the file.
+    /// Reads firms like [`Population::read`], and also returns notes about the file.
     ///
     /// # Errors
-    /// As [`Population::read`].
+    /// Same as [`Population::read`].
     pub fn read_table<R: Read>(input: R) -> Result<(Self, Vec<Note>), Fault> {
         let (mut codes, mut next_id) = (HashSet::new(), 0);
         let table = registry_tables::read(input, COLUMNS, |row| {
             next_id += 1;
             let firm = read_row(row, next_id)?;
             if !codes.insert(firm.uscc.clone()) {
-                return Err(row.refuse("uscc", "give every firm one row; this one stands above"));
+                return Err(row.refuse("uscc", "give every firm one row; this firm already appears above"));
             }
             Ok(firm)
         })?;
@@ -140,7 +141,7 @@ impl Population {
     /// Writes firms in the form that [`Population::read`] reads.
     ///
     /// # Errors
-    /// Only a fault of `output`.
+    /// Fails only if writing to `output` fails.
     pub fn write<W: Write>(&self, output: W) -> Result<(), SampleFileError> {
         let mut writer = csv::Writer::from_writer(output);
         writer.write_record(COLUMNS.iter().map(|column| column.name))?;
@@ -186,7 +187,8 @@ fn read_row(row: &Row<'_>, expected_id: u64) -> Result<Firm, Fault> {
     })
 }
 
-/// Spreads the great group evenly over the file; the others are random.
+/// Returns a firm's group. The largest group is spread evenly over the file, and the other groups
+/// are random.
 fn group_of(index: usize, random: &mut Random) -> String {
     let great_firms_before = |index: usize| index * GREAT_GROUP_FIRMS / DEFAULT_FIRM_COUNT;
     if great_firms_before(index + 1) > great_firms_before(index) {
@@ -197,8 +199,8 @@ fn group_of(index: usize, random: &mut Random) -> String {
     format!("{first}{second}")
 }
 
-/// Gives codes that differ from each other by construction: a walk with a
-/// stride that has no common factor with 31^8 meets every body once.
+/// Generates organisation codes that are distinct by construction: a stride that is coprime to 31^8
+/// visits every 8-character body once.
 struct OrganisationCodes {
     position: u64,
     stride: u64,
@@ -212,12 +214,12 @@ impl OrganisationCodes {
             random.below(usize::try_from(bound).unwrap_or(usize::MAX)) as u64
         };
         let position = below(random, Self::BODIES);
-        // No multiple of 31, which is prime.
+        // Never a multiple of 31, which is prime.
         let stride = below(random, Self::BODIES / 31) * 31 + 1 + below(random, 30);
         Self { position, stride }
     }
 
-    /// A code of a company (91) in the capital of the province.
+    /// Returns the credit code of a company (prefix 91) in the province's capital.
     fn next(&mut self, province: &str) -> String {
         self.position = (self.position + self.stride) % Self::BODIES;
         let mut rest = self.position;

@@ -1,4 +1,4 @@
-//! All that is published of one instrument on one day, and the file that holds such days.
+//! The published figures of one instrument on one day, including auctions, and their file format.
 
 use std::collections::BTreeSet;
 use std::io::{Read, Write};
@@ -18,32 +18,33 @@ use super::trade::{DayTrade, Method};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PublishedDay {
-    /// Such as `CEA-2020`.
+    /// The instrument code, such as `CEA-2020`.
     pub instrument: String,
     /// Prices, listed trades and block trades.
     pub figures: DayFigures,
-    /// Nought on a day without one.
+    /// Totals of the auctions. Zero on a day without an auction.
     pub auctions: AuctionFigures,
 }
 
 impl PublishedDay {
-    /// A day without auctions.
+    /// Creates a day without auctions.
     #[must_use]
     pub fn new(instrument: &str, figures: DayFigures) -> Self {
         Self { instrument: instrument.to_owned(), figures, auctions: AuctionFigures::default() }
     }
 
-    /// The same day with these auctions.
+    /// Returns the same day with these auctions.
     #[must_use]
     pub fn with_auctions(self, auctions: AuctionFigures) -> Self {
         Self { auctions, ..self }
     }
 
-    /// The trades of [`generate_day`], and among them in the order of time those of one auction
-    /// in which one firm sells. `listed_trades` is that of [`DayOptions`].
+    /// Generates the trades of [`generate_day`], merged chronologically with the trades of one
+    /// auction in which a single firm sells. For `listed_trades`, see [`DayOptions`].
     ///
     /// # Errors
-    /// As [`generate_day`]; an amount of auctions that is no price for their tonnes.
+    /// Same as [`generate_day`]. Also fails if the auctions' amount does not give a valid price for
+    /// their quantity.
     pub fn generate(
         &self,
         population: &Population,
@@ -53,7 +54,7 @@ impl PublishedDay {
         let options = DayOptions { instrument: self.instrument.clone(), listed_trades };
         let mut trades =
             DayTrade::all_of(&generate_day(&self.figures, population, seed, &options)?);
-        // Numbers of its own: the other trades are the same with an auction and without.
+        // A separate random stream keeps the other trades the same with or without an auction.
         let random = &mut Random::new(seed, &format!("{}:auction", self.figures.date));
         let fills = self.auctions.fills(random)?;
         let firms = population.firms();
@@ -74,7 +75,7 @@ impl PublishedDay {
                 traded_at_ms: midnight_ms(self.figures.date) + time_of_day_ms,
             });
         }
-        // Stable: the first listed trade stays the open.
+        // The sort is stable, so the first listed trade remains the open.
         trades.sort_by_key(|trade| trade.traded_at_ms);
         for (trade, number) in trades.iter_mut().zip(1..) {
             trade.trade_number = number;
@@ -83,11 +84,11 @@ impl PublishedDay {
     }
 }
 
-/// Reads what [`super::read_instrument_figures`] reads, and each row's auctions. Their two
-/// columns may be empty or absent.
+/// Reads figures like [`super::read_instrument_figures`], together with each row's auctions. The
+/// two auction columns may be empty or absent.
 ///
 /// # Errors
-/// The first bad row, with the column, its value and what to do.
+/// Returns the first bad row, with the column, its value and how to correct it.
 pub fn read_published_days<R: Read>(input: R) -> Result<Table<PublishedDay>, Fault> {
     let mut seen = BTreeSet::new();
     registry_tables::read(input, WITH_AUCTIONS, |row| {
@@ -112,11 +113,11 @@ fn read_auctions(row: &Row<'_>) -> Result<AuctionFigures, Fault> {
     Ok(AuctionFigures { quantity_tco2e, amount_fen })
 }
 
-/// Writes days in the form that [`read_published_days`] reads; the columns of auctions only if
-/// a day has one.
+/// Writes days in the form that [`read_published_days`] reads. The auction columns are written only
+/// if some day has an auction.
 ///
 /// # Errors
-/// Only a fault of `output`.
+/// Fails only if writing to `output` fails.
 pub fn write_published_days<W: Write>(
     output: W,
     days: &[PublishedDay],

@@ -1,26 +1,27 @@
-//! The market's rules that daily figures can be held against.
+//! Validates daily figures against the market's rules.
 
 use time::Weekday;
 
 use super::figures::{DayFigures, SessionPrices};
 use super::money::yuan;
 
-/// A block trade has at least this many tonnes, a listed trade fewer.
+/// Minimum quantity of a block trade. A listed trade is always smaller.
 pub(super) const BLOCK_MIN_TCO2E: i64 = 100_000;
 /// A listed trade has at most this many tonnes.
 pub(super) const LISTED_MAX_TCO2E: i64 = BLOCK_MIN_TCO2E - 1;
 pub(super) const LISTED_LIMIT_PERCENT: i64 = 10;
 pub(super) const BLOCK_LIMIT_PERCENT: i64 = 30;
 
-/// Lowest and highest price within `percent` of the previous close, each
-/// rounded half up to the tick of one fen.
+/// Returns the lowest and highest price within `percent` of the previous close, each rounded half
+/// up to the tick of one fen.
 pub(super) fn limits_fen(previous_close_fen: i64, percent: i64) -> (i64, i64) {
     let rounded =
         |percent: i64| (i128::from(previous_close_fen) * i128::from(percent) + 50).div_euclid(100);
     (clamped(rounded(100 - percent)), clamped(rounded(100 + percent)))
 }
 
-/// Amount over quantity, rounded half up to the fen; `None` without quantity.
+/// Returns amount divided by quantity, rounded half up to the fen, or `None` if the quantity is not
+/// positive.
 pub(super) fn volume_weighted_average_fen(amount_fen: i64, quantity_tco2e: i64) -> Option<i64> {
     if quantity_tco2e <= 0 {
         return None;
@@ -29,11 +30,11 @@ pub(super) fn volume_weighted_average_fen(amount_fen: i64, quantity_tco2e: i64) 
     Some(clamped((2 * amount + quantity).div_euclid(2 * quantity)))
 }
 
-/// Lists where published figures break a rule of the market: one sentence
-/// each, none for figures that agree with every rule.
+/// Lists the market rules that published figures break, one sentence each. The list is empty if the
+/// figures satisfy every rule.
 ///
-/// Such a figure is a finding to write down, never to be bent; no trades can
-/// be made for it.
+/// A violation should be reported, and the figures must not be adjusted to hide it. No trades can
+/// be generated for such figures.
 #[must_use]
 pub fn contradictions(figures: &DayFigures) -> Vec<String> {
     let mut found = Vec::new();
@@ -57,7 +58,7 @@ pub fn contradictions(figures: &DayFigures) -> Vec<String> {
         || figures.listed_quantity_tco2e < 0
     {
         found.push(format!(
-            "listed_tco2e {} does not go with open, high and low",
+            "listed_tco2e {} is inconsistent with open, high and low",
             figures.listed_quantity_tco2e
         ));
     }
