@@ -1,4 +1,4 @@
-//! What answers clients: a member of the cluster, or a copy of one's data folder.
+//! The backend that serves clients: a cluster member, or a read-only copy of a data folder.
 
 use std::time::Duration;
 
@@ -12,22 +12,22 @@ use super::proposal::Proposal;
 use super::view::LedgerView;
 use crate::storage::Journal;
 
-/// A node that has known of no quorum for so long is cut off: an election takes less.
+/// A node that has seen no quorum for this long counts as partitioned. An election takes less time.
 const CUT_OFF: Duration = Duration::from_secs(6);
-/// So long after the last trade the exchange counts as at work.
+/// Trading counts as active for this long after the last trade.
 const TRADING_FOR: Duration = Duration::from_secs(1);
 
-/// Cheap to clone.
+/// A cluster member or a read-only copy. Cheap to clone.
 #[derive(Clone)]
 pub(crate) enum Replica {
-    /// Takes part: reads and writes.
+    /// A cluster member, which serves reads and writes.
     Member(Consensus),
-    /// Stands still: it answers reads that do not ask for the newest state.
+    /// A static copy, which serves only reads that allow stale data.
     Copy(StoredCopy),
 }
 
 impl Replica {
-    /// As [`Consensus::proposal`]; a copy takes nothing.
+    /// See [`Consensus::proposal`]. A copy rejects every proposal.
     pub(crate) fn proposal(&self) -> Proposal<'_> {
         match self {
             Self::Member(consensus) => consensus.proposal(),
@@ -35,8 +35,8 @@ impl Replica {
         }
     }
 
-    /// As [`Consensus::read_barrier`]; a copy does not know what came later.
-    /// The future is boxed for the reason that [`erased`](super::erased) gives.
+    /// See [`Consensus::read_barrier`]. A copy always fails, because it cannot know of later
+    /// entries. The future is boxed for the reason that [`erased`](super::erased) gives.
     pub(crate) fn read_barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
         Box::pin(async move {
             match self {
@@ -46,7 +46,7 @@ impl Replica {
         })
     }
 
-    /// The ledger as applied here.
+    /// Returns the ledger as applied on this node.
     pub(crate) fn ledger(&self) -> &RwLock<LedgerView> {
         match self {
             Self::Member(consensus) => consensus.ledger(),
@@ -54,7 +54,8 @@ impl Replica {
         }
     }
 
-    /// The same for a thread that may wait; ends its work when the node cannot go on.
+    /// Blocks the thread until it can read the ledger. Unwinds the thread if the node stops
+    /// applying entries.
     pub(crate) fn wait_for_ledger(&self) -> RwLockReadGuard<'_, LedgerView> {
         match self {
             Self::Member(consensus) => consensus.wait_for_ledger(),
@@ -62,7 +63,7 @@ impl Replica {
         }
     }
 
-    /// The latest term that this node knows of; a copy takes part in none.
+    /// Returns the latest term that this node knows of, or 0 for a copy.
     pub(crate) fn term(&self) -> u64 {
         match self {
             Self::Member(consensus) => consensus.term(),
@@ -70,7 +71,7 @@ impl Replica {
         }
     }
 
-    /// The members and where they are.
+    /// Returns the directory of members and their addresses.
     pub(crate) fn directory(&self) -> &Directory {
         match self {
             Self::Member(consensus) => consensus.directory(),
@@ -78,8 +79,8 @@ impl Replica {
         }
     }
 
-    /// Since when, at most, something newer may have been committed than is read
-    /// here, which is all up to this index; none when that is not known.
+    /// Returns an upper bound on the staleness of the state at `applied_index`, or `None` if it is
+    /// unknown.
     pub(crate) fn stale(&self, applied_index: u64) -> Option<Duration> {
         match self {
             Self::Member(consensus) => consensus.freshness().stale(applied_index),
@@ -87,26 +88,26 @@ impl Replica {
         }
     }
 
-    /// Whether this node has known of no quorum for some seconds, as a copy never does:
-    /// what it holds may be long superseded.
+    /// Returns whether this node has seen no quorum for several seconds, so that its state may be
+    /// stale. Always true for a copy.
     pub(crate) fn is_cut_off(&self) -> bool {
         let Self::Member(consensus) = self else { return true };
         consensus.freshness().quorum_age().is_none_or(|age| age >= CUT_OFF)
     }
 
-    /// Whether the exchange is at work.
+    /// Returns whether trades were applied recently.
     pub(crate) fn is_trading(&self) -> bool {
         let Self::Member(consensus) = self else { return false };
         consensus.inner.applied.traded_at.lock().is_some_and(|at| at.elapsed() < TRADING_FOR)
     }
 
-    /// This node's part in the consensus, if it leads.
+    /// Returns the consensus handle if this node is the leader.
     pub(crate) fn leading(&self) -> Result<&Consensus, Unavailable> {
         let Self::Member(consensus) = self else { return Err(Unavailable::ReadOnlyCopy) };
         consensus.must_lead().map(|()| consensus)
     }
 
-    /// Every event of what is applied here.
+    /// Returns the journal of all events applied on this node.
     pub(crate) fn journal(&self) -> &Journal {
         match self {
             Self::Member(consensus) => consensus.journal(),
@@ -114,7 +115,7 @@ impl Replica {
         }
     }
 
-    /// This node's own view; needs no quorum.
+    /// Returns this node's local view of the cluster. Needs no quorum.
     pub(crate) fn status(&self) -> RaftStatus {
         match self {
             Self::Member(consensus) => consensus.status(),
@@ -122,8 +123,8 @@ impl Replica {
         }
     }
 
-    /// Whether what is read here counts: what a node knows that others went on without, or
-    /// that lost a part of its log, may have been decided otherwise since.
+    /// Fails if this node is superseded or fenced. The cluster may have made decisions that
+    /// contradict such a node's state.
     pub(crate) fn serves(&self) -> Result<(), Unavailable> {
         match self {
             Self::Member(consensus) => consensus.serves(),
@@ -131,7 +132,7 @@ impl Replica {
         }
     }
 
-    /// As [`Consensus::lacks`]; a copy acknowledges nothing.
+    /// See [`Consensus::lacks`]. Always `None` for a copy, which acknowledges no entries.
     pub(crate) fn lacks(&self) -> Option<u64> {
         match self {
             Self::Member(consensus) => consensus.lacks(),
@@ -139,9 +140,8 @@ impl Replica {
         }
     }
 
-    /// Whether clients should come here: something was committed in the last seconds, as
-    /// far as this node knows, and it takes part. Never to a copy, nor to a node that is cut
-    /// off.
+    /// Returns whether clients should use this node: it is an active member and knows of a commit
+    /// in the last few seconds. False for a copy or a partitioned node.
     pub(crate) fn is_serving(&self) -> bool {
         let Self::Member(consensus) = self else { return false };
         let is_left_out = self.serves().is_err() || consensus.directory().is_retired();

@@ -1,6 +1,7 @@
-//! Rules that came after this program: a node stops before it applies anything by
-//! them, because it would come to another state than the others. A leader proposes
-//! nothing that would stop a member.
+//! Guards against rules that are newer than this binary.
+//!
+//! A node stops before it applies an entry under unknown rules, because its state would diverge
+//! from the other nodes. A leader proposes no command that would stop a member.
 
 use std::fmt;
 
@@ -13,59 +14,58 @@ use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
 use crate::operations::since::{Unready, check_in_force, check_known};
 
-/// What a person does about it.
-const ADVICE: &str = "Nothing of it is lost or damaged: install the program that the other \
-                      nodes run (`registryctl cluster status --wide` names each node's version \
-                      and the rules that it knows) and start the node again with the same data \
-                      folder; do not wipe it";
+/// The remedy that is appended to these errors.
+const ADVICE: &str = "No data is lost or damaged: install the release that the other nodes run (`registryctl \
+     cluster status --wide` shows each node's release and the rules that it supports) and \
+     restart the node with the same data folder; do not wipe it";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The log goes on by rules that this program does not know. Nothing is lost:
-/// the node goes on where it stopped, once it is a later program.
+/// The log needs rules that this binary does not support. No data is lost: after an upgrade, the
+/// node resumes where it stopped.
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum LaterRules {
-    /// They are in force.
+    /// An unsupported rules version is in force.
     #[error(
-        "{met} version {version} of the rules; this program ({}) applies versions up to {known}, \
-         so the node stops before it applies anything by the others. {}",
+        "{met} version {version} of the rules; this release ({}) supports versions up to \
+         {known}, so the node stops before it applies anything under the newer rules. {}",
         VERSION,
         ADVICE
     )]
     InForce { met: Met, version: u32, known: u32 },
-    /// Or an entry has what came with them.
+    /// An entry contains a command, field or format that this binary does not know.
     #[error(
-        "log entry {log_index} has {what}: it comes of a later program than this one ({}), so the \
-         node stops before it applies the entry. {}",
+        "log entry {log_index} has {what}: it was written by a newer release than this one \
+         ({}), so the node stops before it applies the entry. {}",
         VERSION,
         ADVICE
     )]
     Entry { log_index: u64, what: String },
 }
 
-/// Where later rules were met.
+/// Where the unsupported rules version was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Met {
-    /// A command puts them in force.
+    /// In a log entry that activates it.
     Entry { log_index: u64 },
-    /// The records of this node's own, or of a copy.
+    /// In the stored ledger of this node or of a copy.
     Ledger,
-    /// A snapshot that another node sent.
+    /// In a snapshot that another node sent.
     Snapshot { log_index: u64 },
 }
 
 impl fmt::Display for Met {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Entry { log_index } => write!(f, "log entry {log_index} puts in force"),
-            Self::Ledger => write!(f, "the ledger in the data folder goes by"),
+            Self::Entry { log_index } => write!(f, "log entry {log_index} activates"),
+            Self::Ledger => write!(f, "the ledger in the data folder uses"),
             Self::Snapshot { log_index } => {
-                write!(f, "the snapshot at log index {log_index} that arrived goes by")
+                write!(f, "the received snapshot at log index {log_index} uses")
             }
         }
     }
 }
 
-/// Refuses a ledger whose rules in force came after those that are known.
+/// Fails if the ledger's rules version is newer than `known`.
 pub(crate) fn check(ledger: &Ledger, known: u32, met: Met) -> Result<(), LaterRules> {
     match ledger.rules_version() {
         version if version > known => Err(LaterRules::InForce { met, version, known }),
@@ -73,7 +73,7 @@ pub(crate) fn check(ledger: &Ledger, known: u32, met: Met) -> Result<(), LaterRu
     }
 }
 
-/// Refuses an entry with anything that this program does not know, and would pass over.
+/// Rejects an entry with content that this binary does not know and would otherwise silently skip.
 pub(crate) fn check_entry(
     log_id: &LogId,
     payload: &Bytes,
@@ -87,7 +87,7 @@ pub(crate) fn check_entry(
         return refused(format!("a salt of {} bytes", batch.salt.len()));
     }
     let has_commands = batch.commands.iter().all(|command| command.command.is_some());
-    // What was passed over is missing in the length: only then it is looked for.
+    // Skipped fields make the re-encoded length differ, so search for them only in that case.
     if has_commands && batch.encoded_len() == payload.len() {
         return Ok(());
     }
@@ -108,28 +108,28 @@ fn told(unready: &Unready) -> String {
     }
 }
 
-/// Versions of the rules.
+/// The rules version in force, and the newest version that this binary supports.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rules {
-    /// Everything that the log holds so far is decided by this one or an earlier one.
+    /// The version in force. Every entry so far was decided under this version or an earlier one.
     pub(crate) in_force: u32,
-    /// The latest that this program applies.
+    /// The newest version that this binary supports.
     pub(crate) known: u32,
 }
 
-/// Refuses a command that some member could not apply, or not as the others do.
+/// Rejects a command that some member could not apply, or would apply differently.
 pub(super) fn check_proposal(
     command: &LogCommand,
     decoded: &Command,
     Rules { in_force, known }: Rules,
 ) -> Result<(), Rejection> {
     let refused = |field: &str, message| Err(Rejection::new(Reason::RulesVersion, field, message));
-    // Rules that this leader does not know would stop it, and whoever else runs the same
-    // program.
+    // Activating rules that this leader does not support would stop it, and every node on the same
+    // release.
     if let Some(version) = decoded.rules_to_activate().filter(|version| *version > known) {
         let message = format!(
-            "the leader's program knows the rules up to version {known}, not {version}; upgrade \
-             every node first (`registryctl runbook rolling-upgrade`)"
+            "the leader's release supports the rules up to version {known}, not {version}; \
+             upgrade every node first (`registryctl runbook rolling-upgrade`)"
         );
         return refused("rules_version", message);
     }
@@ -138,14 +138,14 @@ pub(super) fn check_proposal(
             let next = in_force.saturating_add(1);
             let message = format!(
                 "{name} comes with version {since} of the rules, and version {in_force} is in \
-                 force: this attempt was not applied. Once every node knows it, two registry \
-                 officers put version {since} in force, one version after the other, the next with \
-                 `registryctl cluster rules activate --to {next}` \
-                 (`registryctl runbook rolling-upgrade`)"
+                 force: this attempt was not applied. Once every node supports version {since}, \
+                 two registry officers must activate the versions one at a time, starting with \
+                 `registryctl cluster rules activate --to {next}` (`registryctl runbook \
+                 rolling-upgrade`)"
             );
             refused(&name, message)
         }
-        // It was read by this program.
+        // This binary decoded the command, so the command has no unknown fields.
         Err(Unready::Unknown { .. }) | Ok(()) => Ok(()),
     }
 }
@@ -206,7 +206,7 @@ mod tests {
         thread.join().expect_err("no ledger");
     }
 
-    /// The approval comes under the id of an answer that the ledger forgets with it.
+    /// The approval reuses a request id whose stored response expires in the same entry.
     #[test]
     fn rules_that_are_not_known_stop_a_node_also_under_a_request_id_used_before() {
         let member = Member { node_id: 11, storage_id: vec![7; 16].into() };
@@ -275,7 +275,7 @@ mod tests {
         let known = batch(Some(open_bank("r")), &[7; SALT_BYTES]);
         assert_eq!(checked(&known.encode_to_vec()), Ok(()));
         assert_eq!(checked(&batch(Some(open_bank("r")), &[]).encode_to_vec()), Ok(()), "earlier");
-        // A command of number 1000, and a field 15 of the batch.
+        // An unknown command with field number 1000, and an unknown field 15 in the batch.
         let command = [&known.encode_to_vec()[..], &[0x1a, 0x03, 0xc2, 0x3e, 0x00]].concat();
         let field = [&known.encode_to_vec()[..], &[0x78, 0x01]].concat();
         for (bytes, what) in [
@@ -290,7 +290,7 @@ mod tests {
         }
     }
 
-    /// A leader that salts its entries has read its commands; one before may not have.
+    /// A leader that salts its entries has validated its commands. An older leader may not have.
     #[test]
     fn a_command_that_only_a_later_leader_could_read_stops_a_node() {
         let log_id = LogId { leader_id: LeaderId::new(1, 11), index: 9 };

@@ -1,4 +1,4 @@
-//! Opens the node's storage and starts its part in the consensus.
+//! Opens the node's storage and starts Raft.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -56,25 +56,26 @@ use crate::storage::{
     storage_id,
 };
 
-/// Sending and installing a whole snapshot across the cities.
+/// Timeout for sending a whole snapshot to the other city and installing it.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(600);
-/// Entries per replication message; the byte cap of the log reader binds first for large ones.
+/// Maximum entries per replication message. For large entries, the log reader's byte limit applies
+/// first.
 const MESSAGE_ENTRIES: u64 = 32;
 
-/// This node's part in the consensus.
+/// A running Raft node.
 pub(crate) struct Running {
     pub(crate) consensus: Consensus,
     snapshots: SnapshotStore,
     certificates: Arc<Certificates>,
 }
 
-/// Opens storage under the data folder and starts.
+/// Opens the storage in the data folder and starts Raft.
 pub(crate) fn start(
     config: Arc<Config>,
     certificates: Arc<Certificates>,
     threads: &StorageThreads,
 ) -> LocalBoxFuture<'_, anyhow::Result<Running>> {
-    // Large, and part of every future that awaits it.
+    // Box this large future, which would otherwise be embedded in every future that awaits it.
     Box::pin(open_and_start(config, certificates, threads))
 }
 
@@ -87,7 +88,7 @@ async fn open_and_start(
     data_dir::check_no_unfinished_restore(data)?;
     let epochs = Epochs::open(&config)?;
     storage_id::check_log_is_there(data)?;
-    // Gives back room that the log may need to open.
+    // Open the snapshots first. That frees disk space which the log may need to open.
     let snapshots = SnapshotStore::open(&data.join("snapshots"))?.of_cluster(&config.cluster_id);
     recovery_on_disk::finish(data, config.node.id)?;
     let mut log = LogStore::open(&data.join("log"), threads)?;
@@ -119,9 +120,9 @@ async fn open_and_start(
     let settings = Arc::new(settings.validate()?);
     let started =
         Box::pin(Raft::new(config.node.id, settings, peers.clone(), log.clone(), machine)).await;
-    // Committed entries are applied in there.
+    // `Raft::new` applies committed entries, so it can fail for the ledger's reasons too.
     let raft = started.map_err(|error| stopped(&applied).unwrap_or_else(|| error.into()))?;
-    // What is in the log only is known now.
+    // Check again, now that the entries which were only in the log are applied.
     if let Some(topology) = directory.topology() {
         of_folder(check_own_record(&topology, &config, own))?;
         let begun = directory.epochs().own();
@@ -172,7 +173,8 @@ async fn open_and_start(
     Ok(Running { consensus, snapshots, certificates })
 }
 
-/// Refuses a ledger whose log is empty: whoever applied an entry has a vote and a log.
+/// Fails if the ledger has applied entries but the log is empty. A node that applied an entry must
+/// have a vote and a log.
 fn check_log_was_kept(
     log: &LogStore,
     opened: &OpenedLedger,
@@ -180,17 +182,18 @@ fn check_log_was_kept(
 ) -> Result<(), StorageError> {
     if log.is_empty() && opened.mark.last_applied.is_some() {
         let what = data.join("log").display().to_string();
-        let why = "it is empty, and the ledger beside it is not: the log was lost".into();
+        let why = "it is empty, but the ledger is not: the log was lost".into();
         return Err(StorageError::Corrupt { what, why });
     }
     Ok(())
 }
 
-/// Refuses a ledger that was restored for another cluster.
+/// Fails if the ledger was restored for another cluster.
 fn check_restoration(restoration: &Restoration, config: &Config) -> anyhow::Result<()> {
     anyhow::ensure!(
         restoration.cluster_id == config.cluster_id,
-        "the ledger under {} was restored for cluster {}, this node is configured for {}: put the right data folder in its place, or restore again with this node's configuration",
+        "the ledger under {} was restored for cluster {}, but this node is configured for {}: \
+         put the right data folder in its place, or restore again with this node's configuration",
         config.node.data_dir.display(),
         restoration.cluster_id,
         config.cluster_id
@@ -198,31 +201,33 @@ fn check_restoration(restoration: &Restoration, config: &Config) -> anyhow::Resu
     Ok(())
 }
 
-/// Why nothing more is applied here.
+/// Returns the reason why this node stopped applying entries, if it did.
 fn stopped(applied: &Applied) -> Option<anyhow::Error> {
     applied.stopped.get().cloned().map(Stop::into_error)
 }
 
-/// Refuses a ledger that is not this node's.
+/// Fails if the ledger's cluster id or layout differs from the configuration.
 fn check_genesis(genesis: &Genesis, config: &Config) -> anyhow::Result<()> {
     let data = config.node.data_dir.display();
     anyhow::ensure!(
         genesis.cluster_id == config.cluster_id,
-        "the ledger under {data} is that of cluster {}, this node is configured for {}: put the right data folder in its place",
+        "the ledger under {data} belongs to cluster {}, but this node is configured for {}: put \
+         the right data folder in its place",
         genesis.cluster_id,
         config.cluster_id
     );
     anyhow::ensure!(
         genesis.layout == config.layout.as_str(),
-        "the cluster was formed with layout {}, this node is configured for {}: the layout of a cluster does not change, correct the configuration",
+        "the cluster was formed with layout {}, but this node is configured for {}: a cluster's \
+         layout cannot change, so correct the configuration",
         genesis.layout,
         config.layout.as_str()
     );
     Ok(())
 }
 
-/// The third place of the witnessed layout stands for election after the others:
-/// it leads only when nobody else has the newest entries.
+/// Returns the range of the election timeout. A witness waits longer than the other nodes, so it is
+/// elected only if no other node has the newest entries.
 fn election_timeout_ms(config: &Config) -> (u64, u64) {
     let RaftConfig { election_timeout_min_ms: min, election_timeout_max_ms: max, .. } = config.raft;
     let alone = config.members.iter().filter(|of| of.city == config.node.city).count() == 1;
@@ -232,7 +237,7 @@ fn election_timeout_ms(config: &Config) -> (u64, u64) {
     }
 }
 
-/// Until this node notices that its consensus has stopped, at most.
+/// Maximum delay before this node notices that Raft has stopped.
 const FAILURE_NOTICED: Duration = Duration::from_millis(100);
 
 fn settings(config: &Config) -> RaftSettings {
@@ -245,16 +250,15 @@ fn settings(config: &Config) -> RaftSettings {
         election_timeout_max: election_timeout_max_ms,
         enable_pre_vote: Some(true),
         quorum_loss_probe_interval: Some(2 * election_timeout_max_ms),
-        // A member with less log than it acknowledged is a fault, not a new start.
+        // A follower that lost acknowledged entries is a fault and must not be silently refilled.
         allow_log_reversion: Some(false),
-        // Entries go to the others while they are being written here. A leader that
-        // came back in its old term with less than it sent would give the same
-        // positions other content.
+        // Entries are replicated while they are still being written locally. A leader that resumed
+        // its old term without them would reuse their log ids for different content.
         enable_leader_restore: Some(false),
         snapshot_policy: SnapshotPolicy::Never,
-        // `log_purge` does it, for it knows who still needs what.
+        // `log_purge` purges instead, because it tracks the entries that each member still needs.
         max_in_snapshot_log_to_keep: u64::MAX,
-        // Members that lag are helped by log entries while those exist.
+        // Catch lagging members up from the log for as long as the entries exist.
         replication_lag_threshold: u64::MAX,
         install_snapshot_timeout: u64::try_from(SNAPSHOT_TIMEOUT.as_millis()).unwrap_or(u64::MAX),
         max_payload_entries: MESSAGE_ENTRIES,
@@ -263,7 +267,8 @@ fn settings(config: &Config) -> RaftSettings {
 }
 
 impl Running {
-    /// Serves the peer port until dropped: the others' streams never end by themselves.
+    /// Serves the peer port until the future is dropped. There is no graceful shutdown, because the
+    /// peers' streams never end on their own.
     pub(crate) async fn serve_peer_port(&self, config: Arc<Config>) -> anyhow::Result<()> {
         let service = PeerService {
             config: config.clone(),
@@ -287,7 +292,7 @@ impl Running {
         Ok(())
     }
 
-    /// Resolves when the consensus can no longer run here, with the reason.
+    /// Resolves with the reason when this node can no longer run Raft.
     pub(crate) async fn failure(&self) -> anyhow::Error {
         tokio::select! {
             failure = self.consensus_failure() => failure,
@@ -306,13 +311,14 @@ impl Running {
             if metrics.changed().await.is_err() {
                 return anyhow::anyhow!("consensus stopped");
             }
-            // They change several times an entry, and the main thread would wake for each.
+            // The metrics change several times per entry. Sleep, so that the main thread does not
+            // wake for each change.
             tokio::time::sleep(FAILURE_NOTICED).await;
         }
     }
 
-    /// Stops taking part and writes the applied ledger to disk, so that the
-    /// next start has little to apply again.
+    /// Flushes the applied ledger and shuts down Raft. The flush leaves the next start little to
+    /// reapply.
     pub(crate) async fn stop(&self) -> anyhow::Result<()> {
         let flushed =
             self.consensus.raft().with_state_machine(|machine| Box::pin(machine.flush())).await?;

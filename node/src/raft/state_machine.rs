@@ -1,4 +1,4 @@
-//! Feeds committed entries to the ledger and keeps its records on disk; no rules here.
+//! Applies committed entries to the ledger and persists its records. It contains no business rules.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -32,45 +32,49 @@ use crate::storage::{
     Underway, mark_format,
 };
 
-/// Changed records are handed to the disk at this number or age, whichever
-/// comes first: a record that changes often is written once per flush.
+/// Changed records are flushed at this count or at `FLUSH_AGE`, whichever comes first. A frequently
+/// changed record is written only once per flush.
 const FLUSH_RECORDS: usize = 1_000_000;
 const FLUSH_AGE: Duration = Duration::from_millis(500);
-/// Many records become a file of their own; fewer and larger ones need less
-/// merging. It is also the work that a node repeats after a crash.
+/// Flush interval for large batches, which are written as files of their own. Fewer, larger files
+/// need less compaction, but a node must reapply this much work after a crash.
 const FLUSH_AGE_OF_MANY: Duration = Duration::from_secs(3);
-/// The same by the bytes of the entries: the records of trades are few, and large.
+/// Flush threshold in bytes of applied entries. It is needed because trade records are few but
+/// large.
 const FLUSH_BYTES: usize = 64 << 20;
-/// With so many waiting, applying waits for the disk instead of filling the memory.
+/// Number of unflushed records at which applying waits for the disk, to bound memory use.
 const BACKLOG_RECORDS: usize = 2 * FLUSH_RECORDS;
 
-/// What the rest of the node sees of the applied state.
+/// The applied state, shared with the rest of the node.
 pub(crate) struct Applied {
-    /// Held for as long as an entry takes to apply, which may be seconds:
-    /// whoever waits for it must leave the thread to others meanwhile.
+    /// The ledger. The write lock is held while an entry is applied, which may take seconds, so
+    /// async tasks must not block their thread on it.
     pub(crate) view: RwLock<LedgerView>,
-    /// What this cluster is, once known; consensus does not wait for the view.
+    /// The cluster's genesis, once applied. It is kept here so that consensus code need not lock
+    /// `view`.
     pub(crate) genesis: OnceLock<Genesis>,
-    /// The cluster's record; none before the genesis.
+    /// The cluster topology. `None` before the genesis.
     pub(crate) topology: watch::Sender<Option<Arc<Topology>>>,
-    /// Every event of what is applied.
+    /// The journal of all applied events.
     pub(crate) journal: Journal,
     /// Last applied log index.
     pub(crate) index: watch::Sender<u64>,
-    /// Entries before this one came in a snapshot: what the log has in their places may
-    /// never have been committed.
+    /// First index after the last installed snapshot. Local log entries before it may never have
+    /// been committed.
     pub(crate) own_from: AtomicU64,
     pub(crate) commands: AtomicU64,
     /// When trades were last applied.
     pub(crate) traded_at: parking_lot::Mutex<Option<Instant>>,
     pub(crate) snapshots_installed: AtomicU64,
-    /// Why nothing more is applied here.
+    /// The reason why this node stopped applying entries.
     pub(crate) stopped: SetOnce<Stop>,
 }
 
 impl Applied {
-    /// The ledger, for a thread that may wait. Under rules that this node does not know
-    /// nobody gets it any more: then the thread's work ends here, as the node does.
+    /// Blocks the thread until it can read the ledger.
+    ///
+    /// If the node has stopped applying entries, the lock is never released. The thread then
+    /// unwinds instead, since the node is exiting.
     pub(crate) fn wait_for_view(&self) -> RwLockReadGuard<'_, LedgerView> {
         block_on(async {
             tokio::select! {
@@ -81,7 +85,7 @@ impl Applied {
         })
     }
 
-    /// Lets others know what the cluster is.
+    /// Publishes the ledger's genesis and topology to the rest of the node.
     fn note_cluster(&self, ledger: &Ledger) {
         if let Some(genesis) = ledger.genesis() {
             self.genesis.get_or_init(|| genesis.clone());
@@ -108,14 +112,14 @@ pub(crate) struct StateMachine {
     last_applied: Option<LogId>,
     membership: StoredMembership,
     flushed: Instant,
-    /// Of the entries that were applied since.
+    /// Bytes of the entries applied since the last flush.
     unflushed_bytes: usize,
     /// Newest version of the rules that this node applies.
     rules_known: u32,
 }
 
 impl StateMachine {
-    /// Takes over the ledger as loaded from disk.
+    /// Creates the state machine from the ledger that was loaded from disk.
     pub(crate) fn new(
         opened: OpenedLedger,
         store: LedgerStore,
@@ -148,12 +152,12 @@ impl StateMachine {
         Ok((machine, applied))
     }
 
-    /// Applies no rules after this version, as an earlier program would.
+    /// Limits the supported rules to this version, to imitate an older release.
     pub(crate) fn with_rules_up_to(self, rules_known: u32) -> Self {
         Self { rules_known, ..self }
     }
 
-    /// The mark of this state of the ledger.
+    /// Builds the applied-state marker for the ledger's current state.
     fn mark(&self, ledger: &Ledger) -> AppliedMark {
         AppliedMark {
             format: mark_format(ledger),
@@ -178,7 +182,7 @@ impl StateMachine {
         }));
         let applied = match applied {
             Ok((answers, sealed)) => answers.map(|answers| (answers, sealed)),
-            // A simulation names its seed when it panics.
+            // Let the panic propagate in a simulation, which then reports its seed.
             Err(panic) if simulation().is_some() => resume_unwind(panic),
             Err(panic) => Err(CorruptLedger::from_panic(log_id.index, &*panic).into()),
         };
@@ -203,7 +207,7 @@ impl StateMachine {
         Ok(answers)
     }
 
-    /// Notes why nothing more is applied here.
+    /// Records why this node stops applying entries, and returns the error for openraft.
     fn stop(&self, reason: impl Into<Stop>) -> io::Error {
         let reason = reason.into();
         let error = io::Error::other(reason.clone());
@@ -225,7 +229,8 @@ impl StateMachine {
         self.store.write(changed).await
     }
 
-    /// What changed since the last flush, with the mark of what it leads to.
+    /// Takes the changes since the last flush, with the applied-state marker of the resulting
+    /// state.
     async fn take_changes(&mut self) -> LedgerWrite {
         self.flushed = Instant::now();
         let bytes = std::mem::take(&mut self.unflushed_bytes);
@@ -241,8 +246,8 @@ impl StateMachine {
         LedgerWrite { changes, events, mark, finished }
     }
 
-    /// Writes everything that is applied to disk, for a clean stop. Nothing
-    /// else may be applied before it resolves.
+    /// Flushes all applied state to disk, for a clean stop. No entry may be applied until the
+    /// future resolves.
     pub(crate) fn flush(
         &mut self,
     ) -> impl Future<Output = Result<(), StorageError>> + Send + use<> {
@@ -253,8 +258,8 @@ impl StateMachine {
         }
     }
 
-    /// Queues a checkpoint of exactly this state for a backup, as one for a
-    /// snapshot is. Nothing else may be applied before it resolves.
+    /// Queues a RocksDB checkpoint of exactly the current state, for a backup. No entry may be
+    /// applied until the future resolves.
     pub(crate) fn start_backup(
         &mut self,
         staging: PathBuf,
@@ -275,14 +280,14 @@ impl StateMachine {
     }
 }
 
-/// A checkpoint for a backup, under way, and what its ledger is.
+/// A pending RocksDB checkpoint for a backup, with a description of its ledger.
 pub(crate) struct BackupCheckpoint {
     pub(crate) mark: AppliedMark,
     pub(crate) ledger_time: LedgerTime,
     pub(crate) event_count: u64,
     pub(crate) root_sha256: [u8; 32],
     pub(crate) made: Underway<()>,
-    /// Where a snapshot may lie that has tables of it.
+    /// The snapshot store, whose latest snapshot may share table files with this checkpoint.
     pub(crate) snapshots: SnapshotStore,
 }
 
@@ -294,7 +299,7 @@ pub(crate) fn read_mark(
     mark: &AppliedMark,
 ) -> Result<(Option<LogId>, StoredMembership), StorageError> {
     let corrupt = |e: wire::Malformed| StorageError::Corrupt {
-        what: "the ledger mark".into(),
+        what: "the ledger's applied-state marker".into(),
         why: e.to_string(),
     };
     let last = mark.last_applied.map(wire::log_id_in).transpose().map_err(corrupt)?;
@@ -307,7 +312,7 @@ fn meta_of(folder: &SnapshotFolder) -> Result<SnapshotMeta, StorageError> {
     Ok(SnapshotMeta { last_log_id, last_membership })
 }
 
-/// A snapshot folder as the consensus library passes it around.
+/// Wraps a snapshot folder in openraft's snapshot type.
 pub(crate) fn as_snapshot(folder: SnapshotFolder) -> Result<Snapshot, StorageError> {
     Ok(Snapshot { meta: meta_of(&folder)?, snapshot: folder })
 }
@@ -354,7 +359,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         let staging = self.snapshots.staging("own");
-        // Changes are taken only when they are sure to be written.
+        // Take the changes only if they will be written. Otherwise they would be lost.
         let (mark, checkpoint) = match staging {
             Err(error) => (self.mark(&self.applied.view.read().await.ledger), Err(error)),
             Ok(staging) => {
@@ -370,7 +375,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &SnapshotMeta,
         snapshot: SnapshotFolder,
     ) -> io::Result<()> {
-        // Nothing of this node's own goes before all of the snapshot was read.
+        // Read the whole snapshot before discarding any local state.
         let prepared = self.store.prepare_replacement(snapshot.path.clone()).await?;
         let opened = prepared.finished().await?;
         let (last_applied, membership) = read_mark(&opened.mark)?;
@@ -378,7 +383,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         rules::check(&opened.ledger, self.rules_known, met).map_err(|later| self.stop(later))?;
         if last_applied != meta.last_log_id {
             return Err(io::Error::other(format!(
-                "snapshot {} does not reflect {:?}",
+                "snapshot {} does not contain the state at {:?}",
                 meta.last_log_id.as_ref().map_or(0, |id| id.index),
                 meta.last_log_id
             )));
@@ -394,13 +399,13 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         self.applied.note_cluster(&view.ledger);
         let old = {
             let mut current = self.applied.view.write().await;
-            // Whoever sees the snapshot's index also sees how the node came there.
+            // Count first, so that a reader that sees the snapshot's index also sees the install.
             self.applied.snapshots_installed.fetch_add(1, Ordering::Relaxed);
             std::mem::replace(&mut *current, view)
         };
-        // Readers do not wait while its memory is given back.
+        // Free the old ledger outside the lock, so that readers do not wait.
         blocking(move || drop(old)).await?;
-        // First, for whoever waits for the index may read the log at once.
+        // Store this first, because a task that waits for the index may read the log immediately.
         self.applied.own_from.store(log_index + 1, Ordering::Release);
         self.applied.index.send_replace(log_index);
         Ok(())
@@ -412,7 +417,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 }
 
 impl StateMachine {
-    /// An entry without commands changes nothing but the position.
+    /// Advances the log position for an entry without commands.
     async fn advance_only(&self, log_id: &LogId) {
         let mut view = self.applied.view.write().await;
         let digest = view.digest;
@@ -429,13 +434,14 @@ impl StateMachine {
     }
 }
 
-/// A checkpoint that the ledger's writer makes in a staging folder.
+/// A RocksDB checkpoint that the ledger's writer is creating in a staging folder.
 struct Checkpoint {
     staging: PathBuf,
     made: Underway<()>,
 }
 
-/// Waits for the checkpoint that was queued when it was made, and keeps it.
+/// Waits for the RocksDB checkpoint that was queued when this builder was created, and publishes it
+/// as a snapshot.
 pub(crate) struct SnapshotBuilder {
     snapshots: SnapshotStore,
     mark: AppliedMark,
@@ -449,11 +455,11 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let Checkpoint { staging, made } = self
             .checkpoint
             .take()
-            .ok_or_else(|| io::Error::other("a snapshot builder builds once"))??;
+            .ok_or_else(|| io::Error::other("a snapshot builder can be used only once"))??;
         made.finished().await?;
         let snapshots = self.snapshots.clone();
         let mark = self.mark.clone();
-        // Hashing and syncing files would hold up the runtime.
+        // Hashing and syncing files would block the runtime.
         let folder = blocking(move || snapshots.publish(&staging, mark)).await??;
         Ok(as_snapshot(folder)?)
     }

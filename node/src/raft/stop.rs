@@ -4,7 +4,7 @@ use std::any::Any;
 
 use super::rules::LaterRules;
 
-/// The reason for which a node applies no more entries and ends.
+/// The reason why a node stops applying entries and exits.
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum Stop {
     #[error(transparent)]
@@ -14,7 +14,7 @@ pub(crate) enum Stop {
 }
 
 impl Stop {
-    /// The error from which the exit code is chosen.
+    /// Converts to the error whose type determines the exit code.
     pub(crate) fn into_error(self) -> anyhow::Error {
         match self {
             Self::LaterRules(later) => later.into(),
@@ -23,7 +23,7 @@ impl Stop {
     }
 }
 
-/// The ledger in memory met a state that the rules exclude, in the middle of an entry.
+/// The in-memory ledger reached an impossible state while applying an entry.
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
     "the ledger is corrupt at log entry {log_index}: {what}. The node stops before it stores any \
@@ -35,7 +35,8 @@ pub(crate) struct CorruptLedger {
 }
 
 impl CorruptLedger {
-    /// The ledger panics only when an assertion about its state fails.
+    /// Converts a panic to this error. The ledger panics only when an assertion about its state
+    /// fails.
     pub(crate) fn from_panic(log_index: u64, panic: &(dyn Any + Send)) -> Self {
         let formatted = panic.downcast_ref::<String>().map(String::as_str);
         let what = formatted.or(panic.downcast_ref::<&str>().copied());

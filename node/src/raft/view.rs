@@ -4,10 +4,11 @@ use std::collections::VecDeque;
 
 use registry_ledger::{Digest, Ledger};
 
-/// Positions whose digest is remembered, so that nodes can be compared at the same index.
+/// Number of recent log positions whose state digest is kept, so that nodes can be compared at the
+/// same index.
 const REMEMBERED: usize = 4096;
 
-/// What readers see: one consistent ledger and its place in the log.
+/// A consistent view of the ledger for readers, with its log position.
 pub(crate) struct LedgerView {
     pub(crate) ledger: Ledger,
     /// Term of the entry at `log_index`.
@@ -25,7 +26,7 @@ impl LedgerView {
         Self { ledger, term, log_index, digest, recent: VecDeque::from([(log_index, digest)]) }
     }
 
-    /// Moves on to a later log position.
+    /// Advances to a later log position.
     pub(super) fn advance(&mut self, term: u64, log_index: u64, digest: Digest) {
         self.term = term;
         self.log_index = log_index;
@@ -36,7 +37,7 @@ impl LedgerView {
         self.recent.push_back((log_index, digest));
     }
 
-    /// The state digest after `log_index` was applied, if it is still remembered.
+    /// Returns the state digest after `log_index` was applied, if it is still kept.
     pub(crate) fn digest_at(&self, log_index: u64) -> Option<Digest> {
         let at = self.recent.binary_search_by_key(&log_index, |(index, _)| *index).ok()?;
         self.recent.get(at).map(|(_, digest)| *digest)

@@ -1,5 +1,5 @@
-//! What can be known before hours of copying: whether backup, archive and order fit together.
-//! The work itself finds all of it again, and more.
+//! Checks that the backup, the archive and the requested position fit together, before hours of
+//! copying. The restore itself repeats these checks and adds more.
 
 use registry_core::backup::archive::end_of_archive;
 use registry_ledger::{Reason, Rejection};
@@ -11,10 +11,11 @@ use super::folder::{RestoreError, RestorePlan, damaged};
 use crate::consensus_types::wire;
 
 pub(super) fn look(plan: &RestorePlan<'_>, manifest: &BackupManifest) -> Result<(), RestoreError> {
-    // The ledger knows the names before this one, too.
+    // The ledger later checks the cluster's former ids too.
     if manifest.cluster_id == plan.cluster_id {
         let message = format!(
-            "{} is the cluster that was copied, and its nodes may live: give the new cluster an id that was never used",
+            "{} is the cluster that was copied, and its nodes may still be running: give the \
+             new cluster an id that was never used",
             plan.cluster_id
         );
         let refused = Rejection::new(Reason::AlreadyBootstrapped, "cluster_id", message);
@@ -25,7 +26,7 @@ pub(super) fn look(plan: &RestorePlan<'_>, manifest: &BackupManifest) -> Result<
         return Err(RestoreError::BeforeBackup { asked_index, last_index });
     }
     if plan.through_index == Some(last_index) {
-        // Nothing of the archive is needed, whatever is wrong with it.
+        // The archive is not needed, so any damage to it is irrelevant.
         return Ok(());
     }
     let ends = match plan.archive {
@@ -35,9 +36,9 @@ pub(super) fn look(plan: &RestorePlan<'_>, manifest: &BackupManifest) -> Result<
                 Some(peer::LeaderId { term: manifest.term, node_id: manifest.leader_node_id });
             let last_applied = wire::log_id_in(peer::LogId { leader_id, index: last_index })
                 .map_err(|malformed| damaged(plan.backup, malformed.to_string()))?;
-            // The first entry behind the backup is there, and of the same history.
+            // Check that the first entry after the backup exists and belongs to the same history.
             ArchivedEntries::open(archive, last_applied, manifest)?.next().transpose()?;
-            // What is wrong with the last segment is told when it is read.
+            // A problem with the last segment is reported later, when that segment is read.
             let end = end_of_archive(archive).ok();
             end.map(|end| end.last.map_or(last_index, |last| last.index.max(last_index)))
         }

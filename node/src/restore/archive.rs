@@ -1,4 +1,4 @@
-//! Reads the entries behind a backup from an archive: docs/formats.md.
+//! Reads the log entries that follow a backup from an archive. See docs/formats.md.
 
 use std::collections::VecDeque;
 use std::fs::{self, File};
@@ -20,24 +20,24 @@ use crate::storage::log_reader::decode_entry;
 const MAGIC: &[u8; 20] = b"registry.v1.archive\0";
 const FORMAT: u8 = 1;
 const SUFFIX: &str = ".segment";
-/// Length and chain hash.
+/// Size of a record's header: the length and the chain hash.
 const RECORD_HEAD_BYTES: u32 = 4 + 32;
-/// More than any entry has.
+/// Upper bound on the size of a valid entry.
 const LONGEST_ENTRY_BYTES: u32 = 256 << 20;
-/// More than any cluster's id has.
+/// Upper bound on the length of a valid cluster id.
 const LONGEST_NAME_BYTES: u32 = 1 << 10;
 
-/// Entries in order, from the one behind the backup on.
+/// An iterator over the archived entries, starting with the first entry after the backup.
 pub(super) struct ArchivedEntries {
     segments: VecDeque<(u64, PathBuf)>,
     open: Option<Segment>,
-    /// The entry that the backup ends with, or the last one read.
+    /// The last entry read. Initially the backup's last entry.
     last: LogId,
-    /// Behind the last entry read.
+    /// The chain hash after the last entry read.
     chain: Option<[u8; 32]>,
     of: (String, u64),
     failed: bool,
-    /// The last segment ends within a record: whoever wrote it was interrupted.
+    /// Whether the last segment ends in a partial record, because its writer was interrupted.
     ends_within_record: bool,
 }
 
@@ -46,12 +46,12 @@ struct Segment {
     from: BufReader<File>,
     next_index: u64,
     chain: [u8; 32],
-    /// It ends within a record.
+    /// Whether the segment ends in a partial record.
     cut: bool,
 }
 
 impl ArchivedEntries {
-    /// Finds the segment that goes on behind the backup's last entry.
+    /// Finds the segment that contains the first entry after the backup.
     pub(super) fn open(
         folder: &Path,
         last_applied: LogId,
@@ -60,7 +60,7 @@ impl ArchivedEntries {
         let mut segments = list(folder)?;
         let wanted = last_applied.index + 1;
         match segments.front() {
-            None => return Err(damaged(folder, "an archive has at least one segment")),
+            None => return Err(damaged(folder, "an archive must have at least one segment")),
             Some((begins_at, _)) if *begins_at > wanted => {
                 return Err(RestoreError::Gap { from_index: wanted, begins_at: *begins_at });
             }
@@ -81,12 +81,12 @@ impl ArchivedEntries {
         })
     }
 
-    /// The archive's chain hash behind the last entry given out.
+    /// Returns the archive's chain hash after the last entry returned.
     pub(super) fn chain_sha256(&self) -> Option<[u8; 32]> {
         self.chain
     }
 
-    /// Whether what was read ended with a part of an entry, which counts for nothing.
+    /// Returns whether the archive ended in a partial record, which is ignored.
     pub(super) fn ends_within_record(&self) -> bool {
         self.ends_within_record
     }
@@ -107,7 +107,7 @@ impl ArchivedEntries {
                 Some(entry) if entry.log_id.index == self.last.index => {
                     if entry.log_id != self.last {
                         let why = format!(
-                            "its entry {} is not the one that the backup ends with",
+                            "its entry {} differs from the backup's last entry",
                             entry.log_id.index
                         );
                         return Err(damaged(&segment.path, why));
@@ -128,7 +128,7 @@ impl ArchivedEntries {
         }
     }
 
-    /// The next segment goes on where this one ended.
+    /// Opens the next segment, and checks that it continues where the current one ended.
     fn follow_on(&mut self) -> Result<(), RestoreError> {
         let Some(ended) = self.open.take() else { return Ok(()) };
         let Some((first_index, path)) = self.segments.pop_front() else {
@@ -145,7 +145,7 @@ impl ArchivedEntries {
         }
         let next = Segment::open(path, first_index, &self.of)?;
         if first_index != ended.next_index || next.chain != ended.chain {
-            return Err(damaged(&next.path, "it does not go on where the segment before it ends"));
+            return Err(damaged(&next.path, "it does not continue from the end of the previous segment"));
         }
         self.open = Some(next);
         Ok(())
@@ -182,7 +182,7 @@ impl Segment {
                 let what = "a segment of format";
                 return Err(RestoreError::OtherFormat { path, what, found, reads });
             }
-            _ => return Err(damaged(&segment.path, "it is no segment of an archive")),
+            _ => return Err(damaged(&segment.path, "it is not an archive segment")),
         }
         let name_bytes = segment.length(LONGEST_NAME_BYTES)?;
         let name = String::from_utf8_lossy(&segment.bytes(name_bytes)?).into_owned();
@@ -202,7 +202,8 @@ impl Segment {
         Ok(segment)
     }
 
-    /// The next entry; `None` at the end of the file, which may be within a record.
+    /// Reads the next entry. Returns `None` at the end of the file, even if the file ends in a
+    /// partial record.
     fn record(&mut self) -> Result<Option<Entry>, RestoreError> {
         let head = self.up_to(RECORD_HEAD_BYTES)?;
         self.cut = !head.is_empty();
@@ -212,7 +213,7 @@ impl Segment {
         let index = self.next_index;
         if told.len() < 32 || bytes.len() < length as usize {
             if has_rotted_length(&self.chain, length, told, &bytes) {
-                let why = format!("the length of entry {index} is not what was written");
+                let why = format!("the length of entry {index} is corrupt");
                 return Err(damaged(&self.path, why));
             }
             return Ok(None);
@@ -223,12 +224,12 @@ impl Segment {
             if unwritten.map_err(|e| io_error("read", &self.path, e))? {
                 return Ok(None);
             }
-            let why = format!("the record of entry {index} is not what was written");
+            let why = format!("the record of entry {index} is corrupt");
             return Err(damaged(&self.path, why));
         }
         let entry = decode_entry(&bytes).map_err(|e| damaged(&self.path, e.to_string()))?;
         if entry.log_id.index != index {
-            let why = format!("entry {} stands where entry {index} belongs", entry.log_id.index);
+            let why = format!("found entry {} where entry {index} was expected", entry.log_id.index);
             return Err(damaged(&self.path, why));
         }
         self.check_format(&entry)?;
@@ -238,7 +239,7 @@ impl Segment {
         Ok(Some(entry))
     }
 
-    /// An entry that this version cannot apply would stop the node at its start.
+    /// Rejects an entry in an unsupported format, which would stop the node at startup.
     fn check_format(&self, entry: &Entry) -> Result<(), RestoreError> {
         let EntryContent::Normal(payload) = &entry.payload else { return Ok(()) };
         let batch = LogBatch::decode(Bytes::clone(&payload.0))
@@ -257,7 +258,7 @@ impl Segment {
 
     fn checked(&self, length: u32, most: u32) -> Result<u32, RestoreError> {
         if length > most {
-            return Err(damaged(&self.path, format!("a field of {length} bytes")));
+            return Err(damaged(&self.path, format!("a field of {length} bytes exceeds the limit")));
         }
         Ok(length)
     }
@@ -268,7 +269,7 @@ impl Segment {
         Ok(bytes)
     }
 
-    /// As many bytes, or what is left of the file.
+    /// Reads `most` bytes, or the rest of the file if that is shorter.
     fn up_to(&mut self, most: u32) -> Result<Vec<u8>, RestoreError> {
         let mut bytes = Vec::with_capacity(most as usize);
         let read = self.from.by_ref().take(most.into()).read_to_end(&mut bytes);
@@ -285,14 +286,14 @@ impl Segment {
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), RestoreError> {
         self.from.read_exact(bytes).map_err(|error| match error.kind() {
             std::io::ErrorKind::UnexpectedEof => {
-                damaged(&self.path, format!("it ends before entry {} is whole", self.next_index))
+                damaged(&self.path, format!("it ends before entry {} is complete", self.next_index))
             }
             _ => io_error("read", &self.path, error).into(),
         })
     }
 }
 
-/// The segments in order, each with the index that its name says.
+/// Lists the segments in order, each with the first index from its file name.
 fn list(folder: &Path) -> Result<VecDeque<(u64, PathBuf)>, RestoreError> {
     let mut segments = Vec::new();
     for item in fs::read_dir(folder).map_err(|e| io_error("list", folder, e))? {
@@ -307,11 +308,11 @@ fn list(folder: &Path) -> Result<VecDeque<(u64, PathBuf)>, RestoreError> {
     Ok(segments.into())
 }
 
-/// What the segments take on the disk.
+/// Returns the total size of the segment files.
 pub(super) fn size_bytes(folder: &Path) -> Result<u64, RestoreError> {
     let mut bytes = 0_u64;
     for (_, path) in list(folder)? {
-        let length = fs::metadata(&path).map_err(|e| io_error("look at", &path, e))?.len();
+        let length = fs::metadata(&path).map_err(|e| io_error("inspect", &path, e))?.len();
         bytes = bytes.saturating_add(length);
     }
     Ok(bytes)

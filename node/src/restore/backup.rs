@@ -19,7 +19,7 @@ use crate::storage::{StorageError, io_error};
 /// Format of a backup's manifest.
 const BACKUP_FORMAT: u32 = 1;
 
-/// A backup whose every file is what its manifest says.
+/// A backup whose files have all been verified against its manifest.
 pub(super) struct Backup {
     pub(super) folder: PathBuf,
     pub(super) manifest: BackupManifest,
@@ -27,7 +27,7 @@ pub(super) struct Backup {
 }
 
 impl Backup {
-    /// Reads every file.
+    /// Opens a backup, reading and verifying every file.
     pub(super) fn open(folder: &Path, manifest: BackupManifest) -> Result<Self, RestoreError> {
         check_files(&manifest, folder)?;
         let snapshot = read_manifest(folder).map_err(|error| match error {
@@ -39,7 +39,7 @@ impl Backup {
         Ok(backup)
     }
 
-    /// What was signed is what the snapshot says of itself.
+    /// Checks that the signed manifest matches the snapshot's applied-state marker.
     fn check_mark(&self) -> Result<(), RestoreError> {
         let Self { folder, manifest, mark } = self;
         let last = mark.last_applied.unwrap_or_default();
@@ -53,18 +53,18 @@ impl Backup {
         }
         Err(damaged(
             &folder.join(MANIFEST),
-            "it is not of the state that the backup's manifest has",
+            "its state differs from the state in the backup's manifest",
         ))
     }
 
-    /// The files of the database.
+    /// Returns the names of the database files.
     pub(super) fn record_files(&self) -> impl Iterator<Item = &str> {
         let names = self.manifest.files.iter().map(|file| file.name.as_str());
         names.filter(|name| *name != MANIFEST)
     }
 }
 
-/// The manifest of a backup that this version reads.
+/// Reads a backup's manifest, and checks that this release supports its formats.
 pub(super) fn signed_manifest(folder: &Path) -> Result<BackupManifest, RestoreError> {
     let path = folder.join(BACKUP_MANIFEST);
     let bytes = fs::read(&path).map_err(|e| io_error("read", &path, e))?;
@@ -75,13 +75,13 @@ pub(super) fn signed_manifest(folder: &Path) -> Result<BackupManifest, RestoreEr
     Ok(manifest)
 }
 
-/// Of all files but the manifest.
+/// Returns the total size of the files that the manifest lists.
 pub(super) fn size_bytes(manifest: &BackupManifest) -> u64 {
     manifest.files.iter().map(|file| file.length_bytes).fold(0, u64::saturating_add)
 }
 
 fn check_formats(manifest: &BackupManifest, path: &Path) -> Result<(), RestoreError> {
-    // Of records an earlier format is read, too.
+    // Older record formats are supported too.
     let records = if is_read(manifest.store_format) { manifest.store_format } else { MARK_FORMAT };
     let formats = [
         ("a manifest of format", manifest.format, BACKUP_FORMAT),
@@ -104,22 +104,22 @@ fn check_files(manifest: &BackupManifest, folder: &Path) -> Result<(), RestoreEr
         let item = item.map_err(|e| io_error("list", folder, e))?;
         let name = item.file_name().to_string_lossy().into_owned();
         if name != BACKUP_MANIFEST && !names.contains(name.as_str()) && !is_stray(name.as_ref()) {
-            return Err(damaged(&item.path(), "the backup's manifest does not name it"));
+            return Err(damaged(&item.path(), "the backup's manifest does not list it"));
         }
     }
     for file in &manifest.files {
         let path = folder.join(&file.name);
         if Path::new(&file.name).file_name().is_none_or(|name| name != file.name.as_str()) {
-            return Err(damaged(folder, format!("its manifest names a file {:?}", file.name)));
+            return Err(damaged(folder, format!("its manifest has the invalid file name {:?}", file.name)));
         }
         if !path.exists() {
             return Err(damaged(&path, "it is missing"));
         }
-        // Only read: a backup may lie on what nobody can write.
+        // Open read-only, because a backup may be on read-only media.
         let opened = fs::File::open(&path).map_err(|e| io_error("open", &path, e))?;
         let (length_bytes, sha256) = hash(opened, &path)?;
         if length_bytes != file.length_bytes || sha256[..] != file.sha256[..] {
-            return Err(damaged(&path, "it is not what the backup's manifest says"));
+            return Err(damaged(&path, "its length or hash does not match the backup's manifest"));
         }
     }
     Ok(())

@@ -1,7 +1,8 @@
-//! Makes a data folder of a backup and the archive behind it: the records of the
-//! backup with the archived entries applied to them, cut off from the cluster that
-//! they are of. Its node is alone with it: nothing in its log, a term above every
-//! one before, a storage id of its own, and a snapshot for those who join it.
+//! Builds a data folder from a backup and the archive that follows it.
+//!
+//! The archived entries are applied to the backup's records, and the result is detached from the
+//! source cluster. The restored node is the only member. It has an empty log, a term above all
+//! earlier terms, a new storage id, and a snapshot for the nodes that join it.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -18,121 +19,123 @@ use crate::raft::LaterRules;
 use crate::raft::state_machine::read_mark;
 use crate::storage::{SnapshotStore, StorageError, storage_id, sync_folder};
 
-/// What a data folder is to be made of, and for whom.
+/// The sources of a restore, and the node and cluster that it is for.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RestorePlan<'a> {
-    /// Absent or empty.
+    /// The target folder, which must be missing or empty.
     pub(crate) data_dir: &'a Path,
     /// A folder made by `registryctl backup create`, whose signature was checked.
     pub(crate) backup: &'a Path,
     /// A folder made by `registryctl backup follow`.
     pub(crate) archive: Option<&'a Path>,
-    /// The last log entry wanted; the archive's last one, or the backup's, if unset.
+    /// The last log entry to restore. Default: the last entry of the archive, or of the backup if
+    /// there is no archive.
     pub(crate) through_index: Option<u64>,
-    /// The cluster that is to be founded on it.
+    /// The id of the new cluster.
     pub(crate) cluster_id: &'a str,
-    /// The node that founds it.
+    /// The node that will bootstrap the new cluster.
     pub(crate) node_id: u64,
-    /// The clock.
+    /// The current time.
     pub(crate) now: LedgerTime,
 }
 
-/// What a data folder holds now.
+/// The contents of a restored data folder.
 #[derive(Debug)]
 pub(crate) struct Restored {
-    /// As the ledger itself says it.
+    /// The ledger's own record of the restore.
     pub(crate) restoration: Restoration,
-    /// The backup's last entry.
+    /// Index of the backup's last entry.
     pub(crate) backup_index: u64,
-    /// Entries applied to it.
+    /// Number of archived entries that were applied.
     pub(crate) entries: u64,
-    /// The archive's chain hash behind the last of them.
+    /// The archive's chain hash after the last applied entry.
     pub(crate) archive_chain: Option<[u8; 32]>,
-    /// The archive ends with a part of the next entry, which was left out.
+    /// Whether the archive ends with a partial entry, which was ignored.
     pub(crate) archive_ends_within_record: bool,
-    /// Where the restored log begins.
+    /// The log id after which the restored log begins.
     pub(crate) begins: LogId,
-    /// Of the folder as it is now, with the event that tells of the restoration.
+    /// State digest of the restored ledger, including the event that records the restore.
     pub(crate) state_digest: [u8; 32],
 }
 
 /// Why nothing was restored.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreError {
-    /// Nothing is ever overwritten.
+    /// The target folder is not empty. A restore never overwrites data.
     #[error("{0} is not empty")]
     NotEmpty(PathBuf),
-    /// It would not fit.
+    /// There is not enough disk space.
     #[error("{path} has {free_bytes} bytes free, {needed_bytes} are needed")]
     NoSpace {
         path: PathBuf,
-        /// As far as can be told before.
+        /// The estimated space needed.
         needed_bytes: u64,
-        /// What there is.
+        /// The available space.
         free_bytes: u64,
     },
-    /// Bytes are missing or not what was written.
-    #[error("{path} is not what was written: {why}")]
+    /// A file is missing, truncated or corrupt.
+    #[error("{path} is damaged: {why}")]
     Damaged {
-        /// Which file or folder.
+        /// The damaged file or folder.
         path: PathBuf,
-        /// How it shows.
+        /// A description of the damage.
         why: String,
     },
-    /// Written by another version.
+    /// The data is in a format that this release does not support.
     #[error("{path} has {what} {found}, this version reads {reads}")]
     OtherFormat {
         path: PathBuf,
-        /// Which of its formats.
+        /// The part of the data whose format differs.
         what: &'static str,
-        /// As it is.
+        /// The format that was found.
         found: u32,
-        /// As this version reads it.
+        /// The format that this release reads.
         reads: u32,
     },
-    /// By rules that this program does not know.
+    /// The data needs rules that this binary does not support.
     #[error(transparent)]
     LaterRules(#[from] LaterRules),
-    /// Entries between backup and archive, or within the archive, are nowhere.
+    /// Entries are missing between the backup and the archive, or within the archive.
     #[error(
         "log entries {from_index} to {} are missing from the archive; without them the registry can be restored up to entry {}",
         begins_at.saturating_sub(1),
         from_index.saturating_sub(1)
     )]
     Gap {
-        /// The first that is missing.
+        /// The first missing index.
         from_index: u64,
-        /// The first behind the hole.
+        /// The first index after the gap.
         begins_at: u64,
     },
-    /// Backup and archive are of two clusters, or of one before and after a recovery.
-    #[error("the archive is of {found}, the backup of {expected}")]
+    /// The backup and the archive come from different clusters or different recovery epochs.
+    #[error("the archive belongs to {found}, but the backup belongs to {expected}")]
     OtherCluster {
-        /// The backup's.
+        /// The backup's cluster and epoch.
         expected: String,
-        /// The archive's.
+        /// The archive's cluster and epoch.
         found: String,
     },
-    /// A backup cannot be taken back.
-    #[error("the backup ends with log entry {last_index}, entry {asked_index} is before it")]
+    /// The requested entry precedes the backup, which cannot be rolled back.
+    #[error("the backup ends with log entry {last_index}, and cannot be rolled back to entry \
+         {asked_index}")]
     BeforeBackup {
-        /// What is wanted.
+        /// The requested index.
         asked_index: u64,
-        /// The backup's last.
+        /// The index of the backup's last entry.
         last_index: u64,
     },
-    /// What is not archived cannot be applied.
-    #[error("the last log entry that there is is {last_index}, entry {asked_index} is behind it")]
+    /// The requested entry is after the last available entry.
+    #[error("cannot restore up to log entry {asked_index}: the last available entry is {last_index}")]
     BeyondArchive {
-        /// What is wanted.
+        /// The requested index.
         asked_index: u64,
-        /// The last there is.
+        /// The last available index.
         last_index: u64,
     },
-    /// The registry may not become the one that is asked for.
+    /// The ledger rejected the restore, for example because the cluster id was used before.
     #[error("{0}")]
     Refused(Rejection),
-    /// The file system or RocksDB refused.
+    /// The file system or RocksDB returned an error.
     #[error(transparent)]
     Storage(#[from] StorageError),
 }
@@ -142,7 +145,7 @@ pub(super) fn damaged(path: &Path, why: impl Into<String>) -> RestoreError {
 }
 
 impl RestoreError {
-    /// A stable code: docs/reference/errors.md.
+    /// Returns the stable reason code. See docs/reference/errors.md.
     pub(crate) fn reason(&self) -> &'static str {
         match self {
             Self::NotEmpty(_) => "FOLDER_IN_USE",
@@ -168,7 +171,7 @@ impl RestoreError {
             {
                 "FILE"
             }
-            // RocksDB tells by words only.
+            // RocksDB reports a full disk only in the message text.
             Self::Storage(StorageError::Rocks { error, .. })
                 if error.to_string().contains("No space left") =>
             {
@@ -181,15 +184,16 @@ impl RestoreError {
     }
 }
 
-/// Makes the data folder.
+/// Builds the data folder.
 ///
 /// # Errors
-/// [`RestoreError`]; then nothing is left under its name.
+/// [`RestoreError`]. No partial data folder is left behind.
 pub(crate) fn restore(plan: &RestorePlan<'_>) -> Result<Restored, RestoreError> {
     let place = Place::look(plan.data_dir)?;
     let manifest = signed_manifest(plan.backup)?;
     ahead::look(plan, &manifest)?;
-    // What the archive adds, and the snapshot, which shares most files, fit as well.
+    // This estimate also covers the data that the archive adds, and the snapshot, which shares most
+    // files.
     let mut needed_bytes = size_bytes(&manifest);
     if let Some(archive) = plan.archive {
         needed_bytes = needed_bytes.saturating_add(super::archive::size_bytes(archive)?);
@@ -201,7 +205,7 @@ pub(crate) fn restore(plan: &RestorePlan<'_>) -> Result<Restored, RestoreError> 
 fn make(plan: &RestorePlan<'_>, backup: &Backup, into: &Path) -> Result<Restored, RestoreError> {
     let (last_applied, _) = read_mark(&backup.mark)?;
     let last_applied =
-        last_applied.ok_or_else(|| damaged(plan.backup, "its ledger reflects no log entry"))?;
+        last_applied.ok_or_else(|| damaged(plan.backup, "its ledger has not applied any log entry"))?;
     let backup_index = last_applied.index;
     if let Some(asked_index) = plan.through_index.filter(|asked| *asked < backup_index) {
         return Err(RestoreError::BeforeBackup { asked_index, last_index: backup_index });

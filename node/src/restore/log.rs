@@ -1,4 +1,4 @@
-//! A log that begins behind what a ledger reflects.
+//! Creates the empty log of a restored node, which begins after the ledger's last applied entry.
 
 use std::path::Path;
 
@@ -11,8 +11,8 @@ use crate::storage::log_disk::{LogChange, Note};
 use crate::storage::log_store::{FORMAT, open_disk};
 use crate::storage::{StorageError, io_error};
 
-/// Writes a log in a new folder: without an entry, purged up to `purged`, and with
-/// the vote that lets its node begin above every term before.
+/// Creates an empty log that is purged up to `purged`. `vote` makes the node start above every
+/// earlier term.
 pub(super) fn create_log(folder: &Path, purged: LogId, vote: Vote) -> Result<(), StorageError> {
     std::fs::create_dir_all(folder).map_err(|e| io_error("create", folder, e))?;
     let purged_id = wire::log_id_out(&purged).encode_to_vec();

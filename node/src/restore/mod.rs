@@ -1,10 +1,10 @@
-//! Makes this node's data folder of another cluster's backup, offline: what
-//! `registryctl backup restore` runs. docs/operation/backup.md, docs/internals/decisions/0009.
+//! Builds this node's data folder from another cluster's backup, offline. `registryctl backup
+//! restore` runs this. See docs/operation/backup.md and docs/internals/decisions/0009.
 //!
-//! Every record is checked against the signed state digest, and archived entries are applied by
-//! the node's own code. The result is kept apart from its source: peers refuse another cluster
-//! id, and no node starts on another cluster's ledger. Every answer names its cluster in the
-//! header `cluster-id`; clients send it back, and another cluster answers `OTHER_CLUSTER`.
+//! Every record is checked against the signed state digest, and archived entries are applied by the
+//! node's own code. The result is isolated from its source: peers reject a different cluster id,
+//! and no node starts on another cluster's ledger. Every response names its cluster in the
+//! `cluster-id` header. Clients send it back, and a different cluster returns `OTHER_CLUSTER`.
 
 mod ahead;
 mod archive;
@@ -26,84 +26,83 @@ use serde::Serialize;
 use crate::config::Config;
 use crate::raft::now_ms;
 
-/// What is to be restored, and who may have signed it.
+/// The sources of a restore, and the CA that must have certified the backup's signer.
 #[derive(Clone, Debug)]
 pub struct RestoreOrder {
-    /// Made by `registryctl backup create`.
+    /// The backup folder, created by `registryctl backup create`.
     pub backup: PathBuf,
-    /// PEM file of the authority that the nodes of the backup's cluster are
-    /// certified by on their peer port.
+    /// PEM file of the source cluster's peer CA.
     pub peer_ca: PathBuf,
-    /// Made by `registryctl backup follow`.
+    /// The archive folder, created by `registryctl backup follow`.
     pub archive: Option<PathBuf>,
-    /// The last log entry wanted; the last there is without.
+    /// The last log entry to restore. Default: the last available entry.
     pub to_position: Option<u64>,
 }
 
-/// What the data folder is now.
+/// The result of a successful restore.
 #[derive(Clone, Debug, Serialize)]
 pub struct RestoreReport {
-    /// That the node is configured for; it is founded by `cluster bootstrap`.
+    /// The new cluster's id, from the node's configuration. `cluster bootstrap` forms that cluster.
     pub cluster_id: String,
-    /// This node.
+    /// This node's name.
     pub node_name: String,
-    /// Where it lies.
+    /// The path of the restored data folder.
     pub data_dir: String,
-    /// The cluster that was copied.
+    /// The id of the cluster that was backed up.
     pub source_cluster_id: String,
-    /// Its recovery epoch.
+    /// The source cluster's recovery epoch.
     pub source_recovery_epoch: u64,
     /// The backup's last log entry.
     pub backup_log_index: u64,
-    /// Entries of the archive that were applied to it.
+    /// Number of archived entries that were applied.
     pub entries_applied: u64,
-    /// The source's last entry that was taken over.
+    /// Index of the last restored entry of the source cluster.
     pub log_index: u64,
     pub term: u64,
-    /// Of the source, right behind that entry.
+    /// The source's state digest after that entry.
     pub state_digest: String,
-    /// Events of the source.
+    /// Number of events restored from the source.
     pub events: u64,
-    /// Root of the tree over them.
+    /// Merkle root of those events.
     pub root_sha256: String,
-    /// The archive's chain hash there; empty without an archive.
+    /// The archive's chain hash after that entry. Empty without an archive.
     pub chain_sha256: String,
-    /// The archive ends with a part of the next entry, which was left out: whoever wrote
-    /// it was interrupted.
+    /// Whether the archive ends with a partial entry because its writer was interrupted. That entry
+    /// was ignored.
     pub archive_ends_within_record: bool,
     /// The node that signed the backup.
     pub signed_by_node: u64,
-    /// By that node's clock.
+    /// When the backup was signed, by the signer's clock.
     pub signed_at_ms: i64,
-    /// Of the restored folder, with the event that says what it is.
+    /// State digest of the restored ledger, including the event that records the restore.
     pub restored_state_digest: String,
-    /// Where the new cluster's log begins.
+    /// The index at which the new cluster's log begins.
     pub restored_log_index: u64,
-    /// Every cluster that this registry was of before.
+    /// The ids of all clusters that previously ran this registry.
     pub former_cluster_ids: Vec<String>,
 }
 
-/// Why nothing was restored; the data folder is as it was.
+/// Why nothing was restored. The data folder is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreRefused {
-    /// The authority's file cannot be used.
+    /// The CA file cannot be used.
     #[error(transparent)]
     Authority(SignedError),
-    /// The backup is not what a node of the authority signed.
+    /// The backup has no valid signature from a node that the CA certified.
     #[error(transparent)]
     Backup(#[from] BackupError),
-    /// The folder was not made.
+    /// The data folder could not be built.
     #[error(transparent)]
     Folder(#[from] NotMade),
 }
 
-/// Why the data folder was not made.
+/// Why the data folder could not be built.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub struct NotMade(RestoreError);
 
 impl RestoreRefused {
-    /// A stable code: docs/reference/errors.md.
+    /// Returns the stable reason code. See docs/reference/errors.md.
     #[must_use]
     pub fn reason(&self) -> &str {
         match self {
@@ -114,11 +113,11 @@ impl RestoreRefused {
     }
 }
 
-/// Makes the data folder of the configured node. The node must not run, and its
-/// folder must be empty.
+/// Builds the configured node's data folder from a backup. The node must be stopped, and its folder
+/// must be empty.
 ///
 /// # Errors
-/// [`RestoreRefused`]; then the data folder is as it was.
+/// [`RestoreRefused`]. The data folder is then unchanged.
 pub fn restore(config: &Config, order: &RestoreOrder) -> Result<RestoreReport, RestoreRefused> {
     let authority = PeerAuthority::from_file(&order.peer_ca).map_err(RestoreRefused::Authority)?;
     let (_, signer) = verify_manifest(&order.backup, &authority)?;

@@ -40,7 +40,7 @@ impl Place {
         Ok(Self { data_dir, unfinished })
     }
 
-    /// Removes what an interrupted restore left, and checks that `content_bytes` fit.
+    /// Removes the leftovers of an interrupted restore, and checks that `content_bytes` fit.
     pub(super) fn must_have_room(&self, content_bytes: u64) -> Result<(), RestoreError> {
         remove_if_present(&self.unfinished)?;
         let parent = self.staging_parent();

@@ -1,5 +1,4 @@
-//! The records of a backup, with the entries behind it applied, and the cut that
-//! makes them another cluster's.
+//! Applies archived entries to a backup's records, and detaches the result from the source cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -26,12 +25,12 @@ use crate::raft::{CorruptLedger, Stop, TERM_STEP};
 use crate::storage::ledger_records::{LedgerWrite, flush, load, mark_format, open_database, write};
 use crate::storage::{SnapshotStore, StorageError, io_error, sync_folder};
 
-/// Changed records that are written together.
+/// Number of changed records that triggers a write.
 const WRITE_RECORDS: usize = 500_000;
-/// And events.
+/// Number of pending events that triggers a write.
 const WRITE_EVENTS: usize = 100_000;
 
-/// Records that entries are applied to.
+/// A copy of a backup's ledger, to which archived entries are applied.
 pub(super) struct Replay {
     folder: PathBuf,
     db: DB,
@@ -41,16 +40,17 @@ pub(super) struct Replay {
     membership: StoredMembership,
 }
 
-/// A ledger that is of no cluster any more.
+/// A ledger that has been detached from its source cluster.
 pub(super) struct Cut {
     pub(super) restoration: Restoration,
-    /// The entry that the restored log begins behind.
+    /// The log id after which the restored log begins.
     pub(super) begins: LogId,
     pub(super) state_digest: [u8; 32],
 }
 
 impl Replay {
-    /// Copies the records and reads all of them: they are those of the mark.
+    /// Copies the backup's records, loads them all, and verifies them against the applied-state
+    /// marker.
     pub(super) fn begin(
         backup: &Backup,
         into: &Path,
@@ -64,7 +64,7 @@ impl Replay {
         let db = open_database(into)?;
         let opened = load(&db)?;
         if opened.mark != backup.mark {
-            let why = "its records are not those that its manifest tells of";
+            let why = "its records do not match its manifest";
             return Err(damaged(&backup.folder, why));
         }
         rules::check(&opened.ledger, RULES_KNOWN, Met::Ledger)?;
@@ -82,11 +82,12 @@ impl Replay {
         &self.last_applied
     }
 
-    /// Applies one entry as every node did.
+    /// Applies one entry exactly as the source nodes did.
     pub(super) fn apply(&mut self, entry: &Entry) -> Result<(), RestoreError> {
         if let EntryContent::Normal(payload) = &entry.payload {
             let commands = Commands::read(&entry.log_id, &payload.0).map_err(not_replayed)?;
-            // Answers are in the ledger; whoever retries gets them there.
+            // The responses can be discarded, because the ledger stores them for clients that
+            // retry.
             commands.apply(&mut self.ledger, RULES_KNOWN).map_err(stopped)?;
             self.seal();
         }
@@ -118,8 +119,8 @@ impl Replay {
         write(&self.db, &LedgerWrite { changes, events, mark: self.mark(), finished: Vec::new() })
     }
 
-    /// Makes the ledger that of a cluster that is still to be founded, by one node,
-    /// and keeps a snapshot of it.
+    /// Detaches the ledger from its source, assigns it to a new cluster with this node as the only
+    /// voter, and saves a snapshot.
     pub(super) fn cut_off(
         mut self,
         plan: &RestorePlan<'_>,
@@ -178,7 +179,7 @@ fn not_replayed(unread: Unread) -> RestoreError {
     }
 }
 
-/// The node that has the folder votes, and nobody else.
+/// Returns a membership with `node_id` as the only voter.
 fn alone(node_id: u64) -> Result<Membership, StorageError> {
     let nodes = BTreeMap::from([(node_id, EmptyNode {})]);
     Membership::new(vec![BTreeSet::from([node_id])], nodes)

@@ -1,5 +1,5 @@
-//! TLS of both ports: connections whose other end has proved who it is. Each is made with
-//! the certificates that are in use then.
+//! Accepts mutual TLS connections on both ports. Each handshake uses the certificates that are
+//! current at that time.
 
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -18,16 +18,16 @@ use super::open::Endable;
 use super::policy::Port;
 use crate::env::{Connection, Incoming, open_files};
 
-/// Time for a handshake, so that a silent connection does not stay.
+/// Timeout for a handshake, so that a silent connection does not stay open.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-/// After a connection could not be taken, as when there are too many of them.
+/// Delay after an accept error, such as too many open connections.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// A connection whose other end has proved who it is.
+/// A connection with an authenticated remote end.
 pub(crate) type Secured = TlsStream<Endable>;
 
-/// Takes the connections of a port. Handshakes go on beside each other: a slow one keeps
-/// nobody waiting.
+/// Accepts a port's connections. Handshakes run concurrently, so a slow one does not delay the
+/// others.
 pub(crate) fn secured(
     incoming: Incoming,
     certificates: Arc<Certificates>,
@@ -60,9 +60,10 @@ pub(crate) fn secured(
     connections.boxed()
 }
 
-/// The other end may have gone again; anything else is likely to come back at once.
+/// Handles an accept error. Pauses unless the client just disconnected, because any other error is
+/// likely to recur immediately.
 async fn refused(error: io::Error) {
-    tracing::debug!(%error, "a connection was not taken");
+    tracing::debug!(%error, "cannot accept a connection");
     if !matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) {
         tokio::time::sleep(PAUSE).await;
     }
@@ -80,7 +81,7 @@ async fn handshake(
         Ok(Ok(secured)) => {
             let (connection, tls) = secured.get_ref();
             let chain = tls.peer_certificates().unwrap_or_default();
-            // A client is told so at its first call.
+            // A revoked client is rejected at its first call instead, where it gets the reason.
             if port == Port::Peer && in_use.revoked.has(chain) {
                 tracing::warn!(?from, "a node's certificate is revoked");
                 return None;
@@ -91,16 +92,16 @@ async fn handshake(
         Ok(Err(error)) => {
             let why = error.get_ref().and_then(|inner| inner.downcast_ref::<RustlsError>());
             match why {
-                // Whoever calls is told so as well, but may not tell anybody.
+                // The caller gets a TLS alert too, but may not report it.
                 Some(why @ RustlsError::InvalidCertificate(_)) => {
-                    tracing::warn!(?from, %why, "a caller's certificate is refused");
+                    tracing::warn!(?from, %why, "a caller's certificate was rejected");
                 }
                 _ => tracing::debug!(?from, %error, "no TLS"),
             }
             None
         }
         Err(_) => {
-            tracing::debug!(?from, "TLS was not finished in time");
+            tracing::debug!(?from, "the TLS handshake timed out");
             None
         }
     }

@@ -1,8 +1,9 @@
-//! The policies that this node's operator has read and agreed to.
+//! The signing policies that this node's operator has reviewed and accepted.
 //!
-//! A leader can write a policy in the officers' names, and the ledger cannot tell. Every signature
-//! of a tree vouches for the policies in it, to whoever trusts the key; so the word that they are
-//! the registry's comes from outside the cluster, as a file of their SHA-256.
+//! A compromised leader can write a policy in the officers' names, and the ledger cannot detect
+//! that. A signature on a tree attests to the policies in it, for every verifier that trusts the
+//! key. Confirmation that a policy is genuine must therefore come from outside the cluster, as a
+//! file of SHA-256 hashes.
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -12,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::config::TlsConfig;
 
-/// Beside the peer authority's certificate, as its list of revoked ones is.
+/// The file's name. It is in the directory of the peer CA certificate, like the revocation list.
 const FILE: &str = "accepted-policies.txt";
 
 pub(crate) struct AcceptedPolicies {
@@ -21,10 +22,11 @@ pub(crate) struct AcceptedPolicies {
 }
 
 impl AcceptedPolicies {
-    /// None without the file: the node then takes the ledger's word.
+    /// Reads the file. Returns `None` if it does not exist, in which case the node trusts the
+    /// ledger's policies.
     ///
     /// # Errors
-    /// Says why it cannot be read.
+    /// If the file exists but cannot be read.
     pub(crate) fn read(tls: &TlsConfig) -> Result<Option<Self>, String> {
         let path = tls.peer_ca.with_file_name(FILE);
         match std::fs::read(&path) {
@@ -34,23 +36,23 @@ impl AcceptedPolicies {
         }
     }
 
-    /// The path of the file, if the file does not exist.
+    /// Returns the path of the file if the file does not exist.
     pub(crate) fn missing_file(tls: &TlsConfig) -> Option<PathBuf> {
         let path = tls.peer_ca.with_file_name(FILE);
         matches!(path.try_exists(), Ok(false)).then_some(path)
     }
 
     /// # Errors
-    /// Names the policy, if the file lacks it.
+    /// If the file does not list the policy. The error gives the policy's hash.
     pub(crate) fn check(&self, policy: &str) -> Result<(), String> {
         let sha256 = hex(&Sha256::digest(policy));
         match self.lists(&sha256) {
             true => Ok(()),
-            false => Err(format!("{} lacks the policy {sha256}", self.path.display())),
+            false => Err(format!("{} does not list the policy {sha256}", self.path.display())),
         }
     }
 
-    /// Each line begins with one, as `sha256sum` writes them.
+    /// Returns whether a line starts with this hash, as in the output of `sha256sum`.
     fn lists(&self, sha256: &str) -> bool {
         let lines = self.text.trim_start_matches('\u{feff}').lines();
         let mut first_words = lines.filter_map(|line| line.split_whitespace().next());

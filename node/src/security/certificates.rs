@@ -1,8 +1,8 @@
-//! The certificates that this node uses: read from their files at its start, and taken
-//! again whenever these have changed. Connections that are made from then on use the new
-//! ones; open ones go on, unless their other end is revoked. Files that do not fit, such as a
-//! certificate beside the key of the one before, are not taken: the node goes on with what it has,
-//! and says so.
+//! This node's TLS certificates, loaded at startup and reloaded whenever their files change.
+//!
+//! New connections use the reloaded certificates. Open connections continue unless the remote
+//! certificate is revoked. Inconsistent files, such as a new certificate with the old key, are not
+//! loaded. The node then keeps its current certificates and raises an alarm.
 //!
 //! Revocation lists are loaded separately from these files (see `revocation`), so a half-finished
 //! renewal never delays a revocation, and a damaged list never delays a renewal.
@@ -38,24 +38,25 @@ use super::tls::{
 use crate::config::{Config, TlsConfig};
 use crate::env::{Hangups, blocking, now_ms};
 
-/// How often the files are looked at.
+/// How often the certificate files are checked.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
 /// How often the revocation list files are read.
 const LIST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// A certificate in use that ends sooner is an alarm: 30 days.
+/// An alarm is raised when a certificate in use expires within this time (30 days).
 const CERTIFICATE_LEFT_S: i64 = 30 * DAY_S;
-/// The same for an authority, whose successor must reach everybody first: 90 days.
+/// An alarm is raised when a CA expires within this time (90 days). Its successor must be
+/// distributed first.
 const AUTHORITY_LEFT_S: i64 = 90 * DAY_S;
 const DAY_S: i64 = 24 * 3_600;
-/// Files that have changed are taken once they stayed the same for so long.
+/// Changed files are loaded once they have been stable for this long.
 const SETTLED_AFTER: Duration = Duration::from_millis(200);
 
-/// Why a person should look at the certificates.
+/// The kind of a certificate alarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Concern {
-    /// One in use ends soon, or an authority does.
+    /// A certificate in use, or a CA, expires soon.
     Ends,
-    /// What is in the files is not used.
+    /// The contents of the files could not be loaded.
     NotTaken,
     /// A revocation list is in force, but its file was lost or it could not be stored.
     ListAtRisk,
@@ -71,15 +72,15 @@ pub(crate) struct UnverifiedList {
     pub(crate) list_file: PathBuf,
 }
 
-/// What a node proves itself with on both ports, and whom it takes there.
+/// This node's certificates and trusted CAs for both ports.
 pub(crate) struct Certificates {
-    /// The client port's, and the peer port's unless the node is a copy, which has none.
+    /// The state of each port. A read-only copy has no peer port.
     ports: Vec<OfPort>,
-    /// What else must hold before other files of the peer port are taken.
+    /// An additional check that must pass before changed files are loaded for the peer port.
     condition: OnceLock<Condition>,
 }
 
-/// An error says why not.
+/// A check on changed files. The error gives the reason for rejecting them.
 type Condition = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
 
 struct OfPort {
@@ -96,16 +97,16 @@ struct OfPort {
 
 struct State {
     in_use: Arc<InUse>,
-    /// Hash of other files that were seen at the last look.
+    /// Hash of the changed files at the last check, if they differed from those in use.
     seen: Option<[u8; 32]>,
-    /// Why the files are not what is in use.
+    /// Why the changed files were not loaded.
     not_taken: Option<String>,
 }
 
-/// One port's certificate with its key, and the authorities that it trusts.
+/// One port's certificate and key, and the CAs that the port trusts.
 #[derive(Clone)]
 pub(crate) struct InUse {
-    /// Counts the changes since the start.
+    /// Number of changes since the node started.
     pub(crate) number: u64,
     key: Arc<CertifiedKey>,
     roots: Arc<RootCertStore>,
@@ -116,7 +117,7 @@ pub(crate) struct InUse {
     files_sha256: [u8; 32],
 }
 
-/// What the files of a port hold.
+/// The contents of a port's PEM files.
 struct Pems {
     authorities: Vec<u8>,
     chain: Vec<u8>,
@@ -124,7 +125,7 @@ struct Pems {
 }
 
 impl Certificates {
-    /// Of a member of the cluster.
+    /// Loads the certificates of a cluster member.
     ///
     /// # Errors
     /// If a file is unreadable, has the wrong content, or names another node. An unusable
@@ -134,12 +135,13 @@ impl Certificates {
         Self::of_ports(config, &[Port::Client, Port::Peer], &config.node.data_dir)
     }
 
-    /// Of a copy that is served to be read: it talks to no other node, and may stand for
-    /// one whose certificate it does not have. It enforces the revocation lists that are stored in
-    /// the served `folder`, and never writes there.
+    /// Loads the client port's certificates for a read-only copy.
+    ///
+    /// A copy has no peers, and its certificate need not name the copied node. It enforces the
+    /// revocation lists that are stored in the served `folder`, and never writes there.
     ///
     /// # Errors
-    /// As [`Certificates::load`].
+    /// See [`Certificates::load`].
     pub(crate) fn load_for_copy(config: &Config, folder: &Path) -> Result<Self, TlsError> {
         Self::of_ports(config, &[Port::Client], folder)
     }
@@ -150,7 +152,7 @@ impl Certificates {
         Ok(Self { ports, condition: OnceLock::new() })
     }
 
-    /// Keeps the peer port's certificates in use unless this holds with what is in the files.
+    /// Sets a check that must pass before changed certificate files are loaded for the peer port.
     pub(crate) fn keep_unless(
         &self,
         holds: impl Fn() -> Result<(), String> + Send + Sync + 'static,
@@ -159,14 +161,13 @@ impl Certificates {
         let _ = self.condition.set(Box::new(holds));
     }
 
-    /// What a port uses now.
+    /// Returns the certificates that a port currently uses.
     pub(crate) fn of(&self, port: Port) -> Option<Arc<InUse>> {
         let of_port = self.ports.iter().find(|of| of.port == port)?;
         Some(of_port.state.read().in_use.clone())
     }
 
-    /// Looks at the files every few seconds, and at once when the process is told to
-    /// (SIGHUP); never ends.
+    /// Checks the files every few seconds, and immediately on SIGHUP. Never returns.
     pub(crate) async fn follow_files(self: Arc<Self>, hangups: Hangups) {
         futures::future::join(self.clone().follow_certificates(hangups), self.follow_lists()).await;
     }
@@ -185,7 +186,7 @@ impl Certificates {
         loop {
             tokio::select! {
                 biased;
-                () = hangups.next() => tracing::info!("SIGHUP: looking at the certificates"),
+                () = hangups.next() => tracing::info!("SIGHUP: checking the certificate files"),
                 () = tokio::time::sleep(wait) => {}
             }
             let certificates = self.clone();
@@ -194,7 +195,8 @@ impl Certificates {
         }
     }
 
-    /// Takes what has changed and fits; whether files were just seen to change.
+    /// Loads changed files that are valid and stable. Returns whether any file has changed since
+    /// the previous check.
     pub(super) fn look(&self) -> bool {
         let condition = self.condition.get();
         let is_changing = self.ports.iter().fold(false, |is, of_port| of_port.look(condition) | is);
@@ -257,24 +259,24 @@ impl Certificates {
         self.ports.iter().for_each(|of_port| of_port.end_connections(now_s));
     }
 
-    /// Remembers a connection with the certificates of its other end.
+    /// Registers an open connection with its remote certificate chain.
     pub(super) fn opened(&self, port: Port, it: &Endable, chain: Vec<CertificateDer<'static>>) {
         if let Some(of_port) = self.ports.iter().find(|of| of.port == port) {
             of_port.open.add(it, chain);
         }
     }
 
-    /// As operators see them.
+    /// Returns the certificates in use, as reported to operators.
     pub(crate) fn served(&self) -> Vec<ServedCertificate> {
         self.ports.iter().map(OfPort::served).collect()
     }
 
-    /// What a person should look at, one sentence each.
+    /// Returns the active certificate alarms, one sentence each.
     pub(crate) fn alarms(&self, now_s: i64) -> Vec<(Concern, String)> {
         self.ports.iter().flat_map(|of_port| of_port.alarms(now_s)).collect()
     }
 
-    /// When the first of those in use ends, s since 1970-01-01 UTC.
+    /// Returns the earliest expiry of the certificates in use, in seconds since 1970-01-01 UTC.
     pub(crate) fn first_end_s(&self) -> Option<i64> {
         self.ports.iter().map(|of| of.state.read().in_use.end_s()).min()
     }
@@ -319,7 +321,8 @@ impl OfPort {
         result
     }
 
-    /// A node's streams outlive a certificate that has only expired: they carry the log.
+    /// Ends connections with a revoked certificate, and client connections with an expired one.
+    /// Peer connections survive expiry because they carry the log.
     fn end_connections(&self, now_s: i64) {
         let revoked = self.state.read().in_use.revoked.clone();
         let has_expired = |der: &CertificateDer<'_>| {
@@ -359,7 +362,7 @@ impl OfPort {
                 let why = Some(why.to_string());
                 if state.not_taken != why {
                     let port = self.port.as_str();
-                    tracing::error!(port, why, "changed certificates are not taken");
+                    tracing::error!(port, why, "the changed certificate files were not loaded");
                 }
                 state.not_taken = why;
             }
@@ -367,7 +370,8 @@ impl OfPort {
         false
     }
 
-    /// What the files hold, if it is better than what is in use.
+    /// Validates changed files, and returns their contents if they can replace the certificates in
+    /// use.
     fn check(
         &self,
         pems: &Pems,
@@ -398,7 +402,8 @@ impl OfPort {
         let (state, port) = (self.state.read(), self.port.as_str());
         if let Some(why) = &state.not_taken {
             let text = format!(
-                "the certificates in the files of the {port} port are not taken, those before stay in use: {why} ({RUNBOOK})"
+                "the changed certificate files of the {port} port were not loaded, and the \
+                 previous certificates stay in use: {why} ({RUNBOOK})"
             );
             alarms.push((Concern::NotTaken, text));
         }
@@ -406,7 +411,8 @@ impl OfPort {
         if left_s < CERTIFICATE_LEFT_S {
             let text = match left_s {
                 ..0 => format!(
-                    "the certificate in use on the {port} port has expired, nobody can connect there any more: renew its files, no restart is needed ({RUNBOOK})"
+                    "the certificate in use on the {port} port has expired, so new connections \
+                     fail: renew its files, no restart is needed ({RUNBOOK})"
                 ),
                 _ => format!(
                     "the certificate in use on the {port} port expires in {} days: renew its files, no restart is needed ({RUNBOOK})",
@@ -415,14 +421,14 @@ impl OfPort {
             };
             alarms.push((Concern::Ends, text));
         }
-        // During a change the old authority stands beside the new one.
+        // During a CA rotation the file has both the old and the new CA, so use the latest expiry.
         let ends = state.in_use.authorities.iter().filter_map(|der| Some(validity(der)?.not_after));
         let last = ends.map(|end| end.timestamp()).max();
         if let Some(left_s) =
             last.map(|end_s| end_s - now_s).filter(|left| *left < AUTHORITY_LEFT_S)
         {
             let text = format!(
-                "the authority of the {port} port expires in {} days: begin to replace it ({RUNBOOK})",
+                "the CA of the {port} port expires in {} days: begin to replace it ({RUNBOOK})",
                 left_s / DAY_S
             );
             alarms.push((Concern::Ends, text));
@@ -470,7 +476,7 @@ impl OfPort {
     }
 }
 
-/// Authority, certificate and key.
+/// Returns the paths of a port's CA, certificate and key files.
 fn files(port: Port, tls: &TlsConfig) -> (&PathBuf, &PathBuf, &PathBuf) {
     match port {
         Port::Client => (&tls.client_ca, &tls.client_cert, &tls.client_key),
@@ -515,7 +521,7 @@ impl InUse {
         let validity = validity.ok_or_else(|| not_pem(path, "certificate"))?;
         let key = CertifiedKey::new(chain, key);
         match key.keys_match() {
-            // Of some kinds of keys it cannot be known.
+            // The match cannot be checked for some key types.
             Ok(()) | Err(rustls::Error::InconsistentKeys(InconsistentKeys::Unknown)) => {}
             Err(rustls::Error::InconsistentKeys(_)) => {
                 let (certificate, key) = (path.clone(), key_path.clone());
@@ -545,20 +551,21 @@ impl InUse {
         i64::try_from(now).is_ok_and(|now| (begin..=self.end_s()).contains(&now))
     }
 
-    /// S since 1970-01-01 UTC.
+    /// Returns the certificate's expiry, in seconds since 1970-01-01 UTC.
     fn end_s(&self) -> i64 {
         self.validity.not_after.timestamp()
     }
 
-    /// TLS for whoever connects: nobody without a certificate of a trusted authority.
+    /// Returns the server TLS configuration, which requires a client certificate from a trusted CA.
     pub(super) fn server(&self) -> Arc<ServerConfig> {
         self.server.clone()
     }
 
-    /// TLS for dialling one peer, whose certificate must be that very node's.
+    /// Returns the client TLS configuration and server name for dialling a peer. The peer's
+    /// certificate must name `node_id`.
     ///
     /// # Errors
-    /// When no authority is trusted; an id always makes a DNS name.
+    /// If no CA is trusted. Every node id yields a valid DNS name.
     pub(crate) fn dialling(
         &self,
         node_id: u64,

@@ -1,4 +1,4 @@
-//! Who is at the other end: read from the one `spiffe://` URI of the certificate.
+//! The caller's identity, read from the single `spiffe://` URI in its TLS certificate.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use crate::security::policy::Scope;
 /// Trust domain of every certificate of the registry.
 const TRUST_DOMAIN: &str = "spiffe://carbon-registry/";
 
-/// What a certificate's holder is.
+/// The role of a certificate's holder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Role {
     /// A member of the cluster; its name is its node id.
@@ -23,19 +23,19 @@ pub(crate) enum Role {
     Registry,
     /// A settlement bank; its name is its bank id.
     Bank,
-    /// An account holder; its name is its account id, and for a representative `<id>-<who>`.
+    /// An account holder. Its name is its account id, or `<id>-<person>` for a representative.
     Firm,
-    /// Runs the cluster, sees no holdings.
+    /// An operator, who runs the cluster and cannot see holdings.
     Operator,
-    /// Reads everything, changes nothing.
+    /// An auditor, who can read everything and change nothing.
     Auditor,
     /// A provincial authority; its name is its administrative division code.
     Province,
-    /// An inclusive platform (碳普惠平台); credits its persons' grams.
+    /// An inclusive platform (碳普惠平台), which credits emission reductions to individuals.
     Platform,
-    /// A screen in a hall: reads what is public, and nothing else.
+    /// A public display screen, which can read only public data.
     Display,
-    /// Carries messages to and from the registry of CCER.
+    /// The bridge that relays messages to and from the CCER registry.
     Bridge,
     /// A clearing house; its name is its account id.
     Clearing,
@@ -48,22 +48,22 @@ pub(crate) struct Principal {
     pub(crate) name: String,
 }
 
-/// Who calls and how far the table lets them: put into every request by the gate.
+/// The caller and its scope in the access table. The gate adds this to every request.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
     pub(crate) principal: Principal,
-    /// The RPC, as in the table.
+    /// The RPC's name as in the access table.
     pub(crate) rpc: &'static str,
     pub(crate) scope: Scope,
-    /// Its key and signature, where it has signed the request.
+    /// The caller's key and signature, if it signed the request.
     pub(crate) signature: Option<bytes::Bytes>,
 }
 
-/// Whose own matter a proposal is.
+/// The party that a proposal concerns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Party {
     Province(u32),
-    /// By its account.
+    /// A firm, identified by its account id.
     Firm(u64),
     Exchange,
 }
@@ -71,17 +71,17 @@ pub(crate) enum Party {
 /// Why a call is not allowed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum AccessError {
-    /// No certificate reached us, or not one that names exactly one role.
+    /// The caller has no valid certificate that names exactly one role.
     #[error("{0}")]
     NoIdentity(&'static str),
-    /// The role may not call this, or not for this account.
+    /// The role may not call this RPC, or not for this account.
     #[error("{role} may not {what}")]
     NotAuthorised {
-        /// As in the certificate.
+        /// The role in the certificate.
         role: Role,
         /// The RPC's path without the leading slash.
         rpc: String,
-        /// What was tried.
+        /// The action that was denied.
         what: String,
     },
 }
@@ -103,7 +103,7 @@ impl Role {
         Self::Clearing,
     ];
 
-    /// The word in certificates and actors.
+    /// Returns the role's name as used in certificates and actor names.
     pub(crate) fn as_str(self) -> &'static str {
         match self {
             Self::Node => "node",
@@ -121,7 +121,7 @@ impl Role {
         }
     }
 
-    /// Names of these roles are numbers, so that they compare with ids.
+    /// Returns whether this role's names are numeric ids.
     fn has_numeric_name(self) -> bool {
         matches!(self, Self::Node | Self::Bank | Self::Firm | Self::Province | Self::Clearing)
     }
@@ -134,12 +134,12 @@ impl fmt::Display for Role {
 }
 
 impl Principal {
-    /// `<role>/<name>`, as the log keeps it.
+    /// Returns the actor name as stored in the log: `<role>/<name>`.
     pub(crate) fn actor(&self) -> String {
         format!("{}/{}", self.role, self.name)
     }
 
-    /// The number that is the name of a node, bank, firm or province.
+    /// Returns the numeric id of a node, bank, firm, province or clearing house.
     pub(crate) fn id(&self) -> Option<u64> {
         self.role.has_numeric_name().then(|| self.number().parse().ok()).flatten()
     }
@@ -156,7 +156,8 @@ impl Principal {
         Self::with_expiry(der).map(|(principal, _)| principal)
     }
 
-    /// The same when it is called: a connection may outlive the certificate.
+    /// Like `from_certificate`, but also checks expiry at `now_ms`, because a connection may
+    /// outlive its certificate.
     fn from_certificate_at(der: &[u8], now_ms: i64) -> Result<Self, AccessError> {
         let (principal, expires_at_s) = Self::with_expiry(der)?;
         if expires_at_s.saturating_mul(1_000) < now_ms {
@@ -165,14 +166,14 @@ impl Principal {
         Ok(principal)
     }
 
-    /// And the last second that it is good for, since 1970-01-01 UTC.
+    /// Returns the principal and the certificate's expiry, in seconds since 1970-01-01 UTC.
     fn with_expiry(der: &[u8]) -> Result<(Self, i64), AccessError> {
         let refused = AccessError::NoIdentity;
         let (_, certificate) = X509Certificate::from_der(der)
-            .map_err(|_| refused("the client certificate does not parse"))?;
+            .map_err(|_| refused("the client certificate cannot be parsed"))?;
         let names = certificate
             .subject_alternative_name()
-            .map_err(|_| refused("the certificate's alternative names do not parse"))?
+            .map_err(|_| refused("the certificate's alternative names cannot be parsed"))?
             .ok_or(refused("the certificate has no alternative name with a role"))?;
         let mut uris = names.value.general_names.iter().filter_map(|name| match name {
             GeneralName::URI(uri) => Some(*uri),
@@ -208,12 +209,13 @@ impl Principal {
         let canonical_number =
             principal.id().is_some_and(|id| id > 0 && id.to_string() == principal.number());
         if role.has_numeric_name() && !canonical_number {
-            return Err(refused("a node, bank, firm or province is named by its id"));
+            return Err(refused("the name of a node, bank, firm, province or clearing house must be its numeric \
+                 id"));
         }
         Ok(principal)
     }
 
-    /// The caller of a request, from its connection.
+    /// Identifies a request's caller from its TLS connection.
     pub(crate) fn from_connection(
         info: Option<&TlsConnectInfo<TcpConnectInfo>>,
     ) -> Result<Self, AccessError> {
@@ -228,9 +230,10 @@ impl Principal {
 }
 
 impl Caller {
-    /// The caller of an RPC that asks for no account in particular. A caller
-    /// whose right ends at its own account is refused: a handler that forgets
-    /// to name the account denies.
+    /// Returns the caller of an RPC that concerns no particular account.
+    ///
+    /// A caller that is limited to its own account is denied, so a handler that forgets to name the
+    /// account fails closed.
     pub(crate) fn of(extensions: &Extensions) -> Result<Self, AccessError> {
         let caller = Self::any(extensions)?;
         match caller.scope {
@@ -239,7 +242,7 @@ impl Caller {
         }
     }
 
-    /// The caller of an RPC about one account.
+    /// Returns the caller of an RPC about one account, if it may access that account.
     pub(crate) fn of_account(
         extensions: &Extensions,
         account_id: u64,
@@ -254,7 +257,7 @@ impl Caller {
         }
     }
 
-    /// The same where a clearing house may call too, for its own account.
+    /// Like `of_account`, but also allows a clearing house for its own account.
     pub(crate) fn of_account_or_house(
         extensions: &Extensions,
         account_id: u64,
@@ -266,7 +269,7 @@ impl Caller {
         Self::of_account(extensions, account_id)
     }
 
-    /// The caller of an RPC about one bank: a bank may ask for itself only.
+    /// Returns the caller of an RPC about one bank. A bank may access only its own data.
     pub(crate) fn of_bank(extensions: &Extensions, bank_id: u32) -> Result<Self, AccessError> {
         let caller = Self::any(extensions)?;
         match caller.scope {
@@ -274,34 +277,34 @@ impl Caller {
                 Err(caller.denied("act for a bank other than itself"))
             }
             Scope::Own | Scope::All => Ok(caller),
-            Scope::Names => Err(caller.denied("read what banks hold")),
+            Scope::Names => Err(caller.denied("read the balances of banks")),
         }
     }
 
-    /// The caller of an RPC whose parties are known once it was looked up: of a
-    /// pledge ([`Caller::require_account`]), of a proposal.
+    /// Returns the caller without a scope check, for an RPC whose parties are known only after a
+    /// lookup. The handler must then check them, for example with [`Caller::require_account`].
     pub(crate) fn of_party(extensions: &Extensions) -> Result<Self, AccessError> {
         Self::any(extensions)
     }
 
-    /// Whether the caller sees live totals also under strict controls.
+    /// Returns whether the caller may see live totals even under strict controls.
     pub(crate) fn sees_live_totals(&self) -> bool {
         matches!(self.principal.role, Role::Registry | Role::Auditor)
     }
 
-    /// Refuses an operator what is not about the cluster, and everybody else what is.
+    /// Allows cluster decisions only to operators, and all other decisions only to other roles.
     pub(crate) fn require_control_of_cluster(
         &self,
         about_cluster: bool,
     ) -> Result<(), AccessError> {
         match (self.principal.role == Role::Operator, about_cluster) {
             (true, true) | (false, false) => Ok(()),
-            (true, false) => Err(self.denied("decide what is not of the cluster")),
+            (true, false) => Err(self.denied("decide on matters outside the cluster")),
             (false, true) => Err(self.denied("decide about the cluster")),
         }
     }
 
-    /// Whether a proposal is the caller's own matter.
+    /// Returns whether the caller is the party that a proposal concerns.
     pub(crate) fn is_party(&self, party: Option<Party>) -> bool {
         match party {
             Some(Party::Province(code)) => self.is(Role::Province, code.into()),
@@ -311,7 +314,7 @@ impl Caller {
         }
     }
 
-    /// Refuses a proposal to somebody whose right ends at their own matters.
+    /// Denies another party's proposal to a caller that is limited to its own matters.
     pub(crate) fn require_party(&self, party: Option<Party>) -> Result<(), AccessError> {
         match (self.scope == Scope::Own && !self.is_party(party), party, self.principal.role) {
             (false, ..) => Ok(()),
@@ -322,18 +325,18 @@ impl Caller {
         }
     }
 
-    /// Refuses a firm that the account is not of.
+    /// Denies access to another account to a caller that is limited to its own.
     pub(crate) fn require_account(&self, account_id: u64) -> Result<(), AccessError> {
         match self.scope {
             Scope::Own if !self.is(Role::Firm, account_id) => {
-                Err(self.denied("see what is not its own"))
+                Err(self.denied("see another party's data"))
             }
             Scope::Own | Scope::All | Scope::Names => Ok(()),
         }
     }
 
-    /// Whether the caller may read the loan behind a pledge to that bank: another
-    /// bank, and the exchange, learn only what is pledged, to whom, and what it is worth.
+    /// Returns whether the caller may read the loan contract of a pledge to `pledgee`. Other banks
+    /// and the exchange see only the collateral, the pledgee and the value.
     pub(crate) fn may_see_contract_of(&self, pledgee: u64) -> bool {
         match self.principal.role {
             Role::Bank => self.is(Role::Bank, pledgee),
@@ -341,8 +344,8 @@ impl Caller {
         }
     }
 
-    /// The caller of an RPC about an account at a bank: a bank names itself, a
-    /// firm its account; 0 names none.
+    /// Returns the caller of an RPC about an account at a bank. A bank must name itself, and a firm
+    /// its own account. An id of 0 means unspecified.
     pub(crate) fn of_account_at_bank(
         extensions: &Extensions,
         account_id: u64,
@@ -354,7 +357,7 @@ impl Caller {
         }
     }
 
-    /// The caller of an RPC about one province: a province may ask for itself only.
+    /// Returns the caller of an RPC about one province. A province may access only its own data.
     pub(crate) fn of_province(extensions: &Extensions, province: u32) -> Result<Self, AccessError> {
         let caller = Self::any(extensions)?;
         match caller.scope {
@@ -362,12 +365,12 @@ impl Caller {
                 Err(caller.denied("act for a province other than itself"))
             }
             Scope::Own | Scope::All => Ok(caller),
-            Scope::Names => Err(caller.denied("read what provinces decide")),
+            Scope::Names => Err(caller.denied("read the decisions of provinces")),
         }
     }
 
-    /// The caller of an RPC about an account of a province: a province names
-    /// itself, a firm its account; 0 names none.
+    /// Returns the caller of an RPC about an account in a province. A province must name itself,
+    /// and a firm its own account. An id of 0 means unspecified.
     pub(crate) fn of_account_in_province(
         extensions: &Extensions,
         account_id: u64,
@@ -379,19 +382,19 @@ impl Caller {
         }
     }
 
-    /// The caller of an RPC about one platform; empty names all of them.
+    /// Returns the caller of an RPC about one platform. An empty name means all platforms.
     pub(crate) fn of_platform(extensions: &Extensions, name: &str) -> Result<Self, AccessError> {
         let caller = Self::any(extensions)?;
         let own = caller.principal.role == Role::Platform && caller.principal.name == name;
         match caller.scope {
             Scope::Own if !own => Err(caller.denied("act for a platform other than itself")),
             Scope::Own | Scope::All => Ok(caller),
-            Scope::Names => Err(caller.denied("read what platforms credited")),
+            Scope::Names => Err(caller.denied("read the credits of platforms")),
         }
     }
 
-    /// The caller of an RPC about a platform's vouchers at a bank: a bank names
-    /// itself, a platform itself; 0 and nothing name none.
+    /// Returns the caller of an RPC about a platform's vouchers at a bank. A bank or a platform
+    /// must name itself. An id of 0 or an empty name means unspecified.
     pub(crate) fn of_platform_at_bank(
         extensions: &Extensions,
         platform: &str,
@@ -403,8 +406,8 @@ impl Caller {
         }
     }
 
-    /// Whether this is the firm, the bank or the province with that number: they
-    /// may have the same numbers.
+    /// Returns whether the caller has this role and id. The role matters because a firm, a bank and
+    /// a province may share an id.
     fn is(&self, role: Role, id: u64) -> bool {
         self.principal.role == role && self.principal.id() == Some(id)
     }
@@ -413,7 +416,7 @@ impl Caller {
         extensions
             .get::<Self>()
             .cloned()
-            .ok_or(AccessError::NoIdentity("the call did not pass the access table"))
+            .ok_or(AccessError::NoIdentity("the call was not checked against the access table"))
     }
 
     pub(crate) fn denied(&self, what: &str) -> AccessError {
@@ -425,7 +428,7 @@ impl Caller {
     }
 }
 
-/// Node id of the peer that sent this request, bound to its certificate.
+/// Returns the node id in the certificate of the peer that sent this request.
 pub(crate) fn peer_node_id<T>(request: &Request<T>) -> Result<u64, AccessError> {
     let principal = Principal::from_connection(request.extensions().get())?;
     match (principal.role, principal.id()) {

@@ -1,5 +1,5 @@
-//! Who calls and what they may do: mutual TLS on both ports, one role per
-//! certificate, one table of RPCs and roles, denial by default.
+//! Authentication and authorization: mutual TLS on both ports, one role per certificate, and one
+//! access table that denies by default.
 
 pub(crate) mod accept;
 pub(crate) mod accepted_policies;

@@ -1,5 +1,5 @@
-//! Connections that are open, so that one ends with its certificate: a stream that has begun
-//! passes no gate again.
+//! Tracks open connections, so that one can be closed when its certificate is revoked or expires. A
+//! running stream is never authorized again.
 
 use std::io;
 use std::pin::Pin;
@@ -23,7 +23,8 @@ struct Switch {
     reader: AtomicWaker,
 }
 
-/// A connection that can be ended from outside. HTTP/2 always reads, so that is where it fails.
+/// A connection that another task can close. It then fails on read, because HTTP/2 is always
+/// reading.
 pub(crate) struct Endable {
     connection: Connection,
     switch: Arc<Switch>,
@@ -31,7 +32,7 @@ pub(crate) struct Endable {
     guard: Option<Box<dyn Send + Sync>>,
 }
 
-/// Those of one port, each with the certificates of its other end.
+/// The open connections of one port, each with its remote certificate chain.
 #[derive(Default)]
 pub(super) struct OpenConnections(Mutex<Vec<(Weak<Switch>, Chain)>>);
 
@@ -40,14 +41,15 @@ impl OpenConnections {
         self.0.lock().push((Arc::downgrade(&connection.switch), chain));
     }
 
-    /// Ends those whose certificates are good no more, and forgets those that have ended.
+    /// Closes the connections whose chain satisfies `is_over`, and forgets those that are already
+    /// closed.
     pub(super) fn end_where(&self, is_over: impl Fn(&Chain) -> bool) {
         self.0.lock().retain(|(switch, chain)| {
             let Some(switch) = switch.upgrade() else { return false };
             if !is_over(chain) {
                 return true;
             }
-            tracing::warn!("a connection is ended: its certificate was revoked, or has expired");
+            tracing::warn!("closing a connection: its certificate was revoked or has expired");
             switch.is_off.store(true, Ordering::Release);
             switch.reader.wake();
             false

@@ -1,14 +1,14 @@
-//! How a right to call an RPC is written down. The rights stand with the operations and,
-//! for everything else, in `operations::access`.
+//! The types of the access table. The rules themselves are defined with the write operations, and
+//! in `operations::access` for all other RPCs.
 
 use crate::security::identity::Role;
 
 /// The port that serves an RPC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Port {
-    /// Clients: the client authority's certificates.
+    /// The client port, which accepts certificates from the client CA.
     Client,
-    /// Members of the cluster: the peer authority's certificates.
+    /// The peer port, which accepts certificates from the peer CA.
     Peer,
 }
 
@@ -22,34 +22,34 @@ impl Port {
     }
 }
 
-/// How far a role's right to an RPC reaches.
+/// The extent of a role's access to an RPC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {
     /// Everything the RPC offers.
     All,
-    /// The account that is the caller's own, or the bank or province that the caller is.
+    /// Only the caller's own account, bank or province.
     Own,
-    /// Ids and names; figures are left empty, except a bank's own.
+    /// Ids and names only. Amounts are omitted, except for a bank's own.
     Names,
 }
 
-/// One RPC and who may call it.
+/// One RPC and the roles that may call it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rule {
     /// `package.Service/Method`.
     pub(crate) rpc: &'static str,
-    /// Where it is served.
+    /// The port that serves the RPC.
     pub(crate) port: Port,
     /// Every role that may call it.
     pub(crate) allowed: &'static [(Role, Scope)],
 }
 
-/// A call of the client port.
+/// Creates the rule for an RPC on the client port.
 pub(crate) const fn client(rpc: &'static str, allowed: &'static [(Role, Scope)]) -> Rule {
     Rule { rpc, port: Port::Client, allowed }
 }
 
-/// A call between nodes.
+/// Creates the rule for an RPC between nodes.
 pub(crate) const fn peer(rpc: &'static str) -> Rule {
     Rule { rpc, port: Port::Peer, allowed: &[(Role::Node, Scope::All)] }
 }
@@ -74,7 +74,7 @@ pub(crate) const CLEARING_OWN: (Role, Scope) = (Role::Clearing, Scope::Own);
 pub(crate) const DISPLAY: (Role, Scope) = (Role::Display, Scope::All);
 
 impl Rule {
-    /// How far `role` may use the RPC; `None` denies.
+    /// Returns the scope of `role` for this RPC, or `None` if the role is denied.
     pub(crate) fn scope_of(&self, role: Role) -> Option<Scope> {
         self.allowed.iter().find(|(allowed, _)| *allowed == role).map(|(_, scope)| *scope)
     }

@@ -1,5 +1,4 @@
-//! Documents that this node answers for: bytes signed with the key of its
-//! certificate on the peer port. `registry-client` verifies them.
+//! Signs documents with the key of this node's peer certificate. `registry-client` verifies them.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -13,7 +12,7 @@ use rustls::{InconsistentKeys, SignatureScheme};
 use super::tls::{TlsError, certificate_pem, certificates, key_pem, not_pem};
 use crate::config::TlsConfig;
 
-/// Those that a key may choose from; each names the hash that goes with it.
+/// The supported signature schemes. Each one determines its hash function.
 const SCHEMES: &[SignatureScheme] = &[
     SignatureScheme::ED25519,
     SignatureScheme::ECDSA_NISTP256_SHA256,
@@ -24,17 +23,18 @@ const SCHEMES: &[SignatureScheme] = &[
 /// Why a document was not signed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SignError {
-    /// Certificate or key cannot be read.
+    /// The certificate or the key cannot be read.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// The key is of a kind that signs nothing here, or signing failed.
+    /// The key type is not supported, or signing failed.
     #[error("the key {path} cannot sign: {why}")]
     Key { path: String, why: String },
 }
 
-/// Signs `content` for one purpose; a signature for one is worth nothing for
-/// another. Reads the files anew, so that renewed ones count at once; while only one of
-/// both is renewed nothing is signed.
+/// Signs `content` for one purpose. The signature is not valid for any other purpose.
+///
+/// The certificate and key are read on each call, so a renewal takes effect immediately. Signing
+/// fails while only one of the two files has been renewed.
 pub(crate) fn sign(
     tls: &TlsConfig,
     purpose: &str,
@@ -46,7 +46,7 @@ pub(crate) fn sign(
     let key = any_supported_type(&key).map_err(|e| cannot(e.to_string()))?;
     let signer = key
         .choose_scheme(SCHEMES)
-        .ok_or_else(|| cannot("it is none of Ed25519, ECDSA on P-256 or P-384, RSA".to_owned()))?;
+        .ok_or_else(|| cannot("it is not an Ed25519, ECDSA P-256, ECDSA P-384 or RSA key".to_owned()))?;
     let chain = certificates(&tls.peer_cert, &certificate_pem(&tls.peer_cert)?)?;
     let pair = CertifiedKey::new(chain, key.clone());
     if let Err(rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) = pair.keys_match() {
@@ -67,7 +67,7 @@ pub(crate) fn sign(
     })
 }
 
-/// Domain, time, content: docs/formats.md.
+/// Returns the bytes to sign: the domain separator, the time and the content. See docs/formats.md.
 fn signed_bytes(purpose: &str, signed_at_ms: i64, content: &[u8]) -> Vec<u8> {
     let mut bytes = format!("twin-city-registry/{purpose}/v1\n").into_bytes();
     bytes.extend(signed_at_ms.to_be_bytes());

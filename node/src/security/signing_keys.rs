@@ -1,7 +1,8 @@
-//! The keys with which this node signs checkpoints: apart from those of TLS, which change often.
+//! The keys with which this node signs log checkpoints. They are separate from the TLS keys, which
+//! change often.
 //!
-//! The files are read whenever they are needed, and each may hold several keys: a policy says
-//! which one signs, so the next lies beside the one in force until that changes.
+//! The files are read on each use, and each may hold several keys. The policy selects the key, so
+//! the next key can be stored with the current one before the policy changes.
 
 use std::path::PathBuf;
 
@@ -24,16 +25,18 @@ fn read(tls: &TlsConfig, kind: KeyKind) -> Result<Vec<SecretKey>, String> {
     SecretKey::all_in_pem(&pem).map_err(|why| format!("{}: {why}", path.display()))
 }
 
-/// The public half of the file's first key, which a new policy is to name; empty without one.
+/// Returns the public key of the file's first key, which a new policy should name. Empty if there
+/// is no key.
 pub(crate) fn newest(tls: &TlsConfig, kind: KeyKind) -> String {
     let keys = read(tls, kind).unwrap_or_default();
     keys.first().map(|key| key.public().to_string()).unwrap_or_default()
 }
 
-/// The key of a policy that this node has the secret of.
+/// Returns the first of a policy's keys for which this node has the secret key, with that secret
+/// key.
 ///
 /// # Errors
-/// Says why there is none.
+/// If the key file cannot be read, or has none of the keys.
 pub(crate) fn among<'a>(
     tls: &TlsConfig,
     kind: KeyKind,
@@ -42,5 +45,5 @@ pub(crate) fn among<'a>(
     let own = read(tls, kind)?;
     let secret = |key: &NamedKey| own.iter().find(|own| own.public() == key.public()).cloned();
     let found = named.find_map(|key| Some((key, secret(key)?)));
-    found.ok_or_else(|| format!("the policy names no key of {}", path(tls, kind).display()))
+    found.ok_or_else(|| format!("the policy names none of the keys in {}", path(tls, kind).display()))
 }

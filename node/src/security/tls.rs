@@ -1,5 +1,4 @@
-//! The files of mutual TLS: whose they must be, and what is wrong with them. Each port
-//! trusts its own authority only.
+//! Reads and validates the files for mutual TLS. Each port trusts only its own CA.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,14 +18,14 @@ pub(crate) enum TlsError {
     /// The file cannot be read.
     #[error("cannot read {path}: {source}")]
     Read { path: PathBuf, source: std::io::Error },
-    /// The file holds something else.
+    /// The file does not have the expected PEM content.
     #[error("{path} is not a PEM file with a {expected}")]
     NotPem {
         path: PathBuf,
-        /// What should be in it.
+        /// The expected content.
         expected: &'static str,
     },
-    /// Certificate or key are of a kind that TLS does not take.
+    /// The certificate or key is of a type that TLS does not support.
     #[error("{path} cannot be used: {why}")]
     Unusable { path: PathBuf, why: String },
     /// The node's own copy of its revocation lists fails its checksum.
@@ -34,56 +33,58 @@ pub(crate) enum TlsError {
         "the stored revocation list {path} is corrupt: put the CA's current list next to the CA file, then start the node again"
     )]
     StoredListCorrupt { path: PathBuf },
-    /// Only one of both was replaced, or the wrong one.
-    #[error("{certificate} is not the certificate of the key {key}")]
+    /// The certificate and the key do not match, for example because only one was replaced.
+    #[error("{certificate} does not match the key {key}")]
     NotAPair {
         certificate: PathBuf,
-        /// The key's.
+        /// The path of the key.
         key: PathBuf,
     },
-    /// A renewed certificate that would be refused, while the one before is not.
-    #[error("{path} is good from {from} to {until} only")]
+    /// A renewed certificate is expired or not yet valid, while the current one is valid.
+    #[error("{path} is valid only from {from} to {until}")]
     NotGoodNow {
         path: PathBuf,
-        /// As in the certificate.
+        /// The start of the certificate's validity.
         from: String,
-        /// As in the certificate.
+        /// The end of the certificate's validity.
         until: String,
     },
-    /// A former authority is gone from the file too early.
-    #[error("the former peer authority is needed: {0}")]
+    /// The previous peer CA was removed from the file too early.
+    #[error("the previous peer CA is still needed: {0}")]
     StillNeeded(String),
-    /// This node's own certificate names somebody else.
+    /// This node's certificate does not name this node.
     #[error("{path} must name node/{node_id}, but: {problem}")]
     WrongIdentity {
         path: PathBuf,
         /// `node.id` of the configuration.
         node_id: u64,
-        /// What it names.
+        /// The name that was found, or why there is no name.
         problem: String,
     },
-    /// The peer port's authority did not certify what is to stand for this node there.
+    /// The peer CA did not issue this node's peer certificate.
     #[error(
-        "tls.peer_cert {path} is no certificate of the peer port: the authority {authority} (tls.peer_ca) did not certify it for {name} ({problem}), so every other node would refuse this one; configure the node's own certificate of that authority, which `registryctl pki` names peer.pem"
+        "tls.peer_cert {path} is not a valid peer certificate: the CA {authority} (tls.peer_ca) \
+         did not issue it for {name} ({problem}), so every other node would reject this one; \
+         configure this node's certificate from that CA, which `registryctl pki` names peer.pem"
     )]
     NotOfPeers {
         path: PathBuf,
-        /// Which authority.
+        /// The path of the peer CA file.
         authority: PathBuf,
         /// The DNS name that peers dial.
         name: String,
-        /// Why it does not hold.
+        /// Why verification failed.
         problem: String,
     },
 }
 
-/// DNS name of a node's certificate on the peer port.
+/// Returns the DNS name in a node's peer certificate.
 pub(super) fn peer_name(node_id: u64) -> String {
     format!("node-{node_id}.carbon-registry")
 }
 
-/// Both certificates of this node must name this node: a mix-up of files shows
-/// at the start, not as a member that the others refuse.
+/// Checks that both certificates name this node. Mixed-up files then fail at startup, instead of
+/// causing rejections by peers.
 pub(crate) fn check_own_certificates(config: &Config) -> Result<(), TlsError> {
     let (tls, node_id) = (&config.tls, config.node.id);
     for path in [&tls.client_cert, &tls.peer_cert] {
@@ -94,7 +95,7 @@ pub(crate) fn check_own_certificates(config: &Config) -> Result<(), TlsError> {
     check_peer_certificate(tls, &authorities, &chain, node_id)
 }
 
-/// The certificate, which is the first of its file, must name this node.
+/// Checks that the first certificate in `chain` names this node.
 pub(super) fn check_name(
     path: &Path,
     chain: &[CertificateDer<'_>],
@@ -110,9 +111,10 @@ pub(super) fn check_name(
     }
 }
 
-/// As a peer that dials this node checks it: the certificate of the client port names
-/// the same node, and is of another authority. One that has expired is an alarm, not a
-/// mix-up.
+/// Verifies the peer certificate as a dialling peer would.
+///
+/// This catches a mix-up with the client port's certificate, which names the same node but comes
+/// from another CA. An expired certificate passes, because it raises an alarm instead.
 pub(super) fn check_peer_certificate(
     tls: &TlsConfig,
     authorities: &[CertificateDer<'static>],
@@ -149,7 +151,7 @@ pub(super) fn check_peer_certificate(
     }
 }
 
-/// All certificates of a file with this content.
+/// Parses all certificates in the PEM contents of the file at `path`.
 pub(super) fn certificates(
     path: &Path,
     pem: &[u8],

@@ -1,23 +1,26 @@
-//! Recovery epochs: who is in which, and what a node does that hears of another one.
+//! Recovery epochs: this node's epoch, and its reaction to a peer in a different one.
 //!
-//! Nodes of different epochs have nothing to say to each other but this: the one that
-//! hears of a later epoch asks for the statement by which a survivor began it. Only
-//! that, signed by a survivor of a plan that maker and checker approved, supersedes
-//! a node; a number in a header or a file does not.
+//! Nodes in different epochs reject each other's calls. A node that hears of a later epoch requests
+//! the statement with which a survivor began that epoch. A node is superseded only by such a
+//! statement, signed by a survivor of a plan that a maker and a checker approved. An epoch number
+//! in a header or a file is not enough.
 //!
-//! - A survivor signs with its peer key before it closes its storage (`recovery.epoch`). No node
-//!   starts on a statement without a valid signature, or on one that neither a recovery of its own
-//!   nor its ledger's record bears out. A proof must be of this cluster.
-//! - A superseded node stays so after a restart (`recovery.later`; `aside` in its status). If the
-//!   plan names it, it waits to be finished; otherwise it may be wiped.
-//! - Of two plans of one number the one went on that the ledger has recorded. Without an accepted
-//!   loss any two share a survivor, and a node begins only one, so at most one can be recorded.
-//! - After an accepted loss those who were missing could recover apart. So survivors refuse while
-//!   a missing voter answers, and the plan names them.
-//! - One survivor may have begun and gone, while the lost city came back and the old epoch went
-//!   on. Its word stops nobody whose log has gone on since the plan, unless it was recorded.
-//! - The signer's certificate must have been valid when it signed. While the peer authority is
-//!   replaced both stay in `tls.peer_ca`, or old signatures would prove nothing.
+//! - A survivor signs the statement with its peer key before it closes its storage
+//!   (`recovery.epoch`). A node refuses to start if the signature is invalid, or if neither its own
+//!   recovery nor its ledger backs the statement. The statement must name this cluster.
+//! - A superseded node stays superseded after a restart (`recovery.later`, shown as `aside` in its
+//!   status). If the plan names it as a survivor, it waits for the recovery to be completed on it.
+//!   Otherwise it may be wiped.
+//! - If two plans have the same epoch number, the one that the ledger recorded wins. Unless a loss
+//!   was accepted, any two plans share a survivor. A node begins only one plan, so at most one can
+//!   be recorded.
+//! - After an accepted loss, the missing voters could recover separately. Survivors therefore
+//!   refuse while a missing voter responds, and the plan names the missing voters.
+//! - One survivor may begin a recovery and then fail, while the lost city returns and the old epoch
+//!   continues. An unrecorded statement therefore does not supersede a node whose log has grown
+//!   since the plan.
+//! - The signer's certificate must have been valid at the time of signing. While the peer CA is
+//!   being replaced, both CAs must stay in `tls.peer_ca`, or old signatures cannot be verified.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,31 +39,31 @@ use crate::security::signed::{SignError, sign};
 use crate::storage::epoch::{self, Begun, EpochId, FORMAT};
 use crate::storage::{LogEnd, StorageError};
 
-/// What a statement is signed as.
+/// The purpose string under which an epoch statement is signed.
 const PURPOSE: &str = "recovery-epoch";
 const PROOF_TIMEOUT: Duration = Duration::from_secs(2);
-/// A question to the same node is retried after so long at the earliest.
+/// Minimum interval between requests for an epoch proof.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Nodes that may wait to be asked.
+/// Maximum number of nodes queued for a proof request.
 const QUEUE: usize = 16;
 
-/// Why a statement proves nothing to this node.
+/// Why an epoch statement is rejected.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(in crate::raft) enum NoProof {
-    /// It is not what a node signed.
+    /// The statement has no valid node signature.
     #[error("{0}")]
     NotSigned(String),
-    /// It contradicts itself, or is of another cluster.
+    /// The statement is inconsistent, or belongs to another cluster.
     #[error("{0}")]
     Contradiction(&'static str),
 }
 
-/// The epoch of this node, and the later one that it was told of.
+/// This node's recovery epoch, and the later epoch that supersedes it, if any.
 pub(crate) struct Epochs {
     config: Arc<Config>,
     state: RwLock<State>,
     told: mpsc::Sender<u64>,
-    /// For the one task that asks.
+    /// The queue of nodes to request a proof from. The `run` task takes it.
     to_ask: parking_lot::Mutex<Option<mpsc::Receiver<u64>>>,
 }
 
@@ -71,7 +74,7 @@ struct State {
 }
 
 impl Epochs {
-    /// As the data folder says.
+    /// Loads the epoch state from the data folder.
     pub(in crate::raft) fn open(config: &Arc<Config>) -> anyhow::Result<Self> {
         let data = &config.node.data_dir;
         let own = epoch::read(data)?;
@@ -82,8 +85,8 @@ impl Epochs {
             tracing::error!(
                 %why,
                 folder = %data.display(),
-                "recovery.later proves nothing and is not believed; if others have gone on, \
-                 this node will be told again"
+                "ignoring recovery.later because it is not a valid proof; if the cluster was \
+                 recovered, this node will learn of it again from its peers"
             );
         };
         let later = match epoch::read_later(data) {
@@ -103,7 +106,8 @@ impl Epochs {
         Ok(Self::new(config.clone(), own, later))
     }
 
-    /// Of a copy, which talks to no other node: as its ledger says.
+    /// Creates the state for a read-only copy, which has no peers. `number` is the epoch in its
+    /// ledger.
     pub(in crate::raft) fn of_copy(config: &Arc<Config>, number: u64) -> Self {
         let id = EpochId { number, ..EpochId::default() };
         let own = (number > 0).then(|| Begun { id, ..Begun::default() });
@@ -116,23 +120,23 @@ impl Epochs {
         Self { config, state: state.into(), told, to_ask: Some(to_ask).into() }
     }
 
-    /// This node's.
+    /// Returns the id of this node's epoch.
     pub(in crate::raft) fn own_id(&self) -> EpochId {
         self.state.read().own.as_ref().map_or_else(EpochId::default, |begun| begun.id)
     }
 
-    /// What began this node's; none in epoch 0.
+    /// Returns the statement that began this node's epoch, or `None` in epoch 0.
     pub(in crate::raft) fn own(&self) -> Option<Arc<Begun>> {
         self.state.read().own.clone()
     }
 
-    /// What began a later one without this node.
+    /// Returns the statement that began a later epoch, if this node is superseded.
     pub(in crate::raft) fn later(&self) -> Option<Arc<Begun>> {
         self.state.read().later.clone()
     }
 
-    /// What proves the latest one that this node knows of; `recorded` when its ledger
-    /// says so of its own.
+    /// Returns the proof of the latest epoch that this node knows of. `recorded` is true if the
+    /// local ledger has recorded this node's epoch.
     pub(in crate::raft) fn proof(
         &self,
         recorded: bool,
@@ -148,19 +152,21 @@ impl Epochs {
         }
     }
 
-    /// Whether the next start would believe what began this node's epoch, by the peer
-    /// authority as its file is now. Once that was replaced a survivor says it anew with
-    /// its renewed certificate, and the others ask one.
+    /// Checks that this node's epoch statement would verify at the next start, against the current
+    /// peer CA file.
+    ///
+    /// After the CA is replaced, a survivor signs the statement again with its renewed certificate.
+    /// Any other node requests the new statement from the survivors.
     pub(in crate::raft) fn check_proof(&self) -> Result<(), String> {
         let (config, Some(own)) = (&self.config, self.own()) else { return Ok(()) };
         let Err(why) = check(own.document.clone(), config) else { return Ok(()) };
-        let needed = |why: String| format!("what began recovery epoch {}: {why}", own.id.number);
+        let needed = |why: String| format!("the proof of recovery epoch {}: {why}", own.id.number);
         if !own.names(config.node.id) {
             for survivor in &own.plan.survivors {
-                // Whom there is no room for is asked at the next look.
+                // If the queue is full, the next check requests it again.
                 let _ = self.told.try_send(survivor.node_id);
             }
-            return Err(needed(format!("{why}; its survivors are being asked for it anew")));
+            return Err(needed(format!("{why}; requesting a newly signed proof from the survivors")));
         }
         let (plan, evidence) = (own.plan.encode_to_vec(), own.evidence.clone());
         let anew = state(config, plan, own.approved_by.clone(), evidence, own.recorded);
@@ -169,17 +175,17 @@ impl Epochs {
         self.replace_own(anew).map_err(|error| needed(error.to_string()))
     }
 
-    /// The same epoch, said by somebody whose certificate is good.
+    /// Replaces this node's statement with one for the same epoch that has a valid certificate.
     fn replace_own(&self, anew: Begun) -> Result<(), StorageError> {
         let mut state = self.state.write();
         epoch::write(&self.config.node.data_dir, &anew)?;
-        tracing::info!(epoch = anew.id.number, "what began the recovery epoch was signed anew");
+        tracing::info!(epoch = anew.id.number, "the proof of the recovery epoch was signed again");
         state.own = Some(Arc::new(anew));
         Ok(())
     }
 
-    /// A node says that it is in this epoch: whether that is this node's own. If it may
-    /// be a later one, that node is asked for its proof.
+    /// Returns whether a peer's epoch `its` equals this node's. If it may be a later epoch, queues
+    /// a request for the peer's proof.
     pub(in crate::raft) fn met(&self, node_id: u64, its: &str) -> bool {
         let (own, its) = (self.own_id(), its.parse::<EpochId>());
         let Ok(its) = its else { return false };
@@ -191,15 +197,16 @@ impl Epochs {
             && its != own
             && self.later().is_none_or(|later| later.id.number < its.number);
         if is_news {
-            // Whoever is told of it is told again soon.
+            // If the queue is full, the peer's next message triggers this again.
             let _ = self.told.try_send(node_id);
         }
         its == own
     }
 
-    /// Takes note of a proof, if it is one and of a later epoch. `log` is where this
-    /// node's ends, none if it has none; `is_recorded` says that the ledger here has
-    /// recorded this node's own.
+    /// Verifies a proof, and stores it if it is for a later epoch.
+    ///
+    /// `log` is the end of this node's log, or `None` if the log is empty. `is_recorded` is true if
+    /// the local ledger has recorded this node's epoch.
     fn take(
         &self,
         document: SignedDocument,
@@ -221,32 +228,33 @@ impl Epochs {
         let own = state.own.as_ref().map_or(0, |own| own.id.number);
         anyhow::ensure!(
             begun.id.number > own || !is_recorded,
-            "there are two recoveries of epoch {own}, and both were recorded: the cluster is split"
+            "two different recoveries were recorded for epoch {own}: the cluster is split"
         );
         let (data, epoch) = (&self.config.node.data_dir, begun.id.number);
         let Some(log) = log else {
             epoch::write(data, &begun)?;
-            tracing::info!(epoch, "this empty node joins the cluster in its recovery epoch");
+            tracing::info!(epoch, "this empty node adopts the cluster's recovery epoch");
             state.own = Some(Arc::new(begun));
             return Ok(());
         };
         anyhow::ensure!(
             begun.recorded || !has_gone_on(&begun.plan, self.config.node.id, &log),
-            "node {} began recovery epoch {epoch}, which was never finished, and this cluster has gone on since: replace that node (`registryctl runbook node-replaced`)",
+            "node {} began recovery epoch {epoch}, which was never completed, and this cluster \
+             has continued since: replace that node (`registryctl runbook node-replaced`)",
             begun.said_by
         );
         epoch::write_later(data, &begun)?;
         match begun.id.number == own + 1 && begun.names(self.config.node.id) {
             true => tracing::error!(
                 epoch,
-                "a recovery that goes on with this node was begun by others and waits to be \
-                 finished here: run the same `registryctl failover recover` again"
+                "other nodes began a recovery that includes this node, and it has not been \
+                 completed here: run the same `registryctl failover recover` again"
             ),
             false => tracing::error!(
                 epoch,
                 approved_by = ?begun.approved_by,
-                "the cluster was recovered without this node: it takes no part any more; wipe it \
-                 (`registryctl failover wipe`) and let it join under a new node id"
+                "the cluster was recovered without this node, which is no longer a member; wipe \
+                 it (`registryctl failover wipe`) and let it join under a new node id"
             ),
         }
         state.later = Some(Arc::new(begun));
@@ -254,7 +262,7 @@ impl Epochs {
     }
 }
 
-/// A statement of this node that it begins the plan's epoch.
+/// Signs this node's statement that it begins the plan's epoch.
 pub(in crate::raft) fn state(
     config: &Config,
     plan: Vec<u8>,
@@ -267,8 +275,10 @@ pub(in crate::raft) fn state(
     sign(&config.tls, PURPOSE, statement.encode_to_vec())
 }
 
-/// Whether the epoch before went on after the plan was made: then most of its city did,
-/// and too few are left that could carry the plan out. One that was recorded was.
+/// Returns whether the previous epoch continued after the plan was made.
+///
+/// If so, a majority of the surviving city continued with it, and too few nodes remain to execute
+/// the plan. This does not apply to a recorded plan, which was already executed.
 fn has_gone_on(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     match plan.survivors.iter().find(|survivor| survivor.node_id == own) {
         Some(survivor) => survivor.position() != log.position(),
@@ -276,37 +286,43 @@ fn has_gone_on(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     }
 }
 
-/// Of two plans of the same number the one that was recorded went on, and the other
-/// never will: without a loss accepted, any two have a survivor in common.
+/// Returns whether `begun` supersedes `than`. For equal epoch numbers the recorded plan wins. The
+/// other can never be recorded, because two plans without an accepted loss share a survivor.
 fn is_later(begun: &Begun, than: Option<&Begun>) -> bool {
     let than = than.map_or_else(EpochId::default, |than| than.id);
     begun.id.number > than.number
         || (begun.id.number == than.number && begun.id != than && begun.recorded)
 }
 
-/// The statement in the data folder must be one that this node's epoch can rest on.
+/// Validates the epoch statement in this node's data folder.
 fn check_own(begun: &Begun, config: &Config) -> anyhow::Result<()> {
     let data = config.node.data_dir.display();
     anyhow::ensure!(
         begun.plan.cluster_id == config.cluster_id,
-        "recovery.epoch under {data} is of cluster {}, this node is configured for {}: put the right data folder in its place",
+        "recovery.epoch under {data} belongs to cluster {}, but this node is configured for {}: \
+         put the right data folder in its place",
         begun.plan.cluster_id,
         config.cluster_id
     );
     anyhow::ensure!(
         !begun.names(config.node.id) || begun.said_by == config.node.id,
-        "recovery.epoch under {data} was written by node {}, not by node {}, which survived as well: the file is from elsewhere; move the data folder away and let the node rejoin empty under a new node id",
+        "recovery.epoch under {data} was written by node {}, but node {} is also a survivor and \
+         must have its own: the file comes from another node; move the data folder away and let \
+         the node rejoin empty under a new node id",
         begun.said_by,
         config.node.id
     );
     check(begun.document.clone(), config).map(drop).map_err(|why| {
         anyhow::anyhow!(
-            "recovery.epoch under {data} proves nothing ({why}): if the peer authority was replaced, keep the old one in tls.peer_ca beside the new one; otherwise the file was changed or is from elsewhere, and the log and the ledger beside it are not: put this node's own file back"
+            "recovery.epoch under {data} cannot be verified ({why}): if the peer CA was \
+             replaced, keep both the old and the new CA in tls.peer_ca; otherwise the file was \
+             modified or does not belong with this log and ledger: restore this node's own file"
         )
     })
 }
 
-/// Whoever signed must be a survivor of the plan, which maker and checker must have approved.
+/// Verifies an epoch statement. The signer must be a survivor of the plan, and two different people
+/// must have approved the plan.
 fn check(document: SignedDocument, config: &Config) -> Result<Begun, NoProof> {
     let not_signed = |why: String| NoProof::NotSigned(why);
     let authority = PeerAuthority::from_file(&config.tls.peer_ca);
@@ -318,16 +334,16 @@ fn check(document: SignedDocument, config: &Config) -> Result<Begun, NoProof> {
     people.sort_unstable();
     people.dedup();
     match () {
-        () if begun.format != FORMAT => wrong("it has a format that this version does not read"),
-        () if begun.plan.cluster_id != config.cluster_id => wrong("it is of another cluster"),
-        () if signer.node_id != begun.said_by => wrong("another node signed it than it says"),
-        () if !begun.names(signer.node_id) => wrong("no survivor of the plan signed it"),
-        () if people.len() < 2 => wrong("two people did not approve the plan"),
+        () if begun.format != FORMAT => wrong("its format is not supported by this release"),
+        () if begun.plan.cluster_id != config.cluster_id => wrong("it belongs to another cluster"),
+        () if signer.node_id != begun.said_by => wrong("the signer is not the node that it names"),
+        () if !begun.names(signer.node_id) => wrong("the signer is not a survivor of the plan"),
+        () if people.len() < 2 => wrong("the plan was not approved by two people"),
         () => Ok(begun),
     }
 }
 
-/// Asks those who said that they are in a later epoch.
+/// Requests proofs from peers that claim a later epoch, until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let epochs = consensus.directory().epochs();
     let Some(mut to_ask) = epochs.to_ask.lock().take() else { return };
@@ -340,18 +356,20 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             tracing::warn!(
                 node_id,
                 error = refused,
-                "a node says that it is in a later recovery epoch, and is not followed there"
+                "a node claims a later recovery epoch, but no acceptable proof was obtained \
+                 from it"
             );
         }
         told = refused;
         step_down_if_superseded(&consensus);
         tokio::time::sleep(RETRY_AFTER).await;
-        // Those who asked meanwhile will come again.
+        // Drop the requests queued in the meantime. Those peers will call again.
         while to_ask.try_recv().is_ok() {}
     }
 }
 
-/// Whoever hears nothing from a leader that is superseded asks others, and learns why.
+/// Stops a superseded node's heartbeats and elections. Its followers then contact other nodes and
+/// learn of the new epoch.
 fn step_down_if_superseded(consensus: &Consensus) {
     if consensus.directory().later_epoch().is_some() {
         consensus.raft().runtime_config().heartbeat(false);
@@ -361,12 +379,12 @@ fn step_down_if_superseded(consensus: &Consensus) {
 
 async fn ask(consensus: &Consensus, node_id: u64) -> anyhow::Result<()> {
     let client = consensus.inner.peers.client(node_id);
-    let mut client = client.ok_or_else(|| anyhow::anyhow!("nobody has told where it is"))?;
+    let mut client = client.ok_or_else(|| anyhow::anyhow!("the node's address is unknown"))?;
     let mut request = Request::new(EpochProofRequest {});
     request.set_timeout(PROOF_TIMEOUT);
     let reply = tokio::time::timeout(PROOF_TIMEOUT, client.epoch_proof(request)).await??;
     let document = reply.into_inner().document;
-    anyhow::ensure!(!document.is_empty(), "it has none");
+    anyhow::ensure!(!document.is_empty(), "the node has no proof");
     let document = SignedDocument::decode(document)?;
     let directory = consensus.directory();
     let log = consensus.has_log().then(|| consensus.log_end());

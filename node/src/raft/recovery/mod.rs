@@ -1,4 +1,4 @@
-//! Going on without a lost city.
+//! Recovery from the loss of a city.
 
 pub(crate) mod epochs;
 pub(crate) mod plan;

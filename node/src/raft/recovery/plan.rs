@@ -1,5 +1,4 @@
-//! What a recovery plan must be before this node takes part in it, judged from the
-//! plan and the ledger's record alone.
+//! Validates a recovery plan against the cluster topology, before this node executes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,163 +8,187 @@ use registry_proto::LogPosition;
 use registry_proto::registry::{RecoveryPlan, Survivor};
 use sha2::{Digest as _, Sha256};
 
-/// How far terms go up: further than elections of a city that is cut off.
+/// Minimum increase of the term in a recovery. It exceeds any term that elections in a partitioned
+/// city could reach.
 pub(crate) const TERM_STEP: u64 = 1_000;
 
-/// Why a plan is not carried out here; nothing was changed.
+/// Why this node refuses a recovery plan. Nothing was changed.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum NotRecovered {
-    /// The bytes are no plan.
-    #[error("the bytes are no recovery plan; make one with `registryctl failover recover`")]
+    /// The bytes are not a valid plan.
+    #[error("not a valid recovery plan; create one with `registryctl failover recover`")]
     Malformed,
-    /// The node knows no cluster.
+    /// This node does not belong to a bootstrapped cluster.
     #[error(
-        "this node belongs to no cluster yet and survived nothing: leave it out of --endpoints"
+        "this node does not belong to a cluster yet, so it is not a survivor: remove it from \
+         --endpoints"
     )]
     NotBootstrapped,
-    /// Of another cluster.
+    /// The plan is for another cluster.
     #[error(
-        "the plan is for cluster {plan}, this node is of {own}: name the nodes of one cluster in --endpoints"
+        "the plan is for cluster {plan}, but this node belongs to {own}: list only the nodes of \
+         one cluster in --endpoints"
     )]
     OtherCluster {
-        /// The plan's.
+        /// The plan's cluster id.
         plan: String,
-        /// This node's.
+        /// This node's cluster id.
         own: String,
     },
-    /// Not the next epoch.
+    /// The plan does not begin the next epoch.
     #[error(
-        "the plan begins recovery epoch {plan}, this node is in {own}: it was carried out already, or is of another time; look at `registryctl cluster status`"
+        "the plan begins recovery epoch {plan}, but this node is in epoch {own}: the plan was \
+         already executed, or was made for a different epoch; check `registryctl cluster status`"
     )]
     Epoch {
-        /// The plan's.
+        /// The epoch that the plan begins.
         plan: u64,
-        /// This node's.
+        /// This node's epoch.
         own: u64,
     },
-    /// Not one of two cities.
+    /// The lost city is not one of the two main cities.
     #[error(
-        "{0:?} is not one of the cities that can be lost and gone on without; `registryctl cluster record` lists them"
+        "cannot fail over from {0:?}: the lost city must be one of the two main cities, not a \
+         witness site. Run `registryctl cluster record` to list them"
     )]
     City(String),
-    /// It is out of the quorum already.
+    /// The lost city is already out of the quorum.
     #[error(
-        "{0} is out of the quorum already: the others go on without it, and nothing is to be recovered"
+        "{0} is out of the quorum already: the other nodes continue without it, so no recovery \
+         is needed"
     )]
     CityOut(String),
-    /// This node stands there.
+    /// This node is in the lost city.
     #[error(
-        "this node stands in {0}, the city that the plan gives up: it is not asked to recover, but stopped for good"
+        "this node is in {0}, the city that the plan declares lost: stop it permanently instead \
+         of recovering it"
     )]
     OwnCity(String),
-    /// Somebody there lives.
+    /// Some nodes in the lost city still respond.
     #[error(
-        "{lost} is not lost, these still answer: {answering}. Stop every node of {lost} for good first; two halves that both go on would each record their own truth"
+        "{lost} is not lost, these nodes still respond: {answering}. Stop every node in {lost} \
+         permanently first; if both cities continued, their ledgers would diverge"
     )]
     Answering {
-        /// The city.
+        /// The city that the plan declares lost.
         lost: String,
-        /// Names.
+        /// The names of the responding nodes.
         answering: String,
     },
-    /// A voter that survived is not in the plan.
+    /// A surviving voter is not in the plan.
     #[error(
-        "the plan goes on without {0}, which answers this node and may hold what the others lack: make a new plan while it can be reached, or stop it first"
+        "the plan omits {0}, which still responds and may hold entries that the other survivors \
+         do not have: make a new plan while it is reachable, or stop it first"
     )]
     LeftOut(String),
-    /// Another city holds the right.
+    /// The other city has the right to recover.
     #[error(
-        "{own} has not the right to recover, {holder} has it: use a sealed override that was issued to {own} in this recovery epoch (`--override FILE`)"
+        "{own} does not have the right to recover, {holder} does: use a sealed override that \
+         was issued to {own} in this recovery epoch (`--override FILE`)"
     )]
     NoRight {
         /// The city of the survivors.
         own: String,
-        /// Who may.
+        /// The city that has the right to recover.
         holder: String,
     },
-    /// The secret is none that was issued.
+    /// The secret does not match any issued override.
     #[error(
-        "the override was not issued to {0} in this recovery epoch, or is not whole: each is good once, and a later one of the same city ends it; use the last one that was issued"
+        "the override was not issued to {0} in this recovery epoch, or is incomplete: an \
+         override can be used once, and a newer one for the same city replaces it; use the most \
+         recently issued one"
     )]
     Override(String),
-    /// Not signed in both cities.
+    /// The override was not signed in both cities.
     #[error(
-        "the override is not sealed: {0}; `registryctl failover seal FILE` has nodes of both cities sign it, while both are there"
+        "the override is not sealed: {0}; run `registryctl failover seal FILE` while both \
+         cities are up, so that nodes in both cities sign it"
     )]
     NotSealed(String),
-    /// The node is not named, or its log is another one.
+    /// The plan does not name this node, or has a different log position for it.
     #[error(
-        "this node's log ends at term {last_term}, index {last_index}, the plan says otherwise: something changed since; make a new plan"
+        "this node's log ends at term {last_term}, index {last_index}, which does not match the \
+         plan: the state has changed since the plan was made; make a new plan"
     )]
     Outdated {
-        /// This node's last term.
+        /// The term of this node's last log entry.
         last_term: u64,
-        /// This node's last index.
+        /// The index of this node's last log entry.
         last_index: u64,
     },
-    /// What the record here says of the cluster may be of yesterday.
+    /// This node's cluster topology may be out of date.
     #[error(
-        "{0}: the other city may be going on by itself, or may have the right to recover. Reach it if it lives; if it is surely lost, this needs a sealed override and --accept-loss"
+        "{0}: the other city may be running on its own, or may have the right to recover. \
+         Restore contact with it if it is alive; if it is definitely lost, the recovery needs a \
+         sealed override and --accept-loss"
     )]
     Uncertain(String),
-    /// The plan's own numbers do not fit each other.
+    /// The plan is internally inconsistent.
     #[error("the plan contradicts itself: {0}; make a new one with `registryctl failover recover`")]
     Contradiction(&'static str),
-    /// Too few survived.
+    /// Too few voters survived.
     #[error(
-        "{survivors} of {voters} voters survived; {needed} must, to hold everything that was acknowledged: find another one, or accept the possible loss with `--accept-loss`"
+        "{survivors} of {voters} voters survived, but {needed} are needed to hold every \
+         acknowledged entry: bring back another voter, or accept the possible loss with \
+         `--accept-loss`"
     )]
     TooFew {
-        /// That answered.
+        /// The number of survivors in the voter set.
         survivors: usize,
-        /// Of the set.
+        /// The size of the voter set.
         voters: usize,
-        /// To be sure.
+        /// The number of survivors needed to rule out a loss.
         needed: usize,
     },
-    /// Disks were put back from older copies.
+    /// Some survivors' disks were restored from older copies.
     #[error(
-        "{names} came back with less of the log than acknowledged, and only {whole} of the survivors have all of theirs; {needed} must: find another one, or accept the loss with `--accept-loss`"
+        "{names} lost acknowledged log entries, so only {whole} of the survivors have a \
+         complete log, but {needed} are needed: bring back another voter, or accept the loss \
+         with `--accept-loss`"
     )]
     Lacking {
         names: String,
-        /// Survivors whose logs are whole.
+        /// The number of survivors with a complete log.
         whole: usize,
-        /// To be sure.
+        /// The number of survivors needed to rule out a loss.
         needed: usize,
     },
-    /// The statement by which others are told cannot be signed.
-    #[error("this node cannot sign for the epoch that begins: {0}; correct its peer key")]
+    /// This node cannot sign the epoch statement.
+    #[error("this node cannot sign the statement for the new recovery epoch: {0}; correct its peer \
+         key")]
     NotSigned(String),
     /// The preflight found that this node would fail.
     #[error(
         "this node could not complete the recovery, so nothing was changed: {0}. Correct that, or stop this node and recover with the other survivors"
     )]
     Obstacles(String),
-    /// One person, or nobody.
+    /// Fewer than two people approved the plan.
     #[error(
-        "{0} approved this plan at this node; two different people must: `registryctl failover approve` by another operator"
+        "{0} approved this plan on this node, but two different people must approve it: have \
+         another operator run `registryctl failover approve`"
     )]
     Approvals(String),
 }
 
-/// A plan and its hash, as it was sent.
+/// Decodes a plan, and returns it with the SHA-256 of its bytes.
 pub(crate) fn decode_plan(bytes: &[u8]) -> Result<(RecoveryPlan, [u8; 32]), NotRecovered> {
     let plan = RecoveryPlan::decode(bytes).map_err(|_| NotRecovered::Malformed)?;
-    // What is hashed and approved must be what is carried out.
+    // Require the canonical encoding, so that the approved hash covers exactly the plan that is
+    // executed.
     if plan.encode_to_vec() != bytes || plan.survivors.is_empty() {
         return Err(NotRecovered::Malformed);
     }
     Ok((plan, Sha256::digest(bytes).into()))
 }
 
-/// Whether the operators accept both that another city may be going on and that
-/// something acknowledged may be gone.
+/// Returns whether the operators accept both risks: the other city may still be running, and
+/// acknowledged entries may be lost.
 pub(in crate::raft) fn is_told_all(plan: &RecoveryPlan) -> bool {
     plan.with_override && plan.with_possible_loss
 }
 
-/// Whoever may have acknowledged: the voters in force, and those that are commanded.
+/// Returns every node that may have acknowledged entries: the voters in force and the desired
+/// voters.
 pub(in crate::raft) fn voters(topology: &Topology) -> BTreeSet<u64> {
     topology.in_force.iter().chain(&topology.voters()).flatten().copied().collect()
 }
@@ -180,7 +203,7 @@ pub(in crate::raft) fn check_cities(
     if !can_be_lost {
         return Err(NotRecovered::City(lost.clone()));
     }
-    // Until the voters in force are confirmed the city may still be needed.
+    // Until the change of voters is confirmed, the quorum may still need the city.
     match &topology.one_city {
         Some(one) if one.city_out == *lost && !topology.is_changing() => {
             check_stopped(topology, plan)
@@ -189,8 +212,10 @@ pub(in crate::raft) fn check_cities(
     }
 }
 
-/// A city that is out already stops nobody. But the others stop when most of them are
-/// lost, and then go on when told that those who do not answer may know more, or live.
+/// Checks a plan whose lost city is already out of the quorum.
+///
+/// A recovery is then needed only if the remaining voters have lost their majority. The operators
+/// must accept that the missing voters may be alive or have more entries.
 fn check_stopped(topology: &Topology, plan: &RecoveryPlan) -> Result<(), NotRecovered> {
     let survives = |id: &&u64| plan.survivors.iter().any(|of| of.node_id == **id);
     let count = |set: &BTreeSet<u64>| set.iter().filter(survives).count();
@@ -204,7 +229,8 @@ fn check_stopped(topology: &Topology, plan: &RecoveryPlan) -> Result<(), NotReco
     }
 }
 
-/// The greatest position leads, and enough survived to hold all acknowledged.
+/// Checks that the survivor with the highest log position is chosen, and that enough voters
+/// survived to hold every acknowledged entry.
 pub(in crate::raft) fn check_survivors(
     topology: &Topology,
     plan: &RecoveryPlan,
@@ -213,7 +239,7 @@ pub(in crate::raft) fn check_survivors(
     let greatest = plan.survivors.iter().map(Survivor::position).max();
     let chosen = plan.survivors.iter().find(|of| of.node_id == plan.chosen_node_id);
     if chosen.map(Survivor::position) != greatest {
-        return contradiction("the chosen node has not the greatest log position");
+        return contradiction("the chosen node does not have the highest log position");
     }
     let voted = plan.survivors.iter().map(|of| of.vote_term.max(of.last_term)).max();
     if plan.new_term < voted.unwrap_or(0).saturating_add(TERM_STEP) {
@@ -221,28 +247,28 @@ pub(in crate::raft) fn check_survivors(
     }
     let ids: BTreeSet<u64> = plan.survivors.iter().map(|of| of.node_id).collect();
     if ids.len() != plan.survivors.len() {
-        return contradiction("a node survives twice");
+        return contradiction("a survivor is listed twice");
     }
-    // A node that another one was replacing still votes, and holds the log; but it goes.
+    // A node that was being replaced still votes and holds the log, but is about to leave.
     let stays = |id: &u64| {
         topology.members.get(id).is_some_and(|member| member.standing == Standing::Voter)
     };
     let voters = voters(topology);
     let may_go_on = |id: &u64| voters.contains(id) || (is_told_all(plan) && stays(id));
     if !ids.iter().all(may_go_on) {
-        return contradiction("a survivor is no voter");
+        return contradiction("a survivor is not a voter");
     }
     if !ids.iter().any(stays) {
-        return contradiction("every survivor was being replaced: nobody would be left to vote");
+        return contradiction("every survivor was being replaced: no voter would remain");
     }
     if plan.survivors.iter().any(|of| of.city == plan.lost_city) {
-        return contradiction("a survivor stands in the lost city");
+        return contradiction("a survivor is in the lost city");
     }
     check_enough(topology, plan, &ids)
 }
 
-/// The same of those alone that still have all that they acknowledged, as far as this node
-/// knows: `held` is where the log of each must end at least.
+/// Checks that enough survivors remain when those that lost acknowledged entries are excluded.
+/// `held` has each member's watermark.
 pub(in crate::raft) fn check_whole(
     topology: &Topology,
     plan: &RecoveryPlan,
@@ -261,14 +287,15 @@ pub(in crate::raft) fn check_whole(
     })
 }
 
-/// Whether these hold everything that was acknowledged, or a loss is accepted.
+/// Checks that the nodes in `ids` together hold every acknowledged entry, unless the plan accepts a
+/// loss.
 fn check_enough(
     topology: &Topology,
     plan: &RecoveryPlan,
     ids: &BTreeSet<u64>,
 ) -> Result<(), NotRecovered> {
-    // An entry is acknowledged when a majority of every set has it. All but one less
-    // than a majority of one set hold together whatever any majority of it holds.
+    // An entry is acknowledged once a majority of every set has it. So it is enough that the
+    // survivors overlap every majority of one set. For example, 2 of 3 voters are needed.
     let enough = |set: &BTreeSet<u64>| {
         let needed = set.len() - (set.len() / 2 + 1) + 1;
         (set.intersection(ids).count(), set.len(), needed)
@@ -277,7 +304,7 @@ fn check_enough(
         let found = sets.iter().map(enough);
         found.max_by_key(|(have, _, needed)| (have >= needed, *have)).unwrap_or((0, 0, 1))
     };
-    // While voters change, those before and those after may have acknowledged.
+    // During a membership change, either the old or the new voters may have acknowledged an entry.
     let best = [&topology.in_force, &topology.voters()].map(best);
     let [before, after] = best;
     let (survivors, voters, needed) = if after.0 < after.2 { after } else { before };
@@ -287,7 +314,7 @@ fn check_enough(
     Ok(())
 }
 
-/// The cities of those who signed, as the ledger knows them.
+/// Checks that the signers include a node from each main city, according to the ledger.
 pub(in crate::raft) fn check_signers(
     topology: &Topology,
     signed_by: &BTreeSet<u64>,
@@ -296,7 +323,7 @@ pub(in crate::raft) fn check_signers(
     let cities: BTreeSet<&str> = signed_by.iter().filter_map(city_of).collect();
     let mut leading = topology.seats.keys().filter(|city| !topology.is_witness(city));
     match leading.find(|city| !cities.contains(city.as_str())) {
-        Some(city) => Err(NotRecovered::NotSealed(format!("no node of {city} signed it"))),
+        Some(city) => Err(NotRecovered::NotSealed(format!("no node in {city} signed it"))),
         None => Ok(()),
     }
 }

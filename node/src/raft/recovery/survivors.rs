@@ -1,9 +1,13 @@
-//! Going on without a lost city: this node's part of it.
+//! This node's part in a recovery from the loss of a city.
 //!
-//! Two operators approve one plan at every survivor. A survivor that is told to
-//! carry it out checks for itself that nobody of the lost city answers, that its
-//! city may recover, and that its log is what the plan says; then the process
-//! closes its storage, copies it, and starts again in the next recovery epoch.
+//! Two operators approve the same plan on every survivor. Before it executes the plan, each
+//! survivor checks that:
+//!
+//! - no node in the lost city responds
+//! - its own city may recover
+//! - its log matches the plan
+//!
+//! It then closes its storage, copies it, and restarts in the next recovery epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,69 +39,69 @@ use crate::raft::recovery::preflight;
 use crate::storage::LogEnd;
 use crate::storage::epoch::{Begun, EpochId};
 
-/// A node that answers nothing for so long does not answer.
+/// A node that does not respond within this time counts as down.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// Plans that may wait for approvals.
+/// Maximum number of plans whose approvals are remembered.
 const PLANS: usize = 16;
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// What a node said when it was asked.
+/// A node's response to a hello request.
 enum Greeted {
     Hello(Box<HelloReply>),
-    /// It knows nothing of the recovery that this node went through.
+    /// The node is in an earlier epoch, so it is unaware of this node's recovery.
     OfEarlierEpoch,
-    /// With some other refusal.
+    /// The node rejected the request for another reason.
     Refused,
 }
 
-/// Who approved which plan at this node.
+/// The operators that approved each plan on this node, by plan hash.
 #[derive(Default)]
 struct Approvals {
     by_plan: Mutex<BTreeMap<[u8; 32], BTreeSet<String>>>,
 }
 
-/// The recovery's state in one process.
+/// The in-memory state of a recovery.
 #[derive(Default)]
 pub(in crate::raft) struct Recovering {
     approvals: Approvals,
-    /// What the process is to do with its storage closed.
+    /// The requested action that needs the storage to be closed.
     asked: watch::Sender<Option<Closed>>,
 }
 
-/// What is done while nobody uses the storage.
+/// An action that runs while the storage is closed.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Closed {
     /// Begin the next recovery epoch.
     Recover(Box<Begun>),
-    /// Remove the data folder, and end.
+    /// Delete the node's data and exit.
     Wipe,
 }
 
 impl Consensus {
-    /// Where this node's log ends.
+    /// Returns the position at which this node's log ends.
     pub(crate) fn log_end(&self) -> LogEnd {
         self.inner.log.last()
     }
 
-    /// What this node knows of how much was acknowledged in its epoch.
+    /// Returns this node's evidence of the entries that were acknowledged in its epoch.
     pub(crate) fn evidence(&self) -> Evidence {
         self.inner.durability.evidence()
     }
 
-    /// The recovery that this node went through into its epoch; none when it joined
-    /// later, and in epoch 0.
+    /// Returns the recovery that began this epoch, if this node was one of its survivors. Returns
+    /// `None` in epoch 0, or if the node joined later.
     pub(crate) fn survived(&self) -> Option<Arc<Begun>> {
         let own = self.inner.config.node.id;
         self.directory().epochs().own().filter(|begun| begun.names(own))
     }
 
-    /// The later epoch that others have begun.
+    /// Returns the later epoch that other nodes have begun, if any.
     pub(crate) fn later(&self) -> Option<Arc<Begun>> {
         self.directory().epochs().later()
     }
 
-    /// Names of a city's nodes that answer this one, whatever they say, unless they
-    /// are superseded by an epoch after this node's.
+    /// Returns the names of the nodes in `city` that respond, even with a rejection. Nodes that are
+    /// superseded or in an earlier epoch do not count.
     pub(crate) async fn answering_in(&self, city: &str) -> Vec<String> {
         let members = self.directory().present().into_iter().filter(|member| member.city == city);
         let asked = members.map(async |member| match self.asked_who(&member).await? {
@@ -108,7 +112,8 @@ impl Consensus {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// Names of voters outside the lost city that answer as such, and are not in the plan.
+    /// Returns the names of responding voters that have a log, are outside the lost city and are
+    /// missing from the plan.
     async fn left_out(&self, topology: &Topology, plan: &RecoveryPlan) -> Vec<String> {
         let voters = plan::voters(topology);
         let is_left_out = |member: &MemberConfig| {
@@ -124,7 +129,7 @@ impl Consensus {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// What a node says when it is asked who it is; none when it does not answer.
+    /// Sends a hello request to a member. Returns `None` if it does not respond.
     async fn asked_who(&self, member: &MemberConfig) -> Option<Greeted> {
         let client = self.inner.peers.client(member.id);
         let refused = match hello::ask(client, false, PROBE_TIMEOUT).await {
@@ -138,7 +143,8 @@ impl Consensus {
         Some(if is_earlier { Greeted::OfEarlierEpoch } else { Greeted::Refused })
     }
 
-    /// Notes that a person approves the plan; who did so far.
+    /// Records an operator's approval of a plan. Returns the plan's hash and all its approvers so
+    /// far.
     pub(crate) async fn approve_recovery(
         &self,
         bytes: &[u8],
@@ -157,12 +163,12 @@ impl Consensus {
             by_plan.pop_first();
         }
         let approved_by = by_plan.entry(sha256).or_default();
-        tracing::warn!(actor, lost_city = plan.lost_city, "a recovery is approved");
+        tracing::warn!(actor, lost_city = plan.lost_city, "an operator approved a recovery plan");
         approved_by.insert(actor);
         Ok((sha256, approved_by.iter().cloned().collect()))
     }
 
-    /// Checks everything, and lets the process begin.
+    /// Runs all checks on the plan, then signals the process to begin the recovery.
     pub(crate) async fn recover(
         &self,
         bytes: &[u8],
@@ -202,7 +208,7 @@ impl Consensus {
             ?approved_by,
             lost_city = plan.lost_city,
             recovery_epoch = plan.recovery_epoch,
-            "recovery begins: storage is being closed"
+            "recovery begins: closing the storage"
         );
         self.inner.recovering.asked.send_replace(Some(Closed::Recover(Box::new(begun))));
         Ok(())
@@ -217,7 +223,8 @@ impl Consensus {
         }
     }
 
-    /// What this node signs of an override, if its ledger has it.
+    /// Returns the statement that this node signs for an override, if its ledger contains that
+    /// override.
     pub(crate) fn override_statement(&self, secret_sha256: &[u8]) -> Option<OverrideStatement> {
         let (config, topology) = (&self.inner.config, self.directory().topology()?);
         let issued = topology.overrides.iter().find(|of| of.secret_sha256[..] == *secret_sha256)?;
@@ -233,7 +240,8 @@ impl Consensus {
         })
     }
 
-    /// A node of each city that may lead must have signed that its ledger has it.
+    /// Checks that a node in each main city has signed a statement that its ledger contains the
+    /// override.
     fn check_sealed(
         &self,
         topology: &Topology,
@@ -249,12 +257,12 @@ impl Consensus {
         let own = self.override_statement(&Sha256::digest(secret));
         let own = own.map(|own| OverrideStatement { node_id, node_city, ..own });
         if own.as_ref() != Some(&said.statement) {
-            return Err(not_sealed("the ledger here says otherwise than those who signed".into()));
+            return Err(not_sealed("the signed statements do not match this node's ledger".into()));
         }
         check_signers(topology, &said.signed_by)
     }
 
-    /// Whether the node is one that others went on without: what it holds counts no more.
+    /// Returns whether the cluster has continued without this node, so that its data is obsolete.
     pub(crate) fn may_be_wiped(&self) -> bool {
         let directory = self.directory();
         let went_another_way =
@@ -262,12 +270,12 @@ impl Consensus {
         directory.superseded_by().is_some() || directory.is_retired() || went_another_way
     }
 
-    /// Lets the process remove its data and end.
+    /// Signals the process to delete its data and exit.
     pub(crate) fn wipe(&self) {
         self.inner.recovering.asked.send_replace(Some(Closed::Wipe));
     }
 
-    /// Resolves when something is to be done with the storage closed.
+    /// Resolves when a recovery or a wipe needs the storage to be closed.
     pub(crate) async fn to_be_closed(&self) -> Closed {
         let mut asked = self.inner.recovering.asked.subscribe();
         loop {
@@ -280,10 +288,11 @@ impl Consensus {
         }
     }
 
-    /// The plan as far as this node can judge it by itself.
+    /// Runs the checks on a plan that need no other node.
     fn check_plan(&self, plan: &RecoveryPlan) -> Result<Arc<Topology>, NotRecovered> {
         let config = &self.inner.config;
-        // Before the record is read: what is decided meanwhile is uncertain here.
+        // Read this before the topology, so that a decision applied in between still counts as
+        // uncertain.
         let uncertain = self.uncertain();
         let topology = self.directory().topology().ok_or(NotRecovered::NotBootstrapped)?;
         if plan.cluster_id != config.cluster_id {
@@ -319,7 +328,7 @@ impl Consensus {
     }
 }
 
-/// Writes the recovery into the ledger, once somebody leads in the new epoch.
+/// Records the recovery in the ledger, once the new epoch has a leader.
 pub(in crate::raft) async fn record(consensus: Consensus) {
     let Some(begun) = consensus.survived() else { return };
     let Begun { plan, approved_by, .. } = &*begun;

@@ -1,4 +1,4 @@
-//! Snapshots between nodes: when, how fast, from whom to whom.
+//! Snapshot creation, rate limiting and transfer between nodes.
 
 pub(crate) mod pace;
 pub(crate) mod receive;

@@ -1,5 +1,5 @@
-//! How fast this node sends snapshots: as fast as it goes while nothing else
-//! is written, at a bounded rate while settlement needs processors and disks.
+//! Rate limits outgoing snapshots while entries are being written, because settlement needs the
+//! CPUs and disks. There is no limit while the log is idle.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -10,16 +10,16 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::storage::LogCounters;
 
-/// So long after the last entry the log counts as quiet.
+/// The log counts as idle this long after the last entry.
 const QUIET_AFTER: Duration = Duration::from_millis(500);
-/// What may be caught up after a pause.
+/// Maximum burst after a pause, as time at the configured rate.
 const BURST: Duration = Duration::from_millis(50);
 
-/// Shared by all transfers of a node.
+/// The rate limiter that all of a node's snapshot transfers share.
 #[derive(Clone)]
 pub(in crate::raft) struct SnapshotPace {
     log: Arc<LogCounters>,
-    /// While entries are appended; `None` is no limit.
+    /// The rate while entries are being appended. `None` means no limit.
     bytes_per_s: Option<u64>,
     state: Arc<Mutex<State>>,
 }
@@ -27,12 +27,12 @@ pub(in crate::raft) struct SnapshotPace {
 struct State {
     appended_entries: u64,
     busy_until: Instant,
-    /// When all that was let through so far is paid for.
+    /// The time by which all admitted bytes would have been sent at the configured rate.
     free_at: Instant,
 }
 
 impl SnapshotPace {
-    /// A rate of 0 MB/s is no limit.
+    /// Creates the limiter. A rate of 0 MB/s means no limit.
     pub(in crate::raft) fn new(log: Arc<LogCounters>, rate_mb_per_s: u64) -> Self {
         let now = Instant::now();
         let appended_entries = log.appended_entries.load(Ordering::Relaxed);
@@ -44,13 +44,13 @@ impl SnapshotPace {
         }
     }
 
-    /// Waits until so many bytes more may be sent.
+    /// Waits until `bytes` more bytes may be sent.
     pub(in crate::raft) async fn admit(&self, bytes: usize) {
         let Some(at) = self.admitted_at(bytes, Instant::now()) else { return };
         sleep_until(at).await;
     }
 
-    /// Waits until nothing has been written for a moment, at most until then.
+    /// Waits until the log is idle, or until `until` at the latest.
     pub(in crate::raft) async fn quiet_or(&self, until: Instant) {
         let appended_entries = || self.log.appended_entries.load(Ordering::Relaxed);
         loop {
@@ -62,7 +62,7 @@ impl SnapshotPace {
         }
     }
 
-    /// `None` is at once.
+    /// Returns when the bytes may be sent. `None` means immediately.
     fn admitted_at(&self, bytes: usize, now: Instant) -> Option<Instant> {
         let bytes_per_s = self.bytes_per_s?;
         let mut state = self.state.lock();

@@ -1,4 +1,4 @@
-//! How this node takes a snapshot that another one sends.
+//! Receives a snapshot from another node.
 
 use std::time::Instant;
 
@@ -12,12 +12,12 @@ use tonic::{Status, Streaming};
 use crate::env::{blocking, spawn_busy};
 use crate::storage::{ArrivingSnapshot, MANIFEST, SnapshotFolder, SnapshotStore, StorageError};
 
-/// Parts that arrived and wait to be written.
+/// Maximum number of received parts that wait to be written.
 const QUEUE_PARTS: usize = 8;
-/// A manifest takes about 100 bytes a file.
+/// Size limit of a manifest, which needs about 100 bytes per file.
 const MAX_MANIFEST_BYTES: usize = 8 << 20;
 
-/// What is here already of a snapshot that a node offers.
+/// Returns the files, or partial files, of an offered snapshot that this node already has.
 pub(in crate::raft) async fn held(
     snapshots: &SnapshotStore,
     sender: u64,
@@ -31,9 +31,11 @@ pub(in crate::raft) async fn held(
     Ok(SnapshotHeld { files: files.collect() })
 }
 
-/// Receives a whole snapshot among this node's own, verified, durable and read once, and installs
-/// it. Writing, hashing and reading have a thread of their own. Once all of it is here the
-/// sender may go away: it is installed all the same.
+/// Receives a snapshot into the snapshot store, verifies and syncs it, reads it once, and installs
+/// it.
+///
+/// Writing, hashing and reading run on a separate thread. Once all parts have arrived, the snapshot
+/// is installed even if the sender disconnects.
 pub(in crate::raft) async fn receive<T, I>(
     snapshots: &SnapshotStore,
     sender: u64,
@@ -45,13 +47,13 @@ where
     I: Future<Output = Result<T, Status>> + Send + 'static,
 {
     let Some(Part::Header(header)) = stream.message().await?.and_then(|first| first.part) else {
-        return Err(Status::invalid_argument("a snapshot starts with its header"));
+        return Err(Status::invalid_argument("a snapshot must start with its header"));
     };
     let (parts, arriving) = mpsc::channel(QUEUE_PARTS);
     let snapshots = snapshots.clone();
     let writing = spawn_busy(async move {
         let folder = write(&snapshots, sender, arriving).await?;
-        // What is rotten must not spread from node to node.
+        // Read every record, so that corruption cannot spread from node to node.
         let Some(why) = folder.unreadable()? else { return Ok(folder) };
         snapshots.discard(&folder.path);
         Err(StorageError::UnreadableSnapshot(why))
@@ -67,7 +69,7 @@ where
             }
         };
         let is_end = matches!(next, Arrival::End);
-        // Who writes says why it takes no more.
+        // If the writer has stopped, its result below gives the reason.
         if parts.send(next).await.is_err() || is_end {
             break;
         }
@@ -81,7 +83,7 @@ where
 
 pub(crate) enum Arrival {
     Part(Option<Part>),
-    /// A stream that breaks off has none.
+    /// The stream ended normally. An interrupted stream never sends this.
     End,
 }
 
@@ -92,12 +94,12 @@ pub(crate) async fn write(
 ) -> Result<SnapshotFolder, StorageError> {
     let bad = |why: &str| StorageError::BadSnapshot(why.to_owned());
     let begun = Instant::now();
-    let mut next = async || arriving.recv().await.ok_or_else(|| bad("it broke off"));
+    let mut next = async || arriving.recv().await.ok_or_else(|| bad("the transfer was interrupted"));
     let Arrival::Part(Some(Part::File(start))) = next().await? else {
-        return Err(bad("its header is followed by no file"));
+        return Err(bad("no file follows its header"));
     };
     if start.name != MANIFEST || start.length_bytes > MAX_MANIFEST_BYTES as u64 {
-        return Err(bad("it begins with another file than a manifest"));
+        return Err(bad("its first file is not a valid manifest"));
     }
     let mut manifest = Vec::new();
     while (manifest.len() as u64) < start.length_bytes {
@@ -118,7 +120,7 @@ pub(crate) async fn write(
             }
             Arrival::Part(Some(Part::Data(bytes))) => snapshot.data(&bytes)?,
             Arrival::Part(Some(Part::Header(_)) | None) => {
-                return Err(bad("a part of it is neither file nor data"));
+                return Err(bad("one of its parts is neither a file nor data"));
             }
             Arrival::End => break,
         }
@@ -133,10 +135,10 @@ fn panicked(error: JoinError) -> Status {
     Status::internal(error.to_string())
 }
 
-/// What the sender is told. Damage alone is `DATA_LOSS`: it makes the sender
-/// look at its own disk.
+/// Converts a storage error to the status for the sender. Only corruption maps to `DATA_LOSS`,
+/// which makes the sender check its own disk.
 fn refused(sender: u64, error: &StorageError) -> Status {
-    tracing::warn!(%error, sender, "arriving snapshot refused");
+    tracing::warn!(%error, sender, "incoming snapshot rejected");
     let text = error.to_string();
     match error {
         StorageError::OtherFormat { .. } | StorageError::ForeignSnapshot { .. } => {

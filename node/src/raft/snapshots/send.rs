@@ -1,5 +1,5 @@
-//! How this node sends a snapshot: it asks what the receiver has of it, then
-//! streams the rest part by part.
+//! Sends a snapshot. The sender first asks which files the receiver already has, then streams the
+//! rest in parts.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -26,13 +26,13 @@ use crate::raft::Snapshot;
 use crate::raft::snapshots::pace::SnapshotPace;
 use crate::storage::{MANIFEST, SnapshotFolder, StorageError};
 
-/// Large enough that a part costs little, small enough that few of them wait.
+/// Size of one part. It keeps both the overhead per part and the buffered data small.
 const PART_BYTES: usize = 256 << 10;
-/// Parts that were read and wait for the network.
+/// Maximum number of parts that wait to be sent.
 const QUEUE_PARTS: usize = 8;
 
-/// Offers a snapshot and sends what the receiver does not hold; `holds` is told how many
-/// bytes it does.
+/// Offers a snapshot and sends the data that the receiver is missing. Calls `holds` with the number
+/// of bytes that the receiver already has.
 pub(in crate::raft) async fn send<T>(
     mut client: RaftServiceClient<T>,
     vote: Vote,
@@ -55,7 +55,7 @@ where
     let offer = SnapshotOffer { manifest: manifest.clone().into() };
     let held = match client.offer_snapshot(offer).await {
         Ok(held) => held.into_inner(),
-        // A node of a version before offers keeps nothing: it gets the whole.
+        // An older release without offers keeps no partial snapshot, so send everything.
         Err(status) if status.code() == Code::Unimplemented => SnapshotHeld::default(),
         Err(status) => return Err(status),
     };
@@ -79,14 +79,14 @@ where
     client.install_snapshot(paced).await
 }
 
-/// A receiver says that bytes are wrong. If this node's disk has changed them, before or
-/// after they were hashed, another node must lead: this one's ledger lies in the same files.
+/// Verifies a snapshot after the receiver reported corruption, and aborts this node if its own copy
+/// is damaged. The live ledger shares these files, so another node must lead.
 pub(in crate::raft) async fn stop_if_damaged(snapshot: SnapshotFolder) {
     let path = snapshot.path.display().to_string();
     match blocking(move || damage(&snapshot)).await {
         Ok(Ok(None)) | Err(_) => {}
         Ok(Ok(Some(changed))) => stop(&path, &changed),
-        Ok(Err(error)) => tracing::error!(path, %error, "own snapshot could not be checked"),
+        Ok(Err(error)) => tracing::error!(path, %error, "cannot verify this node's own snapshot"),
     }
 }
 
@@ -97,18 +97,19 @@ fn damage(snapshot: &SnapshotFolder) -> Result<Option<String>, StorageError> {
     }
 }
 
-/// Ends a node whose disk has changed what it had stored.
+/// Aborts the process because stored data is corrupt on disk.
 pub(in crate::raft) fn stop(path: &str, changed: &str) -> ! {
     tracing::error!(
         path,
         changed,
-        "the disk has changed a file of this node's snapshot; stopping this node: move its data folder away and let it join empty under a new node id"
+        "a file of this node's snapshot is corrupt on disk; stopping this node: move its data \
+         folder away and let it join empty under a new node id"
     );
     std::process::abort();
 }
 
-/// Reads what the receiver does not hold on a thread of its own. A file that
-/// cannot be read ends the stream early; the receiver then misses announced bytes.
+/// Streams the data that the receiver is missing, reading it on a separate thread. A read error
+/// ends the stream early, which the receiver detects from the announced lengths.
 fn parts(
     header: SnapshotHeader,
     manifest: Bytes,
@@ -119,7 +120,7 @@ fn parts(
     let reading = Reading { sender };
     spawn_busy(async move {
         if let Err(error) = reading.all(header, &manifest, folder, held).await {
-            tracing::warn!(%error, "a snapshot could not be sent to its end");
+            tracing::warn!(%error, "the snapshot transfer did not complete");
         }
     });
     ReceiverStream::new(receiver)
@@ -137,7 +138,7 @@ impl Reading {
         folder: SnapshotFolder,
         held: SnapshotHeld,
     ) -> std::io::Result<()> {
-        // All at once: a newer snapshot may remove the folder meanwhile.
+        // Open all files first, because a newer snapshot may delete the folder during the transfer.
         let missing = open_missing(folder, held)?;
         self.part(Part::Header(header)).await?;
         let length_bytes = manifest.len() as u64;
@@ -166,12 +167,13 @@ impl Reading {
     }
 
     async fn part(&self, part: Part) -> std::io::Result<()> {
-        let gone = |_| std::io::Error::other("the receiver went away");
+        let gone = |_| std::io::Error::other("the receiver disconnected");
         self.sender.send(SnapshotPart { part: Some(part) }).await.map_err(gone)
     }
 }
 
-/// The files that the receiver has not whole, and where each goes on.
+/// Opens the files that the receiver does not have in full, each with the offset at which to
+/// resume.
 fn open_missing(
     folder: SnapshotFolder,
     held: SnapshotHeld,

@@ -1,10 +1,10 @@
-//! Snapshots that do not get through, although heartbeats do.
+//! Detects snapshots that cannot be delivered although heartbeats can.
 //!
-//! Log entries share their connection with the heartbeats, so a link that loses large packets
-//! stops both, and another leader is elected. A snapshot has a connection of its own: a follower
-//! that waits for one would go on hearing its leader and elect nobody, while nothing can be
-//! committed without it. So a leader falls silent towards such a follower. It goes on offering
-//! the snapshot, in case nobody else can lead.
+//! Log entries share a connection with heartbeats, so a link that drops large packets stops both
+//! and triggers an election. A snapshot has its own connection. A follower that needs one would
+//! keep receiving heartbeats and start no election, even if no entry can commit without it. A
+//! stalled leader therefore stops sending heartbeats to such a follower. It keeps offering the
+//! snapshot, in case no other node can become leader.
 
 use std::collections::BTreeMap;
 use std::error::Error as _;
@@ -17,19 +17,19 @@ use tonic::Status;
 
 use crate::consensus_types::LeaderId;
 
-/// After a connection that merely broke, the next offer shows within this time that bytes had
-/// arrived. Another leader would begin anew with other files.
+/// Grace period after a connection failure, in which the next offer can show that the transfer made
+/// progress. A new leader would have to start over with different files.
 const GOES_ON_WITHIN: Duration = Duration::from_secs(3);
 
-/// By follower.
+/// The state of the snapshot transfer to each follower.
 #[derive(Clone, Default)]
 pub(in crate::raft) struct StuckSnapshots(Arc<Mutex<BTreeMap<u64, Transfer>>>);
 
 struct Transfer {
     leader: LeaderId,
-    /// What the follower held at the last offer.
+    /// Bytes that the follower had at the last offer.
     held_bytes: u64,
-    /// The first failure of the link since bytes last arrived.
+    /// Time of the first link failure since the transfer last made progress.
     failed_at: Option<Instant>,
 }
 
@@ -44,7 +44,7 @@ impl StuckSnapshots {
         change(transfer);
     }
 
-    /// The follower answered an offer.
+    /// Records how many bytes the follower reported in response to an offer.
     pub(in crate::raft) fn holds(&self, id: u64, leader: LeaderId, held_bytes: u64) {
         self.with(id, leader, |transfer| {
             if std::mem::replace(&mut transfer.held_bytes, held_bytes) < held_bytes {
@@ -53,7 +53,8 @@ impl StuckSnapshots {
         });
     }
 
-    /// An attempt is over. What the follower itself refuses, it would refuse any leader.
+    /// Records the end of an attempt. Only transport errors count as stuck, because a follower that
+    /// rejects a snapshot would reject any leader's.
     pub(in crate::raft) fn ended(&self, id: u64, leader: LeaderId, failure: Option<&Status>) {
         if failure.is_some_and(|status| status.source().is_some()) {
             self.with(id, leader, |transfer| {

@@ -1,5 +1,5 @@
-//! Takes a snapshot after so many log bytes. The library's own policy counts
-//! entries, which says nothing when one entry holds thousands of trades.
+//! Triggers a snapshot after a configured number of log bytes. Openraft's own policy counts
+//! entries, which is a poor measure when one entry can hold thousands of trades.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::raft::consensus::Consensus;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// Watches the log grow until the node stops.
+/// Monitors the log's growth until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) {
     let mut tick = interval(LOOK_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -31,8 +31,8 @@ pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) 
     }
 }
 
-/// Up to where a snapshot is to reach: all that was counted, also what is not applied yet. The
-/// library ignores the wish for one while it makes another.
+/// The index that the next snapshot must cover, including entries that are not applied yet. It is
+/// remembered because openraft ignores a trigger while it builds another snapshot.
 struct Wish {
     every_bytes: u64,
     since_bytes: u64,
@@ -40,7 +40,8 @@ struct Wish {
 }
 
 impl Wish {
-    /// It stands until it is met. If it followed a busy log, what is applied would never reach it.
+    /// Returns the pending target index. The target is fixed until a snapshot covers it, because
+    /// the applied index would never catch up with the end of a busy log.
     fn look(&mut self, appended_bytes: u64, last_index: u64, newest: Option<u64>) -> Option<u64> {
         if newest >= self.up_to && appended_bytes - self.since_bytes >= self.every_bytes {
             (self.since_bytes, self.up_to) = (appended_bytes, Some(last_index));
@@ -49,7 +50,7 @@ impl Wish {
     }
 }
 
-/// Up to where the newest snapshot reaches, and up to where the log is purged.
+/// Returns the last index of the newest snapshot, and the last purged index.
 fn newest_and_purged(consensus: &Consensus) -> (Option<u64>, Option<u64>) {
     let metrics = consensus.raft().metrics();
     let metrics = metrics.borrow_watched();
@@ -57,9 +58,10 @@ fn newest_and_purged(consensus: &Consensus) -> (Option<u64>, Option<u64>) {
     (index(&metrics.snapshot), index(&metrics.purged))
 }
 
-/// The purged index that no snapshot reaches. A power cut may leave a ledger that is ahead
-/// of its log; the log then begins after the ledger, and whoever is sent the snapshot
-/// before would never find the entries that follow it.
+/// Returns the purged index if no snapshot covers it.
+///
+/// A power failure can leave the ledger ahead of the log. The log then restarts after the ledger,
+/// and a follower that received the older snapshot could not find the entries that follow it.
 fn gap(newest: Option<u64>, purged: Option<u64>) -> Option<u64> {
     purged.filter(|_| purged > newest)
 }

@@ -1,8 +1,8 @@
 //! The rules that decide which revocation lists of a port are in force.
 //!
 //! A list from a peer must be signed by a CA in the port's CA file. A list from the local file need
-//! not be: whoever can write that file can write the CA file too, and the list may come from an
-//! intermediate CA that the CA file does not contain. An unverified list never replaces a
+//! not be: anyone with write access to that file can write the CA file too, and the list may come
+//! from an intermediate CA that the CA file does not contain. An unverified list never replaces a
 //! verified list.
 
 use std::path::{Path, PathBuf};
@@ -103,7 +103,7 @@ impl AcceptedLists {
             self.file.lists =
                 RevocationList::parse_file(&bytes).map_err(|_| TlsError::Unusable {
                     path: self.file.path.clone(),
-                    why: "it is no list of revoked certificates in PEM or DER".to_owned(),
+                    why: "it is not a certificate revocation list in PEM or DER format".to_owned(),
                 })?;
             self.file.bytes = Some(bytes);
             Ok(())
