@@ -35,8 +35,8 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
             if rejected.reason == "POSITION_AHEAD" && rejected.field == "after_event" =>
         {
             "check the number; if you did receive that event, the registry was restored to an \
-             earlier state: ask the registry for the last event that was kept, reconcile what you \
-             received after it, and resume from there"
+             earlier state: ask the registry for the last retained event, reconcile the later \
+             events that you received, and resume from there"
                 .to_owned()
         }
         ClientError::Rejected(rejected) => {
@@ -365,8 +365,8 @@ fn malformed(task: Task, refused: Refused) -> &'static str {
 macro_rules! look_first {
     ($commands:literal) => {
         concat!(
-            "the message says what became of the request that has this id; see whether yours is \
-             done already (",
+            "the message gives the outcome of the request that used this id; see whether yours \
+             is done already (",
             $commands,
             "), and only if it is not, send it under an id of its own"
         )

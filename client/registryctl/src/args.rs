@@ -176,7 +176,7 @@ pub(crate) enum Command {
     /// act for both officers, and withdraw a proposal that the rules reject.
     #[command(subcommand)]
     Control(ControlCommand),
-    /// Pledge allowances to a bank, verify and release pledges (firm, bank, registry).
+    /// Pledge allowances to a bank, verify or release them (firm, bank, registry).
     #[command(subcommand)]
     Pledge(PledgeCommand),
     /// Freeze accounts, allowances and pledges on a court's order (registry).
@@ -299,13 +299,13 @@ pub(crate) enum Command {
     /// Announce and list one-way auctions (exchange, province, registry).
     #[command(subcommand)]
     Auction(AuctionCommand),
-    /// Manage offsets that the CCER registry has frozen for surrender (firm, registry).
+    /// Manage CCER offsets that are frozen for a surrender (firm, registry).
     #[command(subcommand)]
     Offset(OffsetCommand),
     /// Carry old vintages over into a later one, within a limit (firm, registry).
     #[command(subcommand)]
     CarryOver(CarryOverCommand),
-    /// Lock allowances for a clearing house, release or take them (firm, house).
+    /// Lock allowances as margin, release or take them (firm, clearing house).
     #[command(subcommand)]
     Lock(LockCommand),
     /// Let a bank see a firm's emissions and shortfall (firm, bank).
