@@ -1,4 +1,4 @@
-//! `cash instructions`: what a bank pays and receives for a day, as a file.
+//! `cash instructions`: the payments that a bank must make and receive for a settlement day.
 
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -22,21 +22,21 @@ use crate::output::{Page, Record, title, under_titles};
 use crate::own;
 use crate::views::stamp;
 
-/// Accounts whose names are read at once.
+/// Maximum number of concurrent requests for account names.
 const READS_IN_FLIGHT: usize = 32;
 
 #[derive(Debug, Args)]
 pub(crate) struct Instructions {
-    /// Settlement day that is delivered, YYYY-MM-DD.
+    /// Settlement day, which must have been delivered, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
     date: AskedDay,
-    /// Code of the settlement bank, as `bank list` shows it; left out, a bank's own.
+    /// Code of the settlement bank, as `bank list` shows it. Default for a bank: its own code.
     #[arg(long)]
     bank: Option<u32>,
-    /// Kind of file; left out, `xlsx` or `json` if the file is called so, otherwise `csv`.
+    /// File format. Default: `xlsx` or `json` if the file has that extension, otherwise `csv`.
     #[arg(long, value_enum)]
     format: Option<FileFormat>,
-    /// File to write; without it the payments are shown.
+    /// File to write. Default: show the payments on screen.
     #[arg(long, value_parser = files::table_name)]
     out: Option<PathBuf>,
 }
@@ -59,7 +59,8 @@ impl Instructions {
         self.out.is_some()
     }
 
-    /// Spreadsheets go by a file's name, and open nothing else than it says.
+    /// Chooses the file format. It must match the extension, because spreadsheet programs rely on
+    /// that.
     fn format_of(&self, path: &Path) -> Result<FileFormat, Usage> {
         let is_workbook = files::is_called(path, "xlsx");
         match self.format {
@@ -68,7 +69,8 @@ impl Instructions {
             None => Ok(FileFormat::Csv),
             Some(format) if !is_workbook && format != FileFormat::Xlsx => Ok(format),
             Some(_) => Err(Usage(
-                "--format and --out do not fit: a workbook, and nothing else, is called .xlsx"
+                "--format and --out do not match: a workbook must end in .xlsx, and other \
+                 formats must not"
                     .to_owned(),
             )),
         }
@@ -116,7 +118,7 @@ impl Instructions {
     }
 }
 
-/// Whether the account pays or receives, and how much: no sign to overlook.
+/// Returns the direction and the unsigned amount, because a minus sign is easy to overlook.
 fn directed(line: &PaymentLine) -> (String, &str) {
     match line.net_yuan.strip_prefix('-') {
         Some(amount) => (worded("pays"), amount),
@@ -135,7 +137,7 @@ fn payment((line, holder): &(PaymentLine, Account)) -> Record {
         .with_detail("net_yuan", line.net_yuan.as_str())
 }
 
-/// Of the files for people.
+/// Returns the column titles of the human-readable formats.
 fn header() -> [Cow<'static, str>; 5] {
     [say("credit code"), say("name"), say("direction"), say("amount (yuan)"), say("account")]
 }
@@ -155,7 +157,7 @@ fn file_for_people(found: &PaymentInstructions, holders: &[Account]) -> Result<V
     Ok(under_titles(&header.each_ref().map(AsRef::as_ref), &rows.collect::<Vec<_>>())?.into_bytes())
 }
 
-/// Everything that is said once, in the order of the files.
+/// Returns the fields that appear once per file, in the order in which they are written.
 fn totals(found: &PaymentInstructions) -> [(&'static str, Value); 8] {
     let totals = &found.totals;
     [
@@ -170,7 +172,7 @@ fn totals(found: &PaymentInstructions) -> [(&'static str, Value); 8] {
     ]
 }
 
-/// A row per payment, then a row per total.
+/// Builds the CSV file: one row per payment, followed by one row per total.
 fn csv_file(found: &PaymentInstructions) -> Result<Vec<u8>> {
     let mut rows = csv::Writer::from_writer(Vec::new());
     rows.write_record(["record", "account_id", "value"])?;
@@ -200,7 +202,7 @@ fn json_file(found: &PaymentInstructions) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Who has the accounts, in the order of the lines.
+/// Reads the account of each payment line, in the order of the lines.
 async fn holders(
     reads: &ReadClient,
     found: &PaymentInstructions,
@@ -217,7 +219,7 @@ async fn holders(
     Ok(stream::iter(accounts).buffered(READS_IN_FLIGHT).try_collect().await?)
 }
 
-/// What a clerk works with: no totals among the rows, and no signs to overlook.
+/// Builds the workbook for bank clerks. Totals are on a separate sheet, and amounts are unsigned.
 fn workbook(found: &PaymentInstructions, holders: &[Account]) -> Result<Vec<u8>> {
     let payments = found.lines.iter().zip(holders).map(|(line, holder)| {
         let (direction, amount) = directed(line);
@@ -291,7 +293,7 @@ mod tests {
         assert_eq!(read["paid_yuan"], "7.00");
     }
 
-    /// Read back as any table that people bring.
+    /// The workbook is read back with the same parser as uploaded tables.
     #[test]
     fn the_workbook_names_firms_and_keeps_totals_apart() {
         const COLUMNS: &[Column] = &[

@@ -1,4 +1,4 @@
-//! `instrument`: what is held and traded, and its issuance.
+//! `instrument`: registers instruments and issues allowances.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -23,30 +23,32 @@ use crate::views::{account, stamp};
 /// Instruments and issuance.
 #[derive(Debug, Subcommand)]
 pub(crate) enum InstrumentCommand {
-    /// Make an instrument known, so that it can be issued and traded (registry).
+    /// Register an instrument, so that it can be issued and traded (registry).
     Register(Register),
-    /// Propose to create new tonnes in an account (registry).
+    /// Propose to issue new allowances to an account (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Issue(Issue),
     /// Propose to reverse a wrong issuance (registry).
     ///
     /// The allowances must be in the registered position. Both entries stay on the statement.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Reverse(correction::Reverse),
-    /// Set until when an instrument can meet obligations (registry).
+    /// Set the last day on which an instrument can be surrendered (registry).
     ///
-    /// No pledge runs longer, and no carry-over comes later, nor any surrender but of arrears.
+    /// A pledge cannot run beyond that day. After it, the instrument cannot be carried over, and
+    /// can be surrendered only for arrears.
     UsableUntil(UsableUntil),
-    /// Propose what was traded before this registry's first day (registry).
+    /// Propose the trading totals from before this registry's first day (registry).
     ///
-    /// The daily report counts it into its totals since 2021. It replaces what was entered before.
+    /// The daily report includes them in its cumulative totals since 2021. They replace any totals
+    /// entered earlier.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     EarlierTotals(Earlier),
     /// List instruments with tonnes issued and last close (registry, exchange, auditor).
     List,
@@ -54,24 +56,24 @@ pub(crate) enum InstrumentCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
-    /// CEA- and the year of the vintage, such as CEA-2021, or CCER.
+    /// CEA- followed by the vintage year, such as CEA-2021, or CCER.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Price that the limits of the first trading day are computed from, in yuan per tonne: the
-    /// previous close.
+    /// Previous close from which the first trading day's price limits are computed, in yuan per
+    /// tonne.
     #[arg(long, allow_hyphen_values = true)]
     reference_price: String,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Issue {
-    /// Account that receives the tonnes, in its registered position.
+    /// Account that receives the allowances, in its registered position.
     #[arg(long)]
     account: AccountArg,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
     /// Reference of the allocation decision, kept for auditors.
@@ -86,25 +88,25 @@ pub(crate) struct Earlier {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Last day that the totals count, YYYY-MM-DD, before the first settlement day.
+    /// Last day included in the totals, YYYY-MM-DD. It must precede the first settlement day.
     #[arg(long, value_name = "DATE")]
     through: Day,
-    /// Tonnes of listed trades.
+    /// Volume of listed trades, in tonnes.
     #[arg(long, requires = "listed_yuan")]
     listed_tonnes: Option<i64>,
-    /// Yuan of listed trades.
+    /// Turnover of listed trades, in yuan.
     #[arg(long, requires = "listed_tonnes")]
     listed_yuan: Option<String>,
-    /// Tonnes of block trades.
+    /// Volume of block trades, in tonnes.
     #[arg(long, requires = "block_yuan")]
     block_tonnes: Option<i64>,
-    /// Yuan of block trades.
+    /// Turnover of block trades, in yuan.
     #[arg(long, requires = "block_tonnes")]
     block_yuan: Option<String>,
-    /// Tonnes of auctions.
+    /// Volume of auctions, in tonnes.
     #[arg(long, requires = "auction_yuan")]
     auction_tonnes: Option<i64>,
-    /// Yuan of auctions.
+    /// Turnover of auctions, in yuan.
     #[arg(long, requires = "auction_tonnes")]
     auction_yuan: Option<String>,
     /// Reference of the exchange's notice, kept for auditors.
@@ -154,7 +156,7 @@ pub(crate) struct UsableUntil {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Last day, YYYY-MM-DD; left out, there is no last day.
+    /// Last usable day, YYYY-MM-DD. Default: no limit.
     #[arg(long, default_value = "", hide_default_value = true)]
     date: Day,
 }

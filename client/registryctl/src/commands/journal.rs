@@ -1,4 +1,4 @@
-//! `journal`: size and root of the tree over all events, all of it in a file, and its public log.
+//! `journal`: shows the size and Merkle root of the journal, exports it, and publishes its log.
 
 use std::path::PathBuf;
 
@@ -22,36 +22,38 @@ use crate::views::stamp;
 /// The journal as a whole.
 #[derive(Debug, Subcommand)]
 pub(crate) enum JournalCommand {
-    /// Show how many events there are, and the hash over all of them (all but operators).
+    /// Show the number of events and the journal's root hash (all but operators).
     ///
-    /// Keep the `checkpoint` where the registry's people cannot reach it: `audit --checkpoint`
-    /// proves later that nothing before it was changed.
+    /// Store the `checkpoint` where registry staff cannot access it. With it, `audit --checkpoint`
+    /// can later prove that no earlier event was changed.
     Show,
-    /// Write all events and the trades that they name to a file (registry, auditor).
+    /// Export all events and their trades to a file (registry, auditor).
     ///
-    /// `audit --file` checks it without the registry.
+    /// `audit --file` checks the file offline.
     Export(Export),
-    /// Whose signatures make a checkpoint: draft it, set it, show it.
+    /// Draft, set or show the policy: the keys that must sign a log checkpoint.
     #[command(subcommand)]
     Policy(PolicyCommand),
-    /// Save the proof that an event is in the journal (registry, auditor).
+    /// Save an inclusion proof for an event of the journal (registry, auditor).
     ///
-    /// Everybody may ask for that of a policy's event, which is signed under the policy before.
+    /// Any user may request the proof of an event that sets a policy. It is signed under the
+    /// previous policy.
     Proof(OfEvent),
     /// Write the log's hashes and checkpoint for a web server (operator, registry).
     ///
-    /// Run it every minute in each city. Nothing of an account or an amount is in these files.
+    /// Run it every minute in each city. The files contain no accounts or amounts.
     Publish(Publish),
-    /// Check that a published log only grows, and is the same everywhere; asks no node.
+    /// Check that a published log is append-only and the same on every site.
     ///
-    /// Exit code 7 means that two histories were signed, or that the log is not what was signed;
-    /// 4 means that a place could not be read or is old.
+    /// The command connects to no node. Exit code 7 means that two different histories were signed,
+    /// or that the log does not match its signatures. Exit code 4 means that a site could not be
+    /// read or is out of date.
     Monitor(Monitor),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Export {
-    /// File to write; one that is there is replaced once the new one is whole.
+    /// File to write. An existing file is replaced only once the new file is complete.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: PathBuf,
 }

@@ -1,4 +1,4 @@
-//! `load-population`: fill an empty registry.
+//! `load-population`: fills an empty registry with firms and their opening balances.
 
 use std::path::PathBuf;
 
@@ -23,22 +23,22 @@ pub(crate) struct LoadPopulation {
     /// Instrument that the firms hold, such as CEA-2020.
     #[arg(long, value_parser = instrument, default_value = DEFAULT_INSTRUMENT)]
     instrument: String,
-    /// Price that the limits of the first trading day are computed from, in yuan per tonne: the
-    /// previous close.
+    /// Previous close from which the first trading day's price limits are computed, in yuan per
+    /// tonne.
     #[arg(long)]
     reference_price: String,
-    /// Name of this load. After an interruption give the same name, files and flags again: it goes
-    /// on where it stopped.
+    /// Name of this load. To resume after an interruption, repeat the command with the same name,
+    /// files and flags.
     #[arg(long, default_value = "1")]
     run: String,
-    /// Firms that are loaded at once.
+    /// Number of firms to load concurrently.
     #[arg(long, default_value_t = 256)]
     in_flight: usize,
-    /// Open the accounts in the order of the file, so that they get its numbers.
+    /// Open the accounts in the order of the file, so that their numbers match the file.
     #[arg(long)]
     keep_numbers: bool,
-    /// File of a day's trades, CSV or xlsx: what its sellers shall lack stays in their registered
-    /// position.
+    /// File of a day's trades, CSV or xlsx. The allowances that its sellers are meant to be short
+    /// of stay in their registered position.
     #[arg(long)]
     trades: Option<PathBuf>,
     #[command(flatten)]
@@ -86,7 +86,7 @@ impl LoadPopulation {
     }
 }
 
-/// How a file of firms is understood.
+/// Returns the dry-run page, which shows how the file of firms was parsed.
 fn understood(file: &str, notes: &[String], population: &Population) -> Page {
     let firms = population.firms();
     let tonnes: i128 = firms.iter().map(|firm| i128::from(firm.holding_tco2e)).sum();

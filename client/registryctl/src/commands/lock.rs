@@ -1,4 +1,4 @@
-//! `lock`: tonnes set aside for a clearing house.
+//! `lock`: allowances that are set aside for a clearing house.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -26,17 +26,18 @@ const HOUSE: &[&str] = &["clearing"];
 /// Locks for a clearing house.
 #[derive(Debug, Subcommand)]
 pub(crate) enum LockCommand {
-    /// Set registered tonnes aside for a clearing house (firm).
+    /// Offer to lock registered allowances for a clearing house (firm).
     ///
-    /// Once the house accepts, it alone releases or takes them: no officer of the registry can.
+    /// Once the clearing house accepts, only the clearing house can release or take them. Registry
+    /// officers cannot.
     Offer(Offer),
-    /// Take back an offer that the house has not accepted (firm, registry).
+    /// Withdraw an offer that is not accepted yet (firm, registry).
     Withdraw(Which),
-    /// Accept an offer: from now on the house alone decides (clearing house).
+    /// Accept an offer, and gain sole control of the lock (clearing house).
     Accept(Which),
-    /// Give tonnes of a lock back to their holder (clearing house).
+    /// Release locked allowances to their holder (clearing house).
     Release(Part),
-    /// Take tonnes of a lock for good, for the house or another account (clearing house).
+    /// Transfer locked allowances to your own or another account (clearing house).
     Take(Take),
     /// List locks (registry, auditor, firm, clearing house).
     List(List),
@@ -52,7 +53,7 @@ pub(crate) struct Offer {
     house: AccountArg,
     #[command(flatten)]
     tonnes: Tonnes,
-    /// Reference of the contract or the margin account at the house.
+    /// Reference of the contract or the margin account at the clearing house.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -66,7 +67,7 @@ pub(crate) struct Which {
     /// Number of the lock, as `lock list` shows it.
     #[arg(long)]
     lock: u64,
-    /// Number of your own account; left out, that of your certificate.
+    /// Number of your own account. Default: the account in your TLS certificate.
     #[arg(long)]
     account: Option<AccountArg>,
 }
@@ -75,7 +76,7 @@ pub(crate) struct Which {
 pub(crate) struct Part {
     #[command(flatten)]
     which: Which,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
 }
@@ -84,7 +85,8 @@ pub(crate) struct Part {
 pub(crate) struct Take {
     #[command(flatten)]
     part: Part,
-    /// Number of the account that receives the tonnes; left out, the house's own.
+    /// Number of the account that receives the allowances. Default: the clearing house's own
+    /// account.
     #[arg(long)]
     to: Option<u64>,
     /// Reference of the delivery or the default, kept for auditors.
@@ -96,7 +98,7 @@ pub(crate) struct Take {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only of this account; left out, all that you may see.
+    /// Only locks of this account. Default: all locks that you may see.
     #[arg(long)]
     account: Option<AccountArg>,
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! `man`: the manual pages, made of the same words as `--help`.
+//! `man`: generates the manual pages from the same texts as `--help`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,11 +11,11 @@ use crate::output::{Page, Record};
 
 /// Print the manual page, or write one for every command.
 ///
-/// To read it: `registryctl man | man -l -`. After
-/// `registryctl man --out ~/.local/share/man/man1` there is `man registryctl-day-submit`.
+/// To read it, run `registryctl man | man -l -`. After `registryctl man --out
+/// ~/.local/share/man/man1`, you can run `man registryctl-day-submit`.
 #[derive(Debug, Args)]
 pub(crate) struct Man {
-    /// Folder for the pages of all commands; it is made if it is not there.
+    /// Folder for the pages of all commands. It is created if necessary.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
@@ -34,7 +34,7 @@ impl Man {
     }
 }
 
-/// Answers how many pages there are.
+/// Writes all manual pages, and returns their number.
 fn write(folder: &Path) -> std::io::Result<usize> {
     fs::create_dir_all(folder)?;
     clap_mangen::generate_to(help::command(), folder)?;

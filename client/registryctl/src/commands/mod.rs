@@ -1,4 +1,4 @@
-//! A file per command group.
+//! The commands of `registryctl`, with one module per command group.
 
 pub(crate) mod account;
 pub(crate) mod auction;
@@ -72,8 +72,8 @@ use anyhow::Result;
 use crate::args::{Cli, Command};
 use crate::output::Page;
 
-/// Runs what the command line says. Each command's future is boxed: the enum
-/// of all of them would be large.
+/// Runs the command given on the command line. Each command's future is boxed, because a single
+/// future that contained all of them would be very large.
 pub(crate) async fn run(cli: &Cli) -> Result<Page> {
     let global = &cli.global;
     notes::tell_with(global.output);

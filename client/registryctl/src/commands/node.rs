@@ -1,4 +1,4 @@
-//! `cluster admit`, `seat`, `retire`, `move`: which nodes take part.
+//! `cluster admit`, `seat`, `retire` and `move`: change the membership of the cluster.
 
 use anyhow::Result;
 use clap::Args;
@@ -24,7 +24,7 @@ pub(crate) struct Admit {
     /// Name of the new node, such as sh-4.
     #[arg(long)]
     name: String,
-    /// City that it stands in, as `cluster record` writes it, such as shanghai.
+    /// City of the new node, named as in `cluster record`, such as shanghai.
     #[arg(long)]
     city: String,
     /// Address of its peer port for the other nodes, host:port.
@@ -40,8 +40,7 @@ pub(crate) struct Seat {
     /// Id of the admitted node, as `cluster record` shows it.
     #[arg(long)]
     node_id: u64,
-    /// Id of the node whose place it takes, which is retired for good; left out, it takes a free
-    /// place.
+    /// Id of the voter to replace, which is retired permanently. Default: use a free voter slot.
     #[arg(long, value_name = "NODE_ID", default_value_t = 0, hide_default_value = true)]
     replaces: u64,
 }
@@ -66,7 +65,7 @@ pub(crate) struct Move {
     client_address: String,
 }
 
-/// The cluster as it is since.
+/// Returns the page that shows the cluster topology after a change.
 pub(super) fn page(reply: &ClusterReply) -> Page {
     page_of(&reply.topology.clone().unwrap_or_default(), reply.stamp)
 }
@@ -82,7 +81,7 @@ fn log_index(decided: Option<Stamp>) -> u64 {
     decided.unwrap_or_default().log_index
 }
 
-/// What was decided and has not happened in time.
+/// Builds the alarm for a change that was committed but did not take effect in time.
 fn not_done(text: String, hint: &str) -> Alarm {
     Alarm { text, exit_code: exit::OTHER, hint: hint.to_owned() }
 }
@@ -98,8 +97,8 @@ impl Admit {
             client_address: self.client_address.clone(),
         };
         let headline = format!(
-            "node {} is admitted and is sent the log; it has no vote: `cluster seat` gives it one \
-             once its applied log index in `cluster status` is as the others'",
+            "node {} is admitted and is receiving the log; it has no vote: run `cluster seat` \
+             once `cluster status` shows that its applied log index has caught up",
             self.node_id
         );
         Ok(page(&global.operator()?.admit_node(request).await?).with_headline(headline))
@@ -139,7 +138,7 @@ impl Seat {
     }
 }
 
-/// The record as a node has it that knows what was decided at this log index.
+/// Returns the cluster topology, if the most advanced node has applied `log_index`.
 async fn record_since(operator: &OperatorClient, log_index: u64) -> Option<Topology> {
     let nodes = operator.statuses_of_all(0).await;
     let newest = Health::new(&nodes).newest()?;
@@ -157,8 +156,8 @@ fn seated(node_id: u64, topology: &Topology) -> String {
 fn retired(node: &NodeRecord) -> String {
     let NodeRecord { node_id, node_name, city, .. } = node;
     format!(
-        "{node_name} in {city} is let go for good: it gets no more of the log, and its id {node_id}, \
-         name and data folder are never taken again"
+        "{node_name} in {city} will be retired permanently: it stops receiving the log, and its \
+         id {node_id}, name and data folder can never be used again"
     )
 }
 
@@ -170,7 +169,8 @@ impl Retire {
             let topology = Health::new(&nodes).newest().and_then(|of| of.topology.as_ref());
             let node =
                 topology.and_then(|of| of.nodes.iter().find(|of| of.node_id == self.node_id));
-            // One that is not there, or votes, is the registry's to refuse.
+            // For an unknown node or a voter, skip the prompt and let the registry reject the
+            // request.
             if let Some(node) = node.filter(|node| node.standing == "learner") {
                 consent::ask(&[retired(node)], &node.node_name)?;
             }
@@ -201,14 +201,14 @@ impl Move {
             Ok(told) => page.with_headline(told),
             Err(missing) => {
                 let text = format!("the new addresses are recorded, but {missing}");
-                let hint = "`cluster status` shows when it follows; see `registryctl runbook \
-                            operation`";
+                let hint = "`cluster status` shows when the node has caught up; see `registryctl \
+                     runbook operation`";
                 page.with_headline(text.clone()).with_alarm(not_done(text, hint))
             }
         })
     }
 
-    /// Whether the node is there: clients reach it, and the leader, who sends it the log.
+    /// Checks that both clients and the leader reach the node at its new addresses.
     fn follows(
         &self,
         decided_at: u64,
@@ -225,7 +225,7 @@ impl Move {
         }
         let health = Health::new(nodes);
         let Some(leader) = health.leader() else {
-            return Err(format!("no leader answers who could reach node {node_id}"));
+            return Err(format!("no leader responds, so it is unknown whether node {node_id} receives the log"));
         };
         let member = leader.members.iter().find(|of| of.node_id == *node_id);
         let has_it = member.is_some_and(|of| of.matched_log_index >= decided_at);
@@ -235,8 +235,8 @@ impl Move {
                 None => format!("{name}, which leads, does not reach node {node_id} yet"),
                 Some(address) => format!(
                     "{name}, which leads, does not reach node {node_id}: it dials {address}, \
-                     because its configuration goes before the record; correct `[[members]]` or \
-                     `[[dial]]` there, and restart it"
+                     because its configuration overrides the cluster topology; correct \
+                     `[[members]]` or `[[dial]]` there, and restart it"
                 ),
             });
         }
@@ -247,15 +247,15 @@ impl Move {
         Ok(match &elsewhere[..] {
             [] => followed,
             names => format!(
-                "{followed}; {} dial it at another address than {peer_address}, as their \
-                 configuration says: correct it there if that way ends",
+                "{followed}; {} dial it at another address than {peer_address}, according to \
+                 their configuration: correct it before that address is shut down",
                 names.join(", ")
             ),
         })
     }
 
-    /// Where another node dials this one, if that is not its new address; one of an earlier
-    /// version does not tell.
+    /// Returns the address at which node `by` dials the moved node, if it differs from the new
+    /// address. Nodes of older releases do not report this address.
     fn dialled_elsewhere<'a>(&self, by: &'a GetStatusReply) -> Option<&'a str> {
         let moved = by.members.iter().find(|of| of.node_id == self.node_id)?;
         let address = moved.peer_address.as_str();
@@ -285,7 +285,7 @@ mod tests {
         NodeStatus { endpoint: String::new(), status: Ok(status), clock_offset_ms: 0 }
     }
 
-    /// What is said of node 4, which was moved at log index 9.
+    /// Returns the message about node 4, which was moved at log index 9.
     fn told(
         matched_log_index: u64,
         dialled: [&str; 2],
@@ -321,7 +321,7 @@ mod tests {
         assert!(another.starts_with("node 5 is at"), "{another}");
         let behind = told(8, [NEW, NEW], Some(4)).expect_err("the leader does not reach it");
         assert!(behind.contains("sh-1, which leads, does not reach node 4 yet"), "{behind}");
-        // Of an earlier version.
+        // A leader of an older release reports no address.
         assert_eq!(told(8, ["", NEW], Some(4)), Err(behind));
     }
 

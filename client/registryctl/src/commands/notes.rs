@@ -1,25 +1,25 @@
-//! What people should know besides the answer.
+//! Notes for the user that accompany a command's result.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::output::{self, Format};
 
-/// Programs are not disturbed.
+/// Whether notes are printed. They are suppressed for machine-readable output.
 static ARE_TOLD: AtomicBool = AtomicBool::new(false);
 
-/// Notes are for those who read tables.
+/// Enables notes if the output format is a table.
 pub(crate) fn tell_with(format: Format) {
     ARE_TOLD.store(format == Format::Table, Ordering::Relaxed);
 }
 
-/// Says it on standard error, whether somebody listens or not.
+/// Prints a note on standard error if notes are enabled. Write errors are ignored.
 pub(crate) fn tell(note: &str) {
     if ARE_TOLD.load(Ordering::Relaxed) {
         output::note(&format!("note: {note}"));
     }
 }
 
-/// The answer with the notes that programs are not told on standard error.
+/// Adds the notes to a record, because machine-readable output has no notes on standard error.
 pub(crate) fn beside(answer: crate::output::Record, notes: &[String]) -> crate::output::Record {
     match notes {
         [] => answer,

@@ -1,4 +1,5 @@
-//! Under strict controls some commands of an officer become an order that a second officer approves.
+//! Under strict controls, some commands of a registry officer become an order that a second officer
+//! must approve.
 
 use anyhow::Result;
 use registry_client::proto::OfficerOrder;
@@ -11,7 +12,7 @@ use super::control;
 use crate::args::Global;
 use crate::output::Page;
 
-/// Proposes `order` if its request was refused for lack of a second officer, and returns the
+/// Proposes `order` if its request was rejected because it needs a second officer, and returns the
 /// proposal's page.
 pub(super) async fn propose_if_needed<T>(
     global: &Global,
@@ -21,8 +22,8 @@ pub(super) async fn propose_if_needed<T>(
     if !result.as_ref().is_err_and(needs_second_officer) {
         return Ok(None);
     }
-    // The refusal is remembered under the caller's request id, so the proposal needs another one.
-    // It is derived from the caller's, so that repeating the command finds the same proposal.
+    // The rejection is remembered under the caller's request id, so the proposal needs another id.
+    // It is derived from the caller's id, so that repeating the command finds the same proposal.
     let derived = |id: &String| hex(&Sha256::digest(format!("{id}:order")));
     let request_id = global.request_id.as_ref().map(derived).unwrap_or_default();
     let order = Command::OfficerOrder(OfficerOrder { order: Some(without_request_id(order)) });

@@ -1,4 +1,4 @@
-//! `offset`: certified reductions that another registry has frozen for a firm.
+//! `offset`: certified reductions (CCER) that the CCER registry has frozen for a firm's surrender.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -14,30 +14,30 @@ use crate::output::Page;
 use crate::views::{offset, stamp};
 use crate::{later, own};
 
-/// Who may list offsets.
+/// The roles that may list offsets.
 const READERS: &[&str] = &["registry", "auditor", "firm", "province", "bridge"];
 
 /// Offsets (CCER 抵销).
 #[derive(Debug, Subcommand)]
 pub(crate) enum OffsetCommand {
-    /// List offsets and what is left of them (registry, auditor, province, firm).
+    /// List offsets and their unused quantity (registry, auditor, province, firm).
     ///
-    /// A firm uses one with `compliance apply --offset`.
+    /// A firm uses an offset with `compliance apply --offset`.
     List(List),
-    /// List what the registry of CCER is to cancel or release (registry, auditor).
+    /// List cancel and release instructions to the CCER registry (registry, auditor).
     Instructions(Instructions),
-    /// Give back tonnes of an offset that will not be used (registry, firm).
+    /// Release the part of an offset that will not be used (registry, firm).
     ///
-    /// The registry of CCER releases them to their holder there.
+    /// The CCER registry then unfreezes that quantity for its holder.
     Release(Release),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only of this account; left out, all that you may see.
+    /// Only offsets of this account. Default: all offsets that you may see.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Code of your own province, such as 42; all others leave it out.
+    /// Code of your own province, such as 42. Only for provincial authorities.
     #[arg(long, default_value_t = 0, hide_default_value = true, requires = "account")]
     province: u32,
     #[command(flatten)]
@@ -46,7 +46,7 @@ pub(crate) struct List {
 
 #[derive(Debug, Args)]
 pub(crate) struct Instructions {
-    /// Only those that have no answer yet.
+    /// Only instructions that the CCER registry has not yet confirmed or refused.
     #[arg(long)]
     open: bool,
     #[command(flatten)]
@@ -61,7 +61,7 @@ pub(crate) struct Release {
     /// Number of the offset, as `offset list` shows it.
     #[arg(long)]
     offset: u64,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
 }
@@ -117,7 +117,7 @@ impl Release {
         };
         let reply = global.firm()?.release_offset(request).await;
         let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
-        let told = "given back: the tonnes are free once the registry of CCER has released them";
+        let told = "given back: the CCER are available again once the CCER registry has released them";
         Ok(Page::default()
             .with_headline(told.to_owned())
             .one(offset::instruction(&reply.instruction.unwrap_or_default()))
@@ -125,8 +125,10 @@ impl Release {
     }
 }
 
-/// A node of an earlier release does not see the offset in an application, and would take the
-/// CCER of the account's holdings. Where the offset exists, no such node is left.
+/// Checks that the offset exists before it is used in an application.
+///
+/// A node of an older release would ignore the offset in an application, and use the CCER in the
+/// account's holdings instead. If the offset exists, no such node remains in the cluster.
 pub(super) async fn require(global: &Global, account_id: u64, offset_id: u64) -> Result<()> {
     let after_id = offset_id.saturating_sub(1);
     let request = ListOffsetsRequest { account_id, after_id, page_size: 1, ..Default::default() };
@@ -138,7 +140,7 @@ pub(super) async fn require(global: &Global, account_id: u64, offset_id: u64) ->
     Err(ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_OFFSET".to_owned(),
         field: "offset_id".to_owned(),
-        message: format!("offset {offset_id} is not among those of account {account_id}"),
+        message: format!("account {account_id} has no offset {offset_id}"),
         code: tonic::Code::NotFound,
         metadata: Default::default(),
     }))

@@ -1,4 +1,5 @@
-//! `--propose`: a deed of a firm as an order, for a second person to approve.
+//! `--propose`: submits a firm's limit-controlled operation as an order that a second person
+//! approves.
 
 use anyhow::{Result, bail};
 use clap::Args;
@@ -13,19 +14,20 @@ use crate::exit::Usage;
 use crate::output::Page;
 use crate::views::order::is_open_to_officers;
 
-/// Whether one person does a deed, or two.
+/// The flag that selects maker-checker approval instead of acting alone.
 #[derive(Debug, Args)]
 pub(crate) struct SecondPerson {
-    /// Only propose it, as an order that a second person approves; it then has no limit.
+    /// Submit this as an order for a second person to approve. The account's limits then do not
+    /// apply.
     ///
-    /// Another representative of the firm finds it with `control list`. What an officer of the
-    /// registry proposes (a surrender, cancellation or withdrawal), another officer approves.
+    /// Another representative of the firm finds the order with `control list`. If a registry
+    /// officer proposes a surrender, cancellation or withdrawal, another officer approves it.
     #[arg(long)]
     pub(super) propose: bool,
 }
 
 impl SecondPerson {
-    /// An order has none: the id is its proposal's.
+    /// Returns the request id. An order has no id of its own, because the proposal carries it.
     pub(super) fn request_id(&self, global: &Global) -> String {
         if self.propose { String::new() } else { global.write_id() }
     }
@@ -33,7 +35,7 @@ impl SecondPerson {
 
 /// Proposes an order for an account.
 pub(super) async fn propose(global: &Global, account_id: u64, order: Order) -> Result<Page> {
-    // The node would take the proposal, and nobody could ever approve it.
+    // The node would accept the proposal, but nobody could ever approve it.
     let is_officer = global.holder()?.is_some_and(|holder| holder.role == "registry");
     if is_officer && !is_open_to_officers(&order) {
         bail!(only_of_a_firm());
@@ -42,12 +44,13 @@ pub(super) async fn propose(global: &Global, account_id: u64, order: Order) -> R
     Box::pin(control::propose(global, Command::FirmOrder(order))).await
 }
 
-/// The same of a deed that names a pledge and no account.
+/// Proposes an order for the caller's own account, for operations that name only a pledge.
 pub(super) async fn propose_own(global: &Global, order: Order) -> Result<Page> {
     let account_id = global.holder()?.as_ref().and_then(own_account).ok_or_else(only_of_a_firm)?;
     propose(global, account_id, order).await
 }
 
 fn only_of_a_firm() -> Usage {
-    Usage("only a representative of the firm can propose this: call as one with --as".to_owned())
+    Usage("only a representative of the firm can propose this: select a representative's identity \
+         with --as".to_owned())
 }

@@ -1,4 +1,4 @@
-//! The flags of a list that comes in pages, and its page.
+//! The flags and the output of paginated lists.
 
 use clap::Args;
 use registry_client::proto::Stamp;
@@ -8,7 +8,7 @@ use crate::views::{next, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct Paging {
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     pub(super) after: u64,
     /// Lines per page, 1 to 1000.
@@ -16,7 +16,7 @@ pub(crate) struct Paging {
     pub(super) page_size: u32,
 }
 
-/// A list with where it goes on.
+/// Adds the cursor of the next page and the response metadata to a list.
 pub(super) fn paged(list: Page, next_after: u64, at: Option<Stamp>) -> Page {
     list.one(next("next_after", next_after)).stamp(stamp(at))
 }

@@ -1,4 +1,4 @@
-//! `pki`: development certificates.
+//! `pki`: creates and manages TLS certificates for development.
 
 use std::path::{Path, PathBuf};
 
@@ -13,50 +13,51 @@ use crate::output::{Page, Record};
 /// Development certificates; never for production.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PkiCommand {
-    /// Make a folder with the certificates of all nodes and users; overwrites nothing.
+    /// Create a folder with TLS certificates for all nodes and users.
     ///
-    /// It has `client-ca`, `peer-ca`, `nodes/NAME/client`, `nodes/NAME/peer` and `users/ROLE-NAME`,
-    /// each as `.pem` and `.key`. A user's --identity is `FOLDER/ROLE-NAME`.
+    /// Nothing is overwritten. The folder contains `client-ca`, `peer-ca`, `nodes/NAME/client`,
+    /// `nodes/NAME/peer` and `users/ROLE-NAME`, each as `.pem` and `.key`. A user's --identity is
+    /// `FOLDER/ROLE-NAME`.
     Init(Init),
-    /// Add the certificate of one user or node; overwrites nothing.
+    /// Issue a TLS certificate for one user or node; overwrites nothing.
     Issue(Issue),
-    /// Make a user's or node's certificate anew, in place of the one before.
+    /// Replace the TLS certificate of a user or node with a new one.
     ///
-    /// Nodes take theirs without a restart.
+    /// Nodes load their new certificates without a restart.
     Renew(Renew),
-    /// List every certificate with the time when it expires, the first to expire first.
+    /// List all TLS certificates with their expiry, the earliest first.
     List(List),
-    /// Make a new authority; the one before stays trusted until it is forgotten.
+    /// Create a new CA; the old one stays trusted until `forget-authority`.
     ReplaceAuthority(OfAuthority),
-    /// Stop trusting the former authority.
+    /// Stop trusting the previous CA.
     ForgetAuthority(OfAuthority),
     /// Revoke every certificate of a user or node, including earlier ones.
     ///
-    /// Copy the files that are named to every node, next to the CA files. Within seconds a node
-    /// refuses the certificates and ends their connections. Then renew with --new-key.
+    /// Copy the listed files to every node, next to the CA files. Within seconds, the node refuses
+    /// the certificates and closes their connections. Then renew with --new-key.
     Revoke(Holder),
-    /// Give the nodes the keys for checkpoints that they lack, or new ones.
+    /// Create the nodes' missing keys for log checkpoints, or renew keys.
     SigningKeys(SigningKeys),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Init {
-    /// Folder to make.
+    /// Folder to create.
     #[arg(long)]
     out: PathBuf,
-    /// Node as ID:NAME, such as 11:sh-1; repeat it for each one. Left out, it is six nodes of two
+    /// Node as ID:NAME, such as 11:sh-1. Repeat the option for each node. Default: six nodes in two
     /// cities.
     #[arg(long = "node", value_parser = node)]
     nodes: Vec<(u64, String)>,
 }
 
-/// Whose certificate it is.
+/// The flags that identify the holder of a TLS certificate.
 #[derive(Debug, Args)]
 pub(crate) struct Holder {
     /// Folder made by `pki init`.
     #[arg(long)]
     dir: PathBuf,
-    /// What the holder of the certificate is.
+    /// Role of the certificate's holder.
     #[arg(long, value_enum)]
     role: IssueRole,
     /// Name of the holder: a bank's code, a firm's account number, a province's code, or any name
@@ -83,7 +84,7 @@ pub(crate) struct Renew {
     /// Days until the new certificate expires, 1 to 825.
     #[arg(long, default_value_t = 825, value_parser = clap::value_parser!(i64).range(1..=825))]
     days: i64,
-    /// Make a new key as well, as after a leak.
+    /// Also create a new key, for example if the old key was compromised.
     #[arg(long)]
     new_key: bool,
 }
@@ -100,9 +101,10 @@ pub(crate) struct SigningKeys {
     /// Folder made by `pki init`.
     #[arg(long)]
     dir: PathBuf,
-    /// Names of nodes that get a new key, comma separated; `log` for the key that all share.
+    /// Comma-separated names of the nodes that get a new key, or `log` for the key that all nodes
+    /// share.
     ///
-    /// The keys before go on signing until a policy names the new ones.
+    /// The old keys continue to sign until a policy lists the new keys.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = crate::lists::item::<String>)]
     renew: Vec<String>,
 }
@@ -112,16 +114,16 @@ pub(crate) struct OfAuthority {
     /// Folder made by `pki init`.
     #[arg(long)]
     dir: PathBuf,
-    /// Which of the two authorities is meant.
+    /// Which of the two CAs to change.
     #[arg(long, value_enum)]
     of: Port,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Port {
-    /// The one that certifies users, and nodes for their clients.
+    /// The CA for users and for the nodes' client ports.
     Client,
-    /// The one that certifies nodes for each other.
+    /// The CA for connections between nodes.
     Peer,
 }
 
@@ -136,9 +138,9 @@ impl Port {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum IssueRole {
-    /// The exchange: sends trades, confirms the clearing.
+    /// The exchange, which submits trades and confirms the clearing.
     Exchange,
-    /// Officer of the registry.
+    /// Registry officer.
     Registry,
     /// Settlement bank, named by its code.
     Bank,
@@ -146,15 +148,15 @@ enum IssueRole {
     Firm,
     /// Person who runs the nodes.
     Operator,
-    /// Person who reads everything and changes nothing.
+    /// Person with read-only access to everything.
     Auditor,
-    /// Province that allocates allowances, named by its code.
+    /// Provincial authority that allocates allowances, named by its code.
     Province,
-    /// Platform that credits persons with grams.
+    /// Inclusive platform that credits personal emission reductions.
     Platform,
-    /// Screen in a hall that shows prices.
+    /// Public display that shows prices.
     Display,
-    /// Bridge to the registry of CCER.
+    /// Bridge to the CCER registry.
     Bridge,
     /// Clearing house, named by the number of its account.
     Clearing,

@@ -19,19 +19,20 @@ use crate::views::{market, stamp};
 /// The price board.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PriceCommand {
-    /// Show the prices of one day: open, high, low, close, tonnes and yuan.
+    /// Show one day's open, high, low, close, volume and turnover.
     ///
-    /// `close fixed` (in JSON `settled`): registry and exchange agree on the day's trades, so the
-    /// close stands. Whether they are delivered says `day show`.
+    /// `close fixed` (`settled` in JSON) means that the registry and the exchange agree on the
+    /// day's trades, so the close is final. Use `day show` to see whether the trades are delivered.
     Show(Show),
     /// List the prices of several days.
     List(List),
     /// Propose a previous close after a gap in trading (registry, exchange).
     ///
-    /// The day must be open, and have no trade of the instrument yet. Its price limits follow.
+    /// The day must be open and have no trade in the instrument yet. The day's price limits are
+    /// computed from this close.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     SetPreviousClose(SetPreviousClose),
 }
 
@@ -50,10 +51,10 @@ pub(crate) struct List {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// First day, YYYY-MM-DD; left out, the first of all.
+    /// First day, YYYY-MM-DD. Default: the earliest day.
     #[arg(long, default_value = "")]
     from: Day,
-    /// Last day, YYYY-MM-DD; left out, the latest.
+    /// Last day, YYYY-MM-DD. Default: the latest day.
     #[arg(long, default_value = "")]
     to: Day,
     /// Days per page, 1 to 1000.
@@ -99,7 +100,7 @@ impl PriceCommand {
 
 impl Show {
     async fn run(&self, global: &Global) -> Result<Page> {
-        // Every node has this call.
+        // Prefer this call, because nodes of every release support it.
         if let (Some(instrument), AskedDay::Named(day)) = (&self.instrument, &self.date) {
             let request = GetDailyPriceRequest {
                 instrument: instrument.clone(),

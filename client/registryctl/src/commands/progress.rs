@@ -3,7 +3,7 @@
 use indicatif::{ProgressBar, ProgressStyle};
 use registry_client::workflow::{SettleProgress, Stage};
 
-/// A bar on standard error; indicatif draws nothing when that is no terminal.
+/// Creates a progress bar on standard error. It is drawn only if standard error is a terminal.
 pub(crate) fn bar(what: &'static str) -> ProgressBar {
     let style =
         ProgressStyle::with_template("{prefix:>12} {wide_bar} {human_pos}/{human_len} {eta}");

@@ -1,4 +1,4 @@
-//! `publish`: what the registry makes public.
+//! `publish`: the reports that the registry makes public.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -13,18 +13,19 @@ use crate::later;
 use crate::output::Page;
 use crate::views::{publication, stamp};
 
-/// What everybody may read.
+/// Public reports, which every role may read.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PublishCommand {
-    /// Show the daily report: tonnes and yuan by instrument and method.
+    /// Show the daily report: volume and turnover by instrument and method.
     ///
-    /// Its average price is all yuan by all tonnes of the day, and not the composite index.
+    /// Its average price is the day's total turnover divided by its total volume. It is not the
+    /// composite index.
     Report(Report),
     /// List the composite index, day by day.
     ///
-    /// It weighs the instruments' closes, and is no average of trades.
+    /// It is a weighted average of the instruments' closes, not an average of trades.
     Index(Index),
-    /// List which firms have met a year's obligation, without their tonnes.
+    /// List which firms have fulfilled a year's obligation, without quantities.
     Status(Status),
     /// Show a year's emissions and shortfall by province, for large groups only.
     Summary(Summary),
@@ -32,17 +33,17 @@ pub(crate) enum PublishCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Report {
-    /// A day whose trades registry and exchange have agreed on, YYYY-MM-DD.
+    /// A day whose trades the registry and the exchange have reconciled, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
     date: AskedDay,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Index {
-    /// First day, YYYY-MM-DD; left out, the first of all.
+    /// First day, YYYY-MM-DD. Default: the earliest day.
     #[arg(long, default_value = "")]
     from: Day,
-    /// Last day, YYYY-MM-DD; left out, the latest.
+    /// Last day, YYYY-MM-DD. Default: the latest day.
     #[arg(long, default_value = "")]
     to: Day,
     /// Days per page, 1 to 1000.
@@ -58,7 +59,7 @@ pub(crate) struct Status {
     /// Province by the first two digits of its division code, such as 42 for Hubei.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Firms per page, 1 to 1000.

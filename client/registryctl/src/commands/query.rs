@@ -1,4 +1,4 @@
-//! `query`: overviews, statements, what was, who holds what.
+//! `query`: account overviews, statements, historical balances and holdings.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -18,23 +18,24 @@ use crate::views::query::Sees;
 use crate::views::{query, stamp, trade_story};
 use crate::words::BEIJING_TIME;
 
-/// What people ask.
+/// Read-only queries about accounts, trades and instruments.
 #[derive(Debug, Subcommand)]
 pub(crate) enum QueryCommand {
-    /// Show everything that concerns an account now (registry, auditor, firm, bank).
+    /// Show the current overview of an account (registry, auditor, firm, bank).
     ///
-    /// Tonnes with their value, money, held trades, pledges, and what waits for somebody.
+    /// It includes the holdings and their value, money, held trades, pledges and pending actions.
     Overview(Account),
-    /// Show what happened to an account over a period (registry, auditor, firm, bank).
+    /// Show an account's statement for a period (registry, auditor, firm, bank).
     ///
-    /// Opening balances, every change, closing balances; the program adds them up again. Both ends
-    /// are given in the same way, and an end that is left out is open.
+    /// It lists the opening balances, every change and the closing balances, and the command checks
+    /// that they add up. Specify both ends of the period in the same way. An omitted end is
+    /// unbounded.
     Statement(Statement),
-    /// Show what an account had at an earlier time (registry, auditor, firm, bank).
+    /// Show an account's balances at an earlier time (registry, auditor, firm, bank).
     Balances(Balances),
-    /// Show what became of a trade, step by step (registry, exchange, auditor, its firms).
+    /// Show the history of a trade (registry, exchange, auditor, its firms).
     Trade(Trade),
-    /// List who holds an instrument, and how much (registry, auditor).
+    /// List the holders of an instrument and their holdings (registry, auditor).
     Holders(Holders),
     /// List every instrument with its tonnes and last close (everybody).
     Instruments,
@@ -44,15 +45,15 @@ pub(crate) enum QueryCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Account {
-    /// Number of the account, as `account list` shows it; left out, a firm's own.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Only what concerns its money and pledges at this bank; a bank must name itself.
+    /// Only the account's money and pledges at this bank; a bank must name itself.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
 }
 
-/// A period: both ends in the same way; an end that is left out is open.
+/// The period of a statement. Both ends are given in the same way, and an omitted end is unbounded.
 #[derive(Debug, Args)]
 pub(crate) struct Statement {
     #[command(flatten)]
@@ -60,25 +61,25 @@ pub(crate) struct Statement {
     /// From the beginning of this date in Beijing, YYYY-MM-DD.
     #[arg(long, group = "from")]
     from_date: Option<Day>,
-    /// From where this settlement day opened, YYYY-MM-DD.
+    /// From the opening of this settlement day, YYYY-MM-DD.
     #[arg(long, group = "from")]
     from_day: Option<Day>,
-    /// From behind the event of this number; 0 is the very beginning.
+    /// Start after the event with this number; 0 is the very beginning.
     #[arg(long, group = "from")]
     after_event: Option<u64>,
-    /// From behind this entry of the log.
+    /// Start after the log entry with this index.
     #[arg(long, group = "from")]
     after_log_index: Option<u64>,
     /// To the end of this date in Beijing, YYYY-MM-DD.
     #[arg(long, group = "to")]
     to_date: Option<Day>,
-    /// To where the settlement day after this one opened, YYYY-MM-DD.
+    /// Until the opening of the settlement day after this one, YYYY-MM-DD.
     #[arg(long, group = "to")]
     to_day: Option<Day>,
-    /// To the event of this number, with it.
+    /// Up to and including the event with this number.
     #[arg(long, group = "to")]
     through_event: Option<u64>,
-    /// To this entry of the log, with it.
+    /// Up to and including the log entry with this index.
     #[arg(long, group = "to")]
     through_log_index: Option<u64>,
 }
@@ -91,14 +92,14 @@ pub(crate) struct Balances {
     at: Position,
 }
 
-/// One position.
+/// A point in the ledger's history, given in exactly one of four ways.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct Position {
-    /// Behind the event of this number.
+    /// Immediately after the event with this number.
     #[arg(long)]
     event: Option<u64>,
-    /// Behind this entry of the log.
+    /// Immediately after the log entry with this index.
     #[arg(long)]
     log_index: Option<u64>,
     /// At the end of this settlement day, YYYY-MM-DD.
@@ -117,7 +118,7 @@ pub(crate) struct Trade {
     /// Number of the trade at the exchange.
     #[arg(long)]
     trade: u64,
-    /// Number of a firm's own account, which bought or sold; all others leave it out.
+    /// For firms only: the number of your own account that bought or sold.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
 }
@@ -127,7 +128,7 @@ pub(crate) struct Holders {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Holders per page, 1 to 1000.
@@ -140,10 +141,10 @@ pub(crate) struct Candles {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// First day, YYYY-MM-DD; left out, the first of all.
+    /// First day, YYYY-MM-DD. Default: the earliest day.
     #[arg(long, default_value = "")]
     from: Day,
-    /// Last day, YYYY-MM-DD; left out, the latest.
+    /// Last day, YYYY-MM-DD. Default: the latest day.
     #[arg(long, default_value = "")]
     to: Day,
 }
@@ -173,9 +174,9 @@ impl Account {
         Ok(query::overview(&global.reads()?.get_overview(request).await?, sees))
     }
 
-    /// What the node shows this caller.
+    /// Returns the parts of an account that the node shows to this caller.
     fn sees(&self, global: &Global) -> Result<Sees> {
-        // A certificate without a role is the node's to refuse.
+        // If the TLS certificate has no role, let the node reject the request.
         let role = global.own_identity()?.holder().map(|holder| holder.role);
         Ok(Sees::of(&role.unwrap_or_default(), self.bank))
     }

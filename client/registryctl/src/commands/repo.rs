@@ -20,17 +20,18 @@ use crate::views::{repo, stamp};
 /// Repos (碳回购).
 #[derive(Debug, Subcommand)]
 pub(crate) enum RepoCommand {
-    /// Offer tonnes for sale with the promise to buy them back (the selling firm).
+    /// Offer to sell allowances and buy them back later (the selling firm).
     ///
-    /// Nothing changes hands before the buyer agrees with `repo accept`.
+    /// Nothing is transferred until the buyer accepts with `repo accept`.
     Propose(Propose),
-    /// Accept an offer: tonnes and money change hands at once (the buying firm).
+    /// Accept an offer; the opening leg settles immediately (the buying firm).
     ///
-    /// On the return date they go back by themselves, if both sides have what they owe.
+    /// The return leg settles automatically on the return date, if both sides have enough
+    /// allowances and money.
     Accept(Accept),
-    /// Decline an offer that is not accepted yet, or take it back (either firm).
+    /// Decline or withdraw an offer that is not accepted yet (either firm).
     Decline(Decline),
-    /// Try the way back again, once it is due (either firm, exchange, registry).
+    /// Retry the return leg once it is due (either firm, exchange, registry).
     Return(Return),
     /// List repos (registry, exchange, auditor, a firm its own).
     List(List),
@@ -41,35 +42,35 @@ pub(crate) struct Propose {
     /// Number of your own account, which sells now and buys back.
     #[arg(long)]
     seller: AccountArg,
-    /// Number of the account that buys now and gives back.
+    /// Number of the account that buys now and sells back later.
     #[arg(long)]
     buyer: AccountArg,
-    /// Bank where the seller is paid, and pays for the way back, such as 102.
+    /// Bank at which the seller is paid, and pays for the return leg, such as 102.
     #[arg(long)]
     seller_bank: u32,
-    /// Bank where the buyer pays, and is paid for the way back, such as 103.
+    /// Bank at which the buyer pays, and is paid for the return leg, such as 103.
     #[arg(long)]
     buyer_bank: u32,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Whole tonnes, the same both ways.
+    /// Quantity in whole tonnes, the same for both legs.
     #[arg(long, allow_hyphen_values = true)]
     quantity: i64,
     /// Price that the buyer pays now, in yuan per tonne.
     #[arg(long, allow_hyphen_values = true)]
     opening_price: String,
-    /// Price that the seller pays for the way back, in yuan per tonne.
+    /// Price that the seller pays in the return leg, in yuan per tonne.
     #[arg(long, allow_hyphen_values = true)]
     return_price: String,
-    /// Day on which the tonnes go back, YYYY-MM-DD, from its beginning in Beijing on.
+    /// Return date, YYYY-MM-DD. The return leg is due from 00:00 Beijing time.
     #[arg(long)]
     return_date: Day,
-    /// Time from then on in which the way back may still succeed, in milliseconds, at most 30 days;
-    /// left out, it is one day.
+    /// Grace period after the return date during which the return leg can still settle, in
+    /// milliseconds. Default: 1 day. Maximum: 30 days.
     #[arg(long, default_value_t = 0, hide_default_value = true, allow_hyphen_values = true)]
     grace_ms: i64,
-    /// Time for the buyer to accept, in milliseconds, at most 30 days; left out, it is one day.
+    /// Time for the buyer to accept, in milliseconds. Default: 1 day. Maximum: 30 days.
     #[arg(long, default_value_t = 0, hide_default_value = true, allow_hyphen_values = true)]
     time_to_live_ms: i64,
     #[command(flatten)]
@@ -98,7 +99,7 @@ pub(crate) struct Party {
 pub(crate) struct Decline {
     #[command(flatten)]
     party: Party,
-    /// Reason, which stays in the record.
+    /// Reason, which is stored in the ledger.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -110,20 +111,20 @@ pub(crate) struct Return {
     /// Number of the repo, as `repo list` shows it.
     #[arg(long)]
     repo: u64,
-    /// Number of your own account; exchange and registry leave it out.
+    /// Number of your own account. The exchange and the registry omit it.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only of this account; a firm must name its own.
+    /// Only repos of this account; a firm must name its own.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// Only repos in this state.
     #[arg(long, value_enum)]
     state: Option<State>,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Repos per page, 1 to 1000.
@@ -135,15 +136,15 @@ pub(crate) struct List {
 enum State {
     /// Offered; the buyer may accept.
     Proposed,
-    /// Accepted; the way back is still to come.
+    /// Accepted; the return leg has not settled yet.
     Open,
-    /// Both ways are done.
+    /// Both legs have settled.
     Returned,
-    /// The way back fell short to the end: each side keeps what it has.
+    /// The return leg did not settle within the grace period; nothing is returned.
     Failed,
     /// One side has declined the offer.
     Declined,
-    /// Nobody accepted the offer in time.
+    /// The offer was not accepted in time.
     Expired,
 }
 

@@ -1,4 +1,4 @@
-//! Which line of a trade file a chunk's rejection is about, and how to go on.
+//! Maps the rejection of a chunk to a line of the trade file, and explains how to resume.
 
 use std::ops::Range;
 
@@ -10,11 +10,11 @@ use registry_tables::Lines;
 use super::files::Rows;
 use crate::exit::Place;
 
-/// How a file was cut into chunks.
+/// The division of a trade file into chunks.
 pub(crate) struct Cut {
     file: String,
     lines: Lines,
-    /// In the order of the file.
+    /// The trade numbers, in the order of the file.
     trade_numbers: Vec<u64>,
     chunk_trades: usize,
     first_chunk: u32,
@@ -31,7 +31,7 @@ impl Cut {
         }
     }
 
-    /// The error, with the line of the file when it names one.
+    /// Adds the line of the file to the error, if the error names a trade.
     pub(crate) fn explain(&self, error: anyhow::Error) -> anyhow::Error {
         let cause = match error.downcast_ref::<WorkflowError>() {
             Some(WorkflowError::Call { cause, .. }) => Some(cause),
@@ -47,7 +47,7 @@ impl Cut {
         }
     }
 
-    /// The rows of a chunk in whose place the day has another one.
+    /// Returns the rows of the chunk that conflicts with a chunk that the day already has.
     pub(crate) fn rows_of_conflict(&self, refused: &ClientError) -> Option<Range<usize>> {
         let ClientError::Rejected(rejected) = refused else { return None };
         let first = self.first_row(rejected).filter(|_| rejected.reason == "CHUNK_CONFLICT")?;
@@ -55,15 +55,17 @@ impl Cut {
         Some(first..end)
     }
 
-    /// The first row of the chunk that a rejection is about.
+    /// Returns the index of the first row of the rejected chunk.
     fn first_row(&self, rejected: &RejectedError) -> Option<usize> {
         let chunk: u32 = rejected.metadata.get("chunk_number")?.parse().ok()?;
         let before = usize::try_from(chunk.checked_sub(self.first_chunk)?).ok()?;
         before.checked_mul(self.chunk_trades)
     }
 
-    /// Chunks are taken in order, so those before this one are. The registry compares what it has
-    /// already with what comes again, and takes nothing twice.
+    /// Describes the rejected line and how to resume.
+    ///
+    /// Chunks are accepted in order, so all earlier chunks were accepted. Resubmitting them is
+    /// safe: the registry compares them with the stored chunks and records no trade twice.
     fn place(&self, rejected: &RejectedError) -> Option<String> {
         let (index, _) = rejected.field.strip_prefix("chunk.trades[")?.split_once(']')?;
         let index: usize = index.parse().ok()?;
@@ -73,8 +75,9 @@ impl Cut {
         let place = format!("line {line} of {file}, trade number {number}");
         Some(match self.lines.of(first).filter(|_| first > 0) {
             Some(begin) => format!(
-                "{place}; the trades above line {begin} are taken: correct this one and give the \
-                 whole file again, with the same flags but another --run; none is taken twice"
+                "{place}; the trades above line {begin} are accepted: correct this one and \
+                 submit the whole file again, with the same flags but another --run; no trade \
+                 is recorded twice"
             ),
             None => place,
         })
@@ -82,7 +85,7 @@ impl Cut {
 }
 
 impl Rows<Trade> {
-    /// Where a trade stands in the file.
+    /// Describes the location of a trade in the file.
     pub(crate) fn place(&self, row: usize) -> Option<String> {
         let (line, number) = (self.lines.of(row)?, self.rows.get(row)?.trade_number);
         Some(format!("line {line} of {}, trade number {number}", self.file))
@@ -106,7 +109,8 @@ mod tests {
         }))
     }
 
-    /// Trades 101 to 109, a title above them and a blank line before each third.
+    /// Builds a file of trades 101 to 109, with a title line and a blank line before every third
+    /// trade.
     fn file(line_end: &str) -> String {
         let mut lines = vec![
             "成交记录,,,,,,,,,".to_owned(),

@@ -1,4 +1,4 @@
-//! `cluster rules`: which version of the ledger's rules is in force.
+//! `cluster rules`: activates a new version of the ledger's rules.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -17,10 +17,10 @@ use crate::output::Page;
 pub(crate) enum RulesCommand {
     /// Check that every node knows the next version of the rules, then propose it (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     ///
-    /// The output lists what the version changes for callers. Use `--dry-run` to read the list first.
+    /// The output lists the changes that affect callers. Use `--dry-run` to read the list first.
     Activate(Activate),
 }
 
@@ -29,14 +29,14 @@ pub(crate) struct Activate {
     /// Version to put in force: one more than `cluster record` shows.
     #[arg(long, value_name = "VERSION")]
     to: u32,
-    /// Reference of the decision, kept for auditors.
+    /// Reference number of the decision, stored for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     document: String,
-    /// Names of dead nodes that need not answer, comma separated, such as sh-2,sh-3.
+    /// Comma-separated names of failed nodes to exclude from the check, such as sh-2,sh-3.
     ///
-    /// One that comes back with an earlier program stops until it has a later one.
+    /// If such a node returns with an older release, it stops until it is upgraded.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = item::<String>)]
     without: Vec<String>,
     /// Only check, and propose nothing.
@@ -59,7 +59,7 @@ impl Activate {
         let looked = Page::default().many("preflight", check_lines(&checks));
         let hint = "see `registryctl runbook rolling-upgrade`";
         if let Some(alarm) = failed_checks(&checks, "nothing was proposed", hint) {
-            let headline = "not proposed: the preflight found something".to_owned();
+            let headline = "not proposed: a preflight check failed".to_owned();
             return Ok(looked.with_headline(headline).with_alarm(alarm));
         }
         if self.dry_run {

@@ -1,4 +1,5 @@
-//! `runbook`: the manual's pages about the cluster, printed where it may not be at hand.
+//! `runbook`: prints the operations manual, for machines on which the documentation is not
+//! available.
 
 use anyhow::{Result, bail};
 use clap::Args;
@@ -7,11 +8,10 @@ use crate::exit::Usage;
 use crate::output::{Page, Record};
 use crate::pages::{self, BACKGROUND, RUNBOOKS};
 
-/// Say what to do about an alarm or a change of the cluster; asks no node.
+/// Show the runbook for an alarm or a cluster change; works offline.
 #[derive(Debug, Args)]
 pub(crate) struct Runbook {
-    /// Name of a page, or the code of an alarm, such as DISK_LOW; a list of all pages
-    /// without.
+    /// Name of a page, or the code of an alarm, such as DISK_LOW. Default: list all pages.
     name: Option<String>,
 }
 
@@ -28,7 +28,7 @@ impl Runbook {
     }
 }
 
-/// The most urgent first, then what they lean on.
+/// Lists the runbooks, the most urgent first, followed by the background pages.
 fn list() -> Page {
     let line =
         |page: &pages::Page| Record::default().with("name", page.name).with("title", page.title());

@@ -1,4 +1,4 @@
-//! `settle-day`: a whole settlement day from the exchange's trades.
+//! `settle-day`: runs an entire settlement day from the exchange's trade file.
 
 use std::path::PathBuf;
 
@@ -15,8 +15,9 @@ use crate::date::Day;
 use crate::output::{Page, Record};
 use crate::views::day;
 
-/// Settle a whole day: open, chunks, manifest, clear, confirm, deliver, held
-/// trades, statements, final. Run again, it goes on where the day stands.
+/// Settles an entire day: opens it, submits the chunks and the manifest, clears, confirms,
+/// delivers, resolves held trades, issues the statements and finalizes it. Running it again resumes
+/// from the day's current state.
 #[derive(Debug, Args)]
 pub(crate) struct SettleDay {
     /// Settlement day, YYYY-MM-DD.
@@ -32,25 +33,23 @@ pub(crate) struct SettleDay {
     /// Identity that acts for the exchange, DIR/USER, such as pki/exchange-sh.
     #[arg(long, env = "REGISTRY_EXCHANGE_IDENTITY")]
     exchange_identity: PathBuf,
-    /// Name of this run. After an interruption give the same name, file and flags again: it goes on
-    /// where it stopped.
+    /// Name of this run. To resume after an interruption, repeat the command with the same name,
+    /// file and flags.
     #[arg(long, default_value = "1")]
     run: String,
-    /// Trades per request, which is taken wholly or not at all, 1 to 8192.
+    /// Trades per request, 1 to 8192. Each request is accepted or rejected as a whole.
     #[arg(long, default_value_t = 4096, value_parser = clap::value_parser!(u32).range(1..=8192))]
     chunk_trades: u32,
-    /// Requests that may wait for their answer at once.
+    /// Maximum number of requests in flight.
     #[arg(long, default_value_t = 8)]
     in_flight: usize,
-    /// Time for top-ups after the delivery, in milliseconds, at most seven days; 0 stands for two
-    /// hours.
+    /// Time for top-ups after the delivery, in milliseconds. 0 means two hours. Maximum: 7 days.
     #[arg(long, default_value_t = 0)]
     topup_window_ms: i64,
-    /// Book the money and move the tonnes that held trades lack, then try them again; for trials
-    /// only.
+    /// Top up the missing money and allowances of held trades, then retry them. For trials only.
     #[arg(long)]
     cover_shortfall: bool,
-    /// Only show how the file is understood; nothing is sent.
+    /// Only show how the file is parsed, without sending anything.
     #[arg(long)]
     dry_run: bool,
 }
@@ -78,7 +77,7 @@ impl SettleDay {
     }
 }
 
-/// Whether the day is settled, or what it waits for.
+/// Returns the headline: either the day is final, or it is waiting for top-ups.
 fn how_far(report: &SettleReport) -> String {
     match (report.day.state(), report.still_held.len()) {
         (DayState::Final, _) => format!("day {} is final", report.date),

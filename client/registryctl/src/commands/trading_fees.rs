@@ -1,4 +1,5 @@
-//! `cash charge-trading-fees`: of one account, or of all that traded.
+//! `cash charge-trading-fees`: charges the trading fees of one account, or of all accounts that
+//! traded.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{account, stamp};
 
-/// Refusals that are about one account: the others can still be charged.
+/// Rejections that concern only one account, so that the other accounts can still be charged.
 const OF_THE_ACCOUNT: [&str; 3] = ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN", "ACCOUNT_CLOSED"];
 
 #[derive(Debug, Args)]
@@ -97,7 +98,7 @@ impl TradingFees {
     }
 }
 
-/// The accounts with a delivered trade on these days, and the bank of each one's last.
+/// Returns the accounts with a delivered trade in the period, each with the bank of its last trade.
 async fn traders(global: &Global, since: &str, through: &str) -> Result<BTreeMap<u64, u32>> {
     let (reads, mut banks, mut before_date) = (global.reads()?, BTreeMap::new(), String::new());
     loop {

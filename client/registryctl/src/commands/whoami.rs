@@ -1,4 +1,5 @@
-//! `whoami`: what the caller's certificate says, and who said to call so; no node is asked.
+//! `whoami`: shows the identity in the caller's TLS certificate, and the source of each connection
+//! setting. It contacts no node.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -38,7 +39,7 @@ pub(crate) fn run(global: &Global) -> Result<Page> {
     Ok(Page::default().one(record.with("language", language)))
 }
 
-/// Whose certificate it is.
+/// Describes the holder of a TLS certificate.
 pub(super) fn whose(identity: &Identity) -> Result<Record> {
     let holder = identity.holder()?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
@@ -59,7 +60,7 @@ fn shown(caller: &Caller) -> Value {
     path.display().to_string().into()
 }
 
-/// A setting and who said it, or why nobody can say.
+/// Adds a setting and its source to the record, or the error that prevents resolving it.
 fn said(
     record: Record,
     [key, source_key]: [&'static str; 2],

@@ -232,7 +232,7 @@ mod tests {
         assert!(changed("/rto_ms_p99", 1.into()).contains("signed a report with the hash"));
         let later = changed("/signature/signed_at", "2030-01-01T00:00:00Z".into());
         assert!(later.contains("signed something else"), "{later}");
-        assert!(changed("/signature/document", "00".into()).contains("not a valid signed document"));
+        assert!(changed("/signature/document", "00".into()).contains("no signed document"));
         assert!(changed("/signature", json!({})).contains("its signature"));
     }
 
@@ -240,7 +240,7 @@ mod tests {
     fn a_node_signs_no_other_state_than_its_own() {
         let (_folder, report) = signed("staging", &hex(&[0xbb; 32]));
         let told = refused(&report, None);
-        assert!(told.contains("differs from the state that the report shows"), "{told}");
+        assert!(told.contains("held another state than the report says"), "{told}");
     }
 
     #[test]

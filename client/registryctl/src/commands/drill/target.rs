@@ -310,7 +310,7 @@ pub(super) mod tests {
         for (from, to, expected) in [
             ("name = \"both\"", "", "missing field `name`"),
             ("{ account_id = 3, bank_id = 104 },", "", "3 are needed, 2 are named"),
-            ("city = \"wuhan\"", "city = \"shanghai\"", "all nodes are in one city"),
+            ("city = \"wuhan\"", "city = \"shanghai\"", "they stand in one place"),
             ("heal = ", "cure = ", "cure"),
             ("dual-city", "../../etc", "it must be dual-city or witnessed, not \"../../etc\""),
         ] {

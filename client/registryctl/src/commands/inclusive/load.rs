@@ -1,4 +1,5 @@
-//! `inclusive load` and `inclusive credit`: a file of persons becomes accounts and grams.
+//! `inclusive load` and `inclusive credit`: open accounts for the persons in a file, and credit
+//! their emission reductions.
 
 use std::cell::Cell;
 use std::path::PathBuf;
@@ -25,26 +26,26 @@ use crate::views::inclusive;
 pub(crate) struct Load {
     /// File of the persons: CSV or xlsx.
     ///
-    /// Columns: owner_id (the person as the platform knows it, 32 hexadecimal digits),
-    /// quantity_grams.
+    /// Columns: owner_id (the platform's id for the person, 32 hexadecimal digits), quantity_grams.
     #[arg(value_name = "FILE")]
     lines: PathBuf,
     /// Name of your own platform, as `whoami` shows it.
     #[arg(long)]
     platform: String,
-    /// Name of this load: nothing is opened or credited twice under one name.
+    /// Name of this load. Nothing is opened or credited twice under the same name.
     ///
-    /// Left out, it is made from the lines, so that the same file is not credited twice by mistake.
+    /// Default: a name derived from the rows, so that the same file is not credited twice by
+    /// mistake.
     #[arg(long)]
     run: Option<String>,
-    /// Number of the first batch of credits, to go on with a load that stopped, as its error told;
-    /// left out, the next one.
+    /// Number of the first batch of credits. To resume an interrupted load, use the number in its
+    /// error message. Default: the next batch.
     #[arg(long)]
     first_batch: Option<u64>,
-    /// Leave out the persons above this line: a load that was refused says from where it goes on.
+    /// Skip the persons above this line. A rejected load names the line from which to resume.
     #[arg(long, value_name = "LINE", default_value_t = 1, hide_default_value = true)]
     from_line: u64,
-    /// Only show how the file is understood; nothing is sent.
+    /// Only show how the file is parsed, without sending anything.
     #[arg(long)]
     dry_run: bool,
 }
@@ -56,7 +57,7 @@ impl Load {
         let run = self.run.clone().unwrap_or_else(|| file::name(&file.rows));
         let longest = format!("inclusive:{run}:credit:{}", u64::MAX);
         if !is_valid_request_id(&longest) {
-            bail!(Usage("--run must be a few characters of [A-Za-z0-9._:-]".to_owned()));
+            bail!(Usage("--run must be a short name made of the characters [A-Za-z0-9._:-]".to_owned()));
         }
         if open {
             check_once(&file)?;
@@ -90,7 +91,7 @@ impl Load {
             .with("run", run)
             .with("first_batch", first)
             .with("elapsed_s", format!("{:.1}", started.elapsed().as_secs_f64()));
-        // Everybody is credited, whether the totals can be read or not.
+        // All credits are booked, so a failure to read the totals must not fail the command.
         Ok(Page::default().one(match platform.platform(&self.platform).await {
             Ok(after) => record.and(inclusive::platform(&after)),
             Err(error) => {
@@ -102,12 +103,12 @@ impl Load {
         }))
     }
 
-    /// The batch number with which an unfinished earlier run of this load began, if there is one.
+    /// Finds the batch number with which an unfinished earlier run of this load began, if any.
     ///
     /// Call it only when the request id of the load's first batch is known to be used. Nothing can
     /// then be credited here: the original batch number gets the remembered response, and every
-    /// other number is refused. For example, if 7 is the platform's last batch and the file has
-    /// 4 batches, an unfinished run began with 7, 6 or 5.
+    /// other number is refused. For example, if 7 is the platform's last batch and the file has 4
+    /// batches, an unfinished run began with 7, 6 or 5.
     async fn find_first_batch(
         &self,
         platform: &PlatformClient,
@@ -115,7 +116,7 @@ impl Load {
         lines: &[Saved],
     ) -> Result<Option<u64>, ClientError> {
         let flags = self.flags(run, None);
-        interrupt::set_resume_advice(format!("give the file again with {flags}"));
+        interrupt::set_resume_advice(format!("submit the file again with {flags}"));
         let batches = lines.len().div_ceil(INCLUSIVE_LINES_PER_REQUEST);
         let first_lines = lines.iter().take(INCLUSIVE_LINES_PER_REQUEST);
         let credits: Vec<_> = first_lines.map(|line| (line.owner, line.grams)).collect();
@@ -152,7 +153,7 @@ impl Load {
         });
         let stopped = |error| {
             let flags = self.flags(run, self.first_batch);
-            let again = format!("give the file again with {flags}");
+            let again = format!("submit the file again with {flags}");
             self.stopped(file, lines, done.get(), Step::Open).explain(error, again)
         };
         let opened = opened.await.map_err(stopped)?;
@@ -173,9 +174,9 @@ impl Load {
             lines.iter().map(|line| (line.owner, line.grams)).collect();
         let flags = self.flags(run, Some(first));
         let again = match step {
-            // The accounts need not be opened again, and a corrected file has others.
-            Step::CreditOpened => format!("give the file to `inclusive credit` with {flags}"),
-            Step::Open | Step::Credit => format!("give the file again with {flags}"),
+            // The accounts are already open, and a corrected file may list different persons.
+            Step::CreditOpened => format!("submit the file to `inclusive credit` with {flags}"),
+            Step::Open | Step::Credit => format!("submit the file again with {flags}"),
         };
         interrupt::set_resume_advice(again.clone());
         let bar = progress::bar("credits");
@@ -188,10 +189,10 @@ impl Load {
         let stopped = |error: ClientError| {
             if error.reason() == Some(REUSED) {
                 return Error::new(error).context(Advice(format!(
-                    "load {run} was credited already, wholly or in part: see how far \
-                     (`inclusive platforms` has the last batch); to finish one that stopped, give \
-                     the --first-batch that it named; only what is to be credited a second time \
-                     gets another --run"
+                    "load {run} was credited already, wholly or in part: check its progress \
+                     (`inclusive platforms` shows the last batch); to finish an interrupted \
+                     load, give the --first-batch that it named; use another --run only for \
+                     lines that should be credited a second time"
                 )));
             }
             self.stopped(file, lines, done.get(), step).explain(error, again)
@@ -211,7 +212,7 @@ impl Load {
         Stopped { file, from_line: self.from_line, lines, done, step }
     }
 
-    /// With which the same load goes on.
+    /// Returns the flags with which this load can be resumed.
     fn flags(&self, run: &str, first_batch: Option<u64>) -> String {
         let mut flags = format!("--run {run}");
         if let Some(first) = first_batch {
@@ -224,20 +225,21 @@ impl Load {
     }
 }
 
-/// The registry opens no account twice, and would say so only when others are open.
+/// Rejects a file that lists a person twice. The registry would reject it too, but only after it
+/// had opened other accounts of the file.
 fn check_once(file: &Rows<Saved>) -> Result<()> {
     let Some((saved, above)) = file::twice(&file.rows) else { return Ok(()) };
-    let message = format!("the person stands in line {above} already");
+    let message = format!("the person already appears in line {above}");
     let place = format!("line {} of {}, person {}", saved.line, file.file, hex(&saved.owner));
     Err(Error::new(opening::exists("owner_ids".to_owned(), message))
         .context(Advice(
-            "nothing was sent: write all grams of a person into one line, and give the file again"
+            "nothing was sent: put each person's total into one line, and submit the file again"
                 .to_owned(),
         ))
         .context(Place(place)))
 }
 
-/// How a file is understood.
+/// Returns the dry-run page, which shows how the file was parsed.
 fn understood(file: &Rows<Saved>) -> Page {
     let grams: i128 = file.rows.iter().map(|saved| i128::from(saved.grams)).sum();
     let credited = file.rows.iter().filter(|saved| saved.grams > 0).count();

@@ -1,4 +1,4 @@
-//! `inclusive`: grams of persons and what they are burned for.
+//! `inclusive`: personal emission reductions (in grams), and their exchange for vouchers.
 
 mod file;
 mod load;
@@ -20,27 +20,27 @@ use crate::args::Global;
 use crate::output::{Page, Record};
 use crate::views::{inclusive, stamp};
 
-/// The inclusive-platform instrument (碳普惠).
+/// Personal carbon credits of inclusive platforms (碳普惠).
 #[derive(Debug, Subcommand)]
 pub(crate) enum InclusiveCommand {
-    /// Propose to let a platform credit more grams (registry).
+    /// Propose to increase a platform's quota of credits (registry).
     ///
     /// The first quota admits the platform.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Quota(Quota),
-    /// Open accounts of persons from a file, and credit their grams (platform).
+    /// Open accounts for the persons in a file, and credit them (platform).
     ///
-    /// Whoever has an account without grams, as after a load that stopped, keeps it. Lines of 0
-    /// grams only open accounts.
+    /// An existing account that has never been credited, for example after an interrupted load, is
+    /// reused. A line with 0 grams only opens an account.
     ///
-    /// It credits nobody who was credited before: that is for `inclusive credit`.
+    /// To credit a person who was credited before, use `inclusive credit`.
     Load(Load),
-    /// Credit grams to persons who have accounts, from a file (platform).
+    /// Credit grams to existing personal accounts, from a file (platform).
     ///
-    /// A person may stand in several lines. Give new persons, with 0 grams, to `inclusive load`
-    /// first.
+    /// A person may appear in several lines. Open accounts for new persons first, with `inclusive
+    /// load` and 0 grams.
     Credit(Load),
     /// Show a person's account (registry, auditor, platform).
     Get(Person),
@@ -48,11 +48,11 @@ pub(crate) enum InclusiveCommand {
     Accounts(Accounts),
     /// List platforms with their quotas and last batch (registry, auditor, platform).
     Platforms(Platforms),
-    /// Turn a person's grams into a voucher at a bank, for good (platform).
+    /// Exchange a person's credits for a bank voucher, irreversibly (platform).
     ///
-    /// The bank says with `inclusive redeem` that it was taken.
+    /// The bank records the voucher's redemption with `inclusive redeem`.
     Burn(Burn),
-    /// Say that a voucher was taken, which counts once (bank).
+    /// Record that a voucher was redeemed, which is possible only once (bank).
     Redeem(Redeem),
     /// List vouchers (registry, auditor, bank, platform).
     Vouchers(Vouchers),
@@ -60,13 +60,13 @@ pub(crate) enum InclusiveCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Quota {
-    /// Name of the platform, as in its certificate, such as sh-carbon.
+    /// Name of the platform, as in its TLS certificate, such as sh-carbon.
     #[arg(long)]
     platform: String,
-    /// Grams that it may credit in addition to those before.
+    /// Grams to add to the platform's quota.
     #[arg(long, allow_hyphen_values = true)]
     grams: i64,
-    /// Reference of the decision, kept for auditors.
+    /// Reference number of the decision, stored for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -78,14 +78,14 @@ pub(crate) struct Person {
     /// Name of the platform, such as sh-carbon.
     #[arg(long)]
     platform: String,
-    /// Person as the platform knows it, 32 hexadecimal digits.
+    /// The platform's id for the person, 32 hexadecimal digits.
     #[arg(long, value_parser = file::owner)]
     owner: OwnerId,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Accounts {
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u32,
     /// Accounts per page, 1 to 8192.
@@ -104,13 +104,13 @@ pub(crate) struct Platforms {
 pub(crate) struct Burn {
     #[command(flatten)]
     person: Person,
-    /// Bank that takes the voucher, by its code, such as 102.
+    /// Code of the bank that redeems the voucher, such as 102.
     #[arg(long)]
     bank: u32,
-    /// Grams to burn, a multiple of 5: 5 g are worth 0.01 yuan.
+    /// Grams to exchange, a multiple of 5. Every 5 g are worth 0.01 yuan.
     #[arg(long, allow_hyphen_values = true)]
     grams: i64,
-    /// Time for the bank to take it, in milliseconds, at most 366 days; left out, it is 90 days.
+    /// Validity of the voucher, in milliseconds. Default: 90 days. Maximum: 366 days.
     #[arg(long, default_value_t = 0, hide_default_value = true, allow_hyphen_values = true)]
     valid_for_ms: i64,
 }
@@ -127,16 +127,16 @@ pub(crate) struct Redeem {
 
 #[derive(Debug, Args)]
 pub(crate) struct Vouchers {
-    /// Only at this bank; a bank must name itself.
+    /// Only vouchers of this bank; a bank must name itself.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-    /// Only of this platform; a platform must name itself.
+    /// Only vouchers of this platform; a platform must name itself.
     #[arg(long, default_value = "", hide_default_value = true)]
     platform: String,
     /// Only vouchers with this status.
     #[arg(long, value_enum)]
     status: Option<Status>,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u32,
     /// Vouchers per page, 1 to 1000.
@@ -146,11 +146,11 @@ pub(crate) struct Vouchers {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Status {
-    /// The bank may take it.
+    /// Not yet redeemed.
     Issued,
-    /// The bank has taken it.
+    /// Redeemed by the bank.
     Redeemed,
-    /// The time to take it is over.
+    /// Expired without being redeemed.
     Expired,
 }
 

@@ -1,8 +1,8 @@
-//! Accounts for everybody in a file, also where some have one.
+//! Opens accounts for all persons in a file, even if some of them already have an account.
 //!
-//! The registry refuses a request with anybody who has an account. After a load that stopped that
-//! is no fault: the account is there, and nobody was credited. Whoever was credited before may have
-//! been so by this very file, and is not credited again by loading it.
+//! The registry rejects a request that includes a person with an account. After an interrupted
+//! load, that is not an error: the account exists and has not been credited. A person who has been
+//! credited may have been credited from this same file, so a load never credits them again.
 
 use std::cell::Cell;
 use std::collections::HashSet;
@@ -19,30 +19,31 @@ use sha2::{Digest as _, Sha256};
 use super::file::Saved;
 use super::stopped::EXISTS;
 
-/// Persons who are looked up at once.
+/// Maximum number of concurrent account lookups.
 const READS_IN_FLIGHT: usize = 512;
 const VOUCHERS_PER_PAGE: u32 = 1_000;
 
-/// What was opened.
+/// The result of opening the accounts.
 #[derive(Debug, Default)]
 pub(super) struct Opened {
     pub(super) accounts: usize,
-    /// The batch that was next before anybody was looked up. Credited as this one, nobody is who
-    /// was credited since: only one batch has the number.
+    /// The next batch number, read before the accounts were looked up. Crediting with this number
+    /// fails if another batch was credited in the meantime, so no person is credited twice.
     pub(super) next_batch: Option<u64>,
 }
 
-/// A load that opens accounts.
+/// The account-opening step of a load.
 pub(super) struct Opening<'a> {
     pub(super) client: &'a PlatformClient,
     pub(super) platform: &'a str,
     pub(super) run: &'a str,
-    /// As it was given, to go on with a load.
+    /// The value of `--first-batch`, which is given to resume a load.
     pub(super) first_batch: Option<u64>,
 }
 
 impl Opening<'_> {
-    /// `on_progress` is told how many persons, from the first line on, have accounts.
+    /// Opens the accounts. `on_progress` receives the number of leading lines whose persons have an
+    /// account.
     pub(super) async fn run(
         &self,
         lines: &[Saved],
@@ -60,14 +61,14 @@ impl Opening<'_> {
             Err(error) => return Err(error),
         }
         let before = self.client.platform(self.platform).await?;
-        // A batch that was taken is never credited anew, so what follows it is the rest of the load
-        // that took it, whose persons were looked up then.
+        // An accepted batch is never credited again. The batches after it are the remainder of the
+        // same load, whose persons were already checked in the earlier run.
         let goes_on = self.first_batch.is_some_and(|first| first <= before.last_batch_number);
         let mut burned = Burned::default();
         let (mut done, mut accounts) = (done.get(), done.get());
         let number = done / INCLUSIVE_LINES_PER_REQUEST + 1;
         for (number, part) in (number..).zip(lines[done..].chunks(INCLUSIVE_LINES_PER_REQUEST)) {
-            // Several were on their way when one was refused. The same request has the same answer.
+            // Several requests were in flight when one was rejected. Repeating them is idempotent.
             let owners: Vec<OwnerId> = part.iter().map(|saved| saved.owner).collect();
             accounts += match self.open(&number.to_string(), &owners).await {
                 Err(error) if error.reason() == Some(EXISTS) => {
@@ -81,7 +82,7 @@ impl Opening<'_> {
         Ok(Opened { accounts, next_batch: Some(before.last_batch_number + 1) })
     }
 
-    /// Opens accounts for those who have none, and tells for how many.
+    /// Opens accounts for the persons in `part` that have none, and returns their number.
     async fn open_rest(
         &self,
         part: &[Saved],
@@ -91,7 +92,7 @@ impl Opening<'_> {
         loop {
             let accounts = self.accounts(part).await?;
             if !goes_on && accounts.iter().flatten().any(|account| account.balance_grams == 0) {
-                // Behind the balances: what was burned before them has its voucher by now.
+                // Read the vouchers after the balances, so that every earlier exchange is seen.
                 burned.read_on(self.client, self.platform).await?;
             }
             let was_credited = |account: &InclusiveAccount| {
@@ -102,17 +103,18 @@ impl Opening<'_> {
             if lacking.is_empty() {
                 return Ok(0);
             }
-            // By its persons, for the part's own request id keeps the refusal.
+            // Derive a new request id from the persons, because the part's id returns the
+            // rejection.
             let name = hex(&Sha256::digest(lacking.concat())[..8]);
             match self.open(&name, &lacking).await {
-                // Another load opened some meanwhile: fewer are left.
+                // Another load has opened some of the accounts. Retry with the remaining ones.
                 Err(error) if error.reason() == Some(EXISTS) => {}
                 opened => return opened,
             }
         }
     }
 
-    /// One request, named as `open_all` names them.
+    /// Sends one request, with a request id in the same format as `open_all` uses.
     async fn open(&self, name: &str, owners: &[OwnerId]) -> Result<usize, ClientError> {
         let request = OpenInclusiveAccountsRequest {
             request_id: format!("inclusive:{}:open:{name}", self.run),
@@ -141,7 +143,7 @@ impl Opening<'_> {
     }
 }
 
-/// Whose grams were burned, as far as the vouchers were read.
+/// The accounts that have exchanged credits for a voucher, up to the last voucher read.
 #[derive(Default)]
 struct Burned {
     accounts: HashSet<u32>,
@@ -172,7 +174,8 @@ impl Burned {
     }
 }
 
-/// Who has no account. Refuses the first whom this file would credit although he was before.
+/// Returns the persons without an account. Fails at the first person whom this file would credit
+/// although they were credited before.
 fn lacking(
     part: &[Saved],
     accounts: &[Option<InclusiveAccount>],
@@ -193,7 +196,7 @@ fn lacking(
     Ok(lacking)
 }
 
-/// As a node refuses somebody who has an account.
+/// Builds the same rejection that a node returns for a person who already has an account.
 pub(super) fn exists(field: String, message: String) -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: EXISTS.to_owned(),
@@ -233,7 +236,7 @@ mod tests {
         let error = lacking(&part([5; 3]), &accounts, has_grams).expect_err("credited before");
         assert_eq!(error.reason(), Some(EXISTS));
         assert!(error.to_string().contains("owner_ids[2]"), "{error}");
-        // A line without grams credits nobody.
+        // A line with 0 grams credits nothing, so it is accepted.
         assert_eq!(lacking(&part([5, 5, 0]), &accounts, has_grams).expect("no fault"), [[2; 16]]);
     }
 }

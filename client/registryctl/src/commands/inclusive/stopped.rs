@@ -1,4 +1,4 @@
-//! Where a load stopped, and how it goes on.
+//! Explains where a load stopped and how to resume it.
 
 use anyhow::Error;
 use registry_client::{ClientError, INCLUSIVE_LINES_PER_REQUEST, hex};
@@ -6,16 +6,16 @@ use registry_client::{ClientError, INCLUSIVE_LINES_PER_REQUEST, hex};
 use super::file::Saved;
 use crate::exit::{Advice, Place};
 
-/// Code of a request id that was used for something else.
+/// The reason code for a request id that was already used with different content.
 pub(super) const REUSED: &str = "REQUEST_ID_REUSED";
-/// Code of an account that is to be opened again.
+/// The reason code for opening an account that already exists.
 pub(super) const EXISTS: &str = "INCLUSIVE_ACCOUNT_EXISTS";
 
-/// What is done with the persons of a file.
+/// The step of a load that was in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Open,
-    /// Behind the opening: everybody in the file has an account.
+    /// Crediting after the accounts were opened, so every person in the file has an account.
     CreditOpened,
     Credit,
 }
@@ -23,22 +23,24 @@ pub(super) enum Step {
 /// A load whose next request failed.
 pub(super) struct Stopped<'a> {
     pub(super) file: &'a str,
-    /// Whoever stands above it was left out, and must be again.
+    /// The value of `--from-line`. The lines above it were skipped, and must be skipped on a retry.
     pub(super) from_line: u64,
-    /// As they were sent.
+    /// The lines in the order in which they were sent.
     pub(super) lines: &'a [Saved],
-    /// How many of them were taken.
+    /// The number of lines that were accepted.
     pub(super) done: usize,
     pub(super) step: Step,
 }
 
 impl Stopped<'_> {
-    /// The error, with the line at fault when the rules said no, and with `again`
-    /// when the same load may go on. It may also after a refusal that did not reach the log:
-    /// an earlier attempt under the same name may have been carried out.
+    /// Adds context to the error: the rejected line, and the advice `again` if the load can be
+    /// resumed under the same name.
+    ///
+    /// That includes a rejection that never reached the log, because an earlier attempt under the
+    /// same name may have been applied.
     pub(super) fn explain(&self, error: ClientError, again: String) -> Error {
         match &error {
-            // Of these lines it says nothing: they may be taken, under this name or another.
+            // This says nothing about these lines. They may have been credited under any name.
             ClientError::Rejected(rejected) if rejected.reason == REUSED => error.into(),
             ClientError::Rejected(rejected) => {
                 let place = self.place(&rejected.field);
@@ -48,9 +50,9 @@ impl Stopped<'_> {
                 match self.step {
                     Step::Open if was_credited => error
                         .context(Advice(
-                            "see with `inclusive get` whether the person has these grams already: \
-                             if so, take the line out; if they come on top, move it to a file for \
-                             `inclusive credit`"
+                            "check with `inclusive get` whether the person has these grams \
+                             already: if so, remove the line; if they are additional, move the \
+                             line to a file for `inclusive credit`"
                                 .to_owned(),
                         ))
                         .context(Place(self.refused(&place))),
@@ -91,9 +93,11 @@ impl Stopped<'_> {
         }
     }
 
-    /// What the log refused it keeps under the load's name: what is left needs another. Of the
-    /// accounts nothing is said while they are opened, for several requests are under way at once;
-    /// the next load finds out who has one.
+    /// Describes how to continue after a rejection that reached the log.
+    ///
+    /// The rejection is remembered under the load's name, so the remaining lines need another name.
+    /// During account opening, the text makes no claim about accounts, because several requests are
+    /// in flight. The next load finds out which accounts exist.
     fn refused(&self, place: &str) -> String {
         let credited_above = match (self.step, self.done) {
             (Step::Open, _) | (_, 0) => None,
@@ -102,37 +106,37 @@ impl Stopped<'_> {
         let left_out_above = Some(self.from_line).filter(|line| *line > 1);
         match (self.step, credited_above, left_out_above) {
             (Step::CreditOpened, Some(line), _) => format!(
-                "{place}; everybody has an account, and the persons above line {line} are credited: \
-                 put this right, then give the file to `inclusive credit` with --from-line {line} \
-                 and under another --run"
+                "{place}; everybody has an account, and the persons above line {line} are \
+                 credited: correct this, then submit the file to `inclusive credit` with \
+                 --from-line {line} and under another --run"
             ),
             (Step::CreditOpened, None, Some(line)) => format!(
-                "{place}; everybody has an account, and this command credited nobody: put this \
-                 right, then give the file to `inclusive credit` with --from-line {line} and under \
-                 another --run"
+                "{place}; everybody has an account, and this command credited nobody: correct \
+                 this, then submit the file to `inclusive credit` with --from-line {line} and \
+                 under another --run"
             ),
             (Step::CreditOpened, None, None) => format!(
-                "{place}; everybody has an account, and this command credited nobody: put this \
-                 right, then give the file to `inclusive credit` under another --run"
+                "{place}; everybody has an account, and this command credited nobody: correct \
+                 this, then submit the file to `inclusive credit` under another --run"
             ),
             (_, Some(line), _) => format!(
-                "{place}; the persons above line {line} are credited, and would be a second time: \
-                 put this right, then give the file again with --from-line {line} and under \
-                 another --run"
+                "{place}; the persons above line {line} are credited, and must not be submitted \
+                 again: correct this, then submit the file again with --from-line {line} and \
+                 under another --run"
             ),
             (_, None, Some(line)) => format!(
-                "{place}; this command credited nobody: put this right, then give the file again \
-                 with --from-line {line} and under another --run"
+                "{place}; this command credited nobody: correct this, then submit the file \
+                 again with --from-line {line} and under another --run"
             ),
             (_, None, None) => format!(
-                "{place}; this command credited nobody: put this right, then give the file again \
-                 under another --run"
+                "{place}; this command credited nobody: correct this, then submit the file \
+                 again under another --run"
             ),
         }
     }
 }
 
-/// The place in the request that a field such as `lines[2].owner_id` names.
+/// Extracts the index from a field path such as `lines[2].owner_id`.
 fn index(field: &str) -> Option<usize> {
     field.split_once('[')?.1.split_once(']')?.0.parse().ok()
 }
@@ -212,7 +216,7 @@ mod tests {
         assert!(whole.starts_with("lines 8194 to 10001 of p.csv; the persons"), "{whole}");
     }
 
-    /// Whoever was credited by the command before stands above that line.
+    /// The persons above that line were credited by the previous command.
     #[test]
     fn who_was_left_out_stays_left_out() {
         let lines = lines(4);
@@ -221,7 +225,7 @@ mod tests {
             let place = error.downcast_ref::<Place>().expect("a place");
             assert!(place.0.contains("with --from-line 8194 and under another --run"), "{place}");
         }
-        // What is credited since counts more.
+        // Lines credited by this command move the resume line further down.
         let many: Vec<Saved> =
             (0..10_000).map(|at| Saved { line: at + 8_194, owner: [7; 16], grams: 5 }).collect();
         let error = explained_in(Step::Credit, 8_194, &many, 8_192, rejected("lines[2]"));
@@ -229,7 +233,7 @@ mod tests {
         assert!(place.0.contains("with --from-line 16386 "), "{place}");
     }
 
-    /// Leaving somebody out there would leave him without grams.
+    /// Skipping lines after a failed opening would leave those persons without their credits.
     #[test]
     fn a_refused_opening_leaves_nobody_out_and_claims_no_account() {
         let many = lines(10_000);
@@ -247,8 +251,8 @@ mod tests {
         assert!(place.0.contains("`inclusive credit` with --from-line 8194"), "{place}");
     }
 
-    /// 8,192 persons are credited at once; the second request has somebody unknown. Nobody may be
-    /// credited twice by going on where the program says.
+    /// The first request credits 8,192 persons, and the second contains an unknown person. Resuming
+    /// at the reported line must not credit anybody twice.
     #[test]
     fn the_line_to_go_on_from_is_right_in_every_form() {
         let id = "000102030405060708090a0b0c0d0e0f";
@@ -258,7 +262,7 @@ mod tests {
             let saved = super::super::file::read(file.as_bytes()).expect("persons").rows;
             let credits: Vec<Saved> = saved.into_iter().filter(|saved| saved.grams > 0).collect();
             let (place, _) = told(&credits, 8_192, rejected("lines[0].owner_id"));
-            // Of the 8,195 rows below line 3 two have 0 grams, so the 8,193rd credit is the last.
+            // Two of the 8,195 rows below line 3 have 0 grams, so the 8,193rd credit is the last.
             assert!(place.starts_with("line 8198 of p.csv"), "{place}");
             assert!(place.contains("--from-line 8198 "), "{place}");
         }

@@ -1,4 +1,4 @@
-//! `parameter`: what authorities change from time to time.
+//! `parameter`: the dated market parameters that the regulators set.
 
 pub(super) mod typed;
 
@@ -19,57 +19,57 @@ use crate::views::{parameter, stamp};
 /// Dated parameters.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ParameterCommand {
-    /// Propose a parameter's value from a day on (registry).
+    /// Propose a parameter's value from a given day (registry).
     ///
-    /// It holds until another row of the same name and scope begins. A row of an instrument or a
-    /// year goes before one for all.
+    /// The value applies until another entry with the same name and scope takes effect. An entry
+    /// for a specific instrument or year overrides a general entry.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Set(Set),
-    /// Show what stands on a day, and whether it is a default.
+    /// Show the values in force on a day, and whether each is a default.
     List(List),
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Name {
-    /// Per cent that a listed trade's price may be off the previous close; by instrument.
+    /// Price limit for listed trades, in per cent of the previous close; by instrument.
     ListedBand,
-    /// Per cent that a block trade's price may be off the previous close; by instrument.
+    /// Price limit for block trades, in per cent of the previous close; by instrument.
     BlockBand,
-    /// Tonnes that a block trade has at least, and a listed one never; by instrument.
+    /// Minimum tonnes of a block trade; listed trades must be smaller; by instrument.
     BlockThreshold,
     /// Hours of listed trades in Beijing, such as 09:30-11:30,13:00-15:00; by instrument.
     ListedHours,
     /// Hours of block trades in Beijing, such as 13:00-15:00; by instrument.
     BlockHours,
-    /// All of a year's days without trading, such as 01-01..01-03,04-06, or none; needs --year.
+    /// A year's non-trading days, such as 01-01..01-03,04-06, or none; needs --year.
     ClosedDays,
-    /// Per cent of an obligation that CCER may meet; by year of emissions.
+    /// Per cent of an obligation that CCER may offset; by year of emissions.
     CcerShare,
     /// Last day to surrender for a year of emissions; needs --year.
     SurrenderDeadline,
-    /// Allowances that a year takes until its deadline, such as 2025-2026; needs --year.
+    /// Vintages accepted until a year's deadline, such as 2025-2026; needs --year.
     Vintages,
-    /// Allowances that it takes afterwards, such as 2019-2026; needs --year.
+    /// Vintages accepted after the deadline, such as 2019-2026; needs --year.
     ArrearsVintages,
-    /// Per cent of a firm's last verified emissions that it may be pre-allocated; by vintage.
+    /// Pre-allocation limit, in per cent of a firm's last verified emissions; by vintage.
     PreAllocationShare,
     /// Tonnes that every account may carry over; by the vintage carried into.
     CarryOverBase,
-    /// Per cent of its net sales that it may carry over too; by the vintage carried into.
+    /// Additional carry-over, in per cent of net sales; by the vintage carried into.
     CarryOverShare,
     /// Whether new repos can be made: on or off.
     Repos,
-    /// Whether an account without limits needs two people for every deed: on or off.
+    /// Whether accounts without limits must use maker-checker: on or off.
     SecondPerson,
     /// Whether accounts can be opened for persons: on or off.
     Persons,
-    /// Whether CCER come as offsets from their own registry: on or off.
+    /// Whether CCER arrive as offsets from the CCER registry: on or off.
     CcerBridge,
-    /// First day of registration of the CCER that a year takes; needs --year.
+    /// Earliest registration day of the CCER accepted for a year; needs --year.
     CcerRegisteredFrom,
-    /// CCER that were registered before this day are of the old scheme.
+    /// CCER registered before this day belong to the old scheme.
     OldCcerBefore,
     /// Last day to apply with CCER of the old scheme.
     OldCcerUntil,
@@ -77,35 +77,35 @@ enum Name {
     BuyerDeadline,
     /// Minutes that a seller has to top up, if longer than the day's window.
     SellerDeadline,
-    /// Where money comes from that a buyer lacks, such as reserve,fees, or none.
+    /// Sources that cover a buyer's shortfall, such as reserve,fees, or none.
     BuyerCover,
-    /// Where tonnes come from that a seller lacks, such as registered,reserve, or none.
+    /// Sources that cover a seller's shortfall, such as registered,reserve, or none.
     SellerCover,
-    /// Number of the account that has the reserve's tonnes, or 0.
+    /// Number of the account that holds the reserve's allowances, or 0.
     ReserveAccount,
-    /// Whether a trade that lacks money stays held until it is covered: on or off.
+    /// Whether a trade that is short of money stays held until covered: on or off.
     MustCover,
-    /// Per cent of a trade's amount that buyer and seller each pay.
+    /// Fee that buyer and seller each pay, in per cent of the trade's amount.
     TradingFee,
-    /// Base of carry-over for steel, cement and aluminium; by the vintage carried into.
+    /// Base carry-over for steel, cement and aluminium; by the vintage carried into.
     CarryOverBaseIndustry,
     /// First day whose trades count for a carry-over; needs --year.
     CarryOverSalesFrom,
-    /// Last such day, at whose end the holdings count; needs --year.
+    /// Last day whose trades and closing holdings count for a carry-over; needs --year.
     CarryOverCutOff,
     /// Last day to apply for a carry-over; needs --year.
     CarryOverDeadline,
     /// Years whose deadline a firm must have met, such as 2023-2024; needs --year.
     CarryOverYears,
-    /// Vintages and per cent in the composite index, such as 2024=40,2025=60, or none.
+    /// Weights of the vintages in the composite index, such as 2024=40,2025=60, or none.
     IndexWeights,
-    /// Fewest firms whose tonnes are published as a sum.
+    /// Minimum number of firms in a group whose total is published.
     MinimumGroup,
-    /// Which procedures apply: basic or strict.
+    /// Level of internal controls: basic or strict.
     Controls,
     /// Yuan that one account may owe the reserve under strict controls.
     CoverLimit,
-    /// Days to repay the reserve before the security can be taken.
+    /// Days to repay the reserve before the collateral can be taken.
     RepaymentDays,
     /// Delivered tonnes that a price needs to trigger margin calls; by instrument.
     MarginVolume,
@@ -117,27 +117,27 @@ enum Name {
 
 #[derive(Debug, Args)]
 pub(crate) struct Set {
-    /// Which parameter; --help says what each one means.
+    /// Name of the parameter; --help explains each one.
     #[arg(value_enum, ignore_case = true)]
     name: Name,
-    /// Its new value, such as 7.5%, 100,000, 2026-12-31 or off.
+    /// New value, such as 7.5%, 100,000, 2026-12-31 or off.
     ///
-    /// Chinese forms and full-width digits are taken too: `10万吨`, `9:30~11:30、13:00~15:00`,
+    /// Chinese notation and full-width digits are also accepted: `10万吨`, `9:30~11:30、13:00~15:00`,
     /// `1月1日至1月3日`.
     #[arg(allow_negative_numbers = true)]
     value: String,
-    /// Only for this instrument, such as CEA-2025; left out, for all.
+    /// Only for this instrument, such as CEA-2025. Default: all instruments.
     #[arg(
         long,
         conflicts_with = "year",
         value_parser = NonEmptyStringValueParser::new().try_map(|typed| instrument(&typed))
     )]
     instrument: Option<String>,
-    /// Only for this year or vintage, such as 2025; left out, for all.
+    /// Only for this year or vintage, such as 2025. Default: all years.
     #[arg(long, value_parser = value_parser!(u32).range(1..))]
     year: Option<u32>,
-    /// First day on which it holds, YYYY-MM-DD; left out, the first from today on that is not
-    /// decided.
+    /// Effective date, YYYY-MM-DD. Default: the first day, starting today, whose values are not yet
+    /// fixed.
     #[arg(long, value_name = "DATE", default_value = "")]
     from: Day,
     /// Reference of the authority's notice, kept for auditors.
@@ -149,17 +149,17 @@ pub(crate) struct Set {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Day on which they stand, YYYY-MM-DD; left out, today.
+    /// Day whose values are shown, YYYY-MM-DD. Default: today.
     #[arg(long, default_value = "")]
     date: Day,
-    /// As they stand for this instrument; left out, for those without rows of their own.
+    /// Show the values for this instrument. Default: the general values.
     #[arg(long, value_parser = instrument, default_value = "")]
     instrument: String,
-    /// As they stand for this year of emissions and this vintage; left out, the year before the
-    /// day's.
+    /// Show the values for this year of emissions and vintage. Default: the year before that of
+    /// --date.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     year: u32,
-    /// List also every row that was ever entered, whatever its day and scope.
+    /// Also list every entry ever made, regardless of its day and scope.
     #[arg(long)]
     all: bool,
 }

@@ -1,13 +1,13 @@
-//! A parameter's value as people type it, made the one text that nodes read. Only what can mean
-//! one thing is rewritten: the rest goes as it is, and the node refuses it with the right form.
+//! Normalizes a typed parameter value to the format that nodes accept. Only unambiguous input is
+//! rewritten. Other input is sent as it is, and the node's rejection states the correct format.
 
 use crate::date::{Day, narrow};
 use crate::views::parameter::Form;
 
-/// What people write between the two ends of a stretch, beside a hyphen.
+/// The range separators that are accepted in addition to a hyphen.
 const UNTIL: [char; 5] = ['~', '〜', '–', '—', '至'];
 
-/// `year` is the row's, or 0.
+/// Returns the normalized value. `year` is the year of the entry, or 0.
 pub(in crate::commands) fn value(form: Form, typed: &str, year: u32) -> String {
     let text: String = typed.chars().map(narrow).collect();
     let text = text.trim().to_ascii_lowercase();
@@ -39,7 +39,8 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Commas and blanks part thousands only where three digits follow each: `7,5` is not 75.
+/// Parses a quantity. A comma or space is a thousands separator only before exactly three digits,
+/// so `7,5` is not read as 75.
 fn tonnes(text: &str) -> Option<String> {
     if let Some(myriads) = text.strip_suffix('万') {
         return tonnes(myriads.trim_end()).filter(|_| !myriads.contains('万')).map(|n| n + "0000");
@@ -56,7 +57,7 @@ fn list(text: &str, item: impl Fn(&str) -> Option<String>) -> Option<String> {
     Some(items?.join(","))
 }
 
-/// A stretch by its ends, or the one that it consists of.
+/// Normalizes a range, or a single value, by applying `end` to each bound.
 fn ends(text: &str, between: &str, end: impl Fn(&str) -> Option<String>) -> Option<String> {
     let text = text.replace(UNTIL, between);
     let ends: Option<Vec<String>> = text.split(between).map(|one| end(one.trim())).collect();
@@ -65,13 +66,13 @@ fn ends(text: &str, between: &str, end: impl Fn(&str) -> Option<String>) -> Opti
 
 fn two_and_two(text: &str, between: char) -> Option<String> {
     let (first, second) = text.split_once(between)?;
-    // Nobody knows whether 9:3 is 09:03 or 09:30.
+    // 9:3 is ambiguous: it could be 09:03 or 09:30.
     let is_certain = between != ':' || second.len() == 2;
     (is_digits(first) && is_digits(second) && is_certain)
         .then(|| format!("{first:0>2}{between}{second:0>2}"))
 }
 
-/// Month and day, as notices write them or with the row's own year in front.
+/// Parses a month and day, written as in official notices or preceded by the entry's own year.
 fn day_of(text: &str, year: u32) -> Option<String> {
     if let Ok(day) = text.parse::<Day>() {
         return day.strip_prefix(&format!("{year}-")).map(str::to_owned);

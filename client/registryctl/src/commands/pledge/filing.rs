@@ -1,4 +1,4 @@
-//! Pledges by their reference in the movable-property register.
+//! Finds and checks pledges by their filing reference in the movable-property register.
 
 use anyhow::Result;
 use clap::Args;
@@ -12,15 +12,15 @@ use crate::later;
 use crate::output::Page;
 use crate::views::{next, pledge, stamp};
 
-/// Who may look for pledges.
+/// The roles that may search for pledges.
 const FINDERS: &[&str] = &["registry", "exchange", "auditor", "bank", "firm"];
 
 #[derive(Debug, Args)]
 pub(crate) struct Find {
-    /// The whole reference; wide letters, capitals and spaces do not count.
+    /// The complete filing reference. Case, spaces and full-width characters are not significant.
     #[arg(value_name = "FILING-REFERENCE", value_parser = NonEmptyStringValueParser::new())]
     filing_reference: String,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Pledges per page, 1 to 1000.
@@ -45,17 +45,18 @@ impl Find {
     }
 }
 
-/// Why a pledge is not the one that was filed under a reference.
+/// Returns an alarm unless the pledge has the filing reference `expected`.
 pub(super) fn mismatch(reply: &VerifyPledgeReply, expected: &str) -> Option<Alarm> {
     let (id, filed) =
         reply.pledge.as_ref().map_or((0, ""), |of| (of.pledge_id, &of.filing_reference));
-    let hint = "do not rely on this pledge for that filing; see which have it: `pledge find`";
+    let hint = "do not rely on this pledge for that filing; to list the pledges with that reference, \
+         use `pledge find`";
     let (text, exit_code, hint) = match filed {
-        // A reference never changes, but one node may not have heard of it yet.
+        // A reference never changes, but a stale node may not have applied it yet.
         "" if reply.stamp.is_some_and(|at| at.stale) => (
-            format!("this node has not heard of a filing reference of pledge {id}"),
+            format!("this node's data may be stale, and has no filing reference for pledge {id}"),
             exit::UNAVAILABLE,
-            "this is no \"no\": retry without --stale-ok",
+            "this does not mean that it has none: retry without --stale-ok",
         ),
         "" => (format!("no: pledge {id} has no filing reference"), exit::BROKEN, hint),
         _ if compared(filed).eq(compared(expected)) => return None,
@@ -66,7 +67,7 @@ pub(super) fn mismatch(reply: &VerifyPledgeReply, expected: &str) -> Option<Alar
     Some(Alarm { text, exit_code, hint: hint.to_owned() })
 }
 
-/// As nodes compare references.
+/// Normalizes a reference in the same way as the nodes do before comparing.
 fn compared(reference: &str) -> impl Iterator<Item = char> {
     reference
         .chars()

@@ -1,4 +1,4 @@
-//! `freeze`: what courts freeze (司法冻结).
+//! `freeze`: court freezes (司法冻结).
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
@@ -19,33 +19,33 @@ use crate::instrument_arg::instrument;
 use crate::output::Page;
 use crate::views::{next, pledge, stamp};
 
-/// Freezes by courts; imposing, executing and lifting need two officers.
+/// Court freezes. Imposing, executing and lifting one requires two registry officers.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FreezeCommand {
     /// Propose to freeze an account, its allowances or money, or a pledge (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Impose(Impose),
-    /// Propose to give frozen tonnes to another account, as a court orders (registry).
+    /// Propose to transfer frozen allowances, as a court orders (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Execute(Execute),
     /// Propose to pay frozen money out of the market, as a court orders (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Pay(Pay),
-    /// Propose another last day for a freeze, which keeps its rank (registry).
+    /// Propose a new end date for a freeze, which keeps its rank (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Renew(Renew),
-    /// Propose to end a freeze (registry).
+    /// Propose to lift a freeze (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Lift(Lift),
     /// List the freezes in force (registry, auditor, a firm its own).
     List(List),
@@ -53,10 +53,10 @@ pub(crate) enum FreezeCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Impose {
-    /// Account to freeze: all of it, unless --instrument or --bank names a part.
+    /// Account to freeze. The entire account is frozen unless --instrument or --bank is given.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Freeze only tonnes of this instrument, such as CEA-2020; needs --quantity.
+    /// Freeze only allowances of this instrument, such as CEA-2020; needs --quantity.
     #[arg(long, value_parser = instrument, requires = "quantity")]
     instrument: Option<String>,
     /// Whole tonnes to freeze; needs --instrument.
@@ -71,10 +71,11 @@ pub(crate) struct Impose {
     /// Queue for the allowances or the money that other courts have frozen.
     #[arg(long)]
     queue: bool,
-    /// Last day of the freeze, YYYY-MM-DD; left out, it lasts until it is lifted.
+    /// Last day of the freeze, YYYY-MM-DD. Default: until it is lifted.
     #[arg(long)]
     until: Option<Day>,
-    /// Freeze a recognised pledge in place of an account: it is neither released nor sold.
+    /// Freeze an active pledge instead of an account. Its collateral can then be neither released
+    /// nor sold.
     #[arg(long, conflicts_with_all = ["account", "instrument", "quantity", "bank", "amount"])]
     pledge: Option<u64>,
     /// Name of the court.
@@ -91,13 +92,13 @@ pub(crate) struct Impose {
 
 #[derive(Debug, Args)]
 pub(crate) struct Execute {
-    /// Number of the freeze, as `freeze list` shows it; it must be a freeze of tonnes.
+    /// Number of the freeze, as `freeze list` shows it. It must be a freeze of allowances.
     #[arg(long)]
     freeze: u64,
-    /// Account that receives the tonnes, in its registered position.
+    /// Account that receives the allowances, in its registered position.
     #[arg(long)]
     to: AccountArg,
-    /// Whole tonnes, at most what the freeze holds; the rest stays frozen.
+    /// Whole tonnes, at most the frozen quantity. The rest stays frozen.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
     /// Reference of the court's order, kept for auditors.
@@ -114,10 +115,10 @@ pub(crate) struct Pay {
     /// Number of the freeze, as `freeze list` shows it.
     #[arg(long)]
     freeze: u64,
-    /// Yuan to pay, at most what the freeze holds; the rest stays frozen.
+    /// Yuan to pay, at most the frozen amount. The rest stays frozen.
     #[arg(long)]
     amount: String,
-    /// Whom the bank pays, as the order says.
+    /// Payee named in the court's order.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -160,10 +161,10 @@ pub(crate) struct Lift {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only of this account; a firm must name its own.
+    /// Only freezes of this account; a firm must name its own.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Freezes per page, 1 to 1000.
@@ -206,7 +207,7 @@ impl Impose {
                 }
                 None => Target::AccountId(account_id),
             },
-            _ => bail!(Usage("say what is frozen: --account or --pledge".to_owned())),
+            _ => bail!(Usage("specify the target of the freeze: --account or --pledge".to_owned())),
         };
         let order = FreezeOrder {
             target: Some(FreezeTarget { target: Some(target) }),

@@ -1,4 +1,4 @@
-//! `pledge` and `freeze`: what is pledged to banks, and what courts freeze.
+//! `pledge` and `freeze`: pledges of allowances to banks, and court freezes.
 
 mod filing;
 mod freeze;
@@ -24,115 +24,117 @@ pub(crate) use freeze::FreezeCommand;
 /// Pledges of allowances to banks.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PledgeCommand {
-    /// Offer tonnes to a bank as security for a loan (firm).
+    /// Offer allowances to a bank as collateral for a loan (firm).
     ///
-    /// The tonnes are held from then on. The bank answers with `pledge accept` or `pledge decline`;
-    /// once it accepts, officers of the registry activate the pledge.
+    /// The allowances are locked immediately. The bank responds with `pledge accept` or `pledge
+    /// decline`. After it accepts, registry officers activate the pledge.
     Propose(Box<party::Propose>),
-    /// Agree to a firm's offer (bank).
+    /// Accept a firm's offer of a pledge (bank).
     ///
-    /// The pledge counts once officers of the registry have activated it with `pledge activate`.
+    /// The pledge takes effect once registry officers have activated it with `pledge activate`.
     Accept(Seen),
     /// Decline a pledge that is not active yet (bank, registry).
     Decline(Seen),
-    /// Take back an offer that is not active yet: the tonnes are free (firm).
+    /// Withdraw a pledge that is not active yet, freeing the allowances (firm).
     TakeBack(Seen),
     /// Propose to activate a pledge that both parties agreed on (registry).
     ///
     /// Once it is active, both cities recognise it.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Activate(officer::Activate),
-    /// Pledge more tonnes, for example after a margin call (firm).
+    /// Add collateral to a pledge, for example after a margin call (firm).
     Add(party::Add),
-    /// Give pledged tonnes back to the firm, some or all (bank).
+    /// Release some or all of the collateral to the firm (bank).
     ///
-    /// They return to the firm's `registered` position. A part can be given back if the rest still
-    /// covers the loan.
+    /// The allowances return to the firm's `registered` position. A partial release is allowed if
+    /// the rest still covers the loan.
     Release(party::Release),
-    /// Offer other tonnes in place of those pledged (firm).
+    /// Offer substitute collateral for a pledge (firm).
     ///
-    /// Both lots are held until the bank answers with `pledge accept-substitution` or `pledge
+    /// Both lots are locked until the bank responds with `pledge accept-substitution` or `pledge
     /// decline-substitution`.
     Substitute(Box<party::Substitute>),
-    /// Take the other tonnes, and give back those pledged before (bank).
+    /// Accept substitute collateral, and release the previous collateral (bank).
     AcceptSubstitution(Seen),
-    /// Refuse the other tonnes: the pledge stays as it is (bank, registry).
+    /// Decline substitute collateral; the pledge is unchanged (bank, registry).
     DeclineSubstitution(Seen),
-    /// Take your offer of other tonnes back (firm).
+    /// Withdraw your offer of substitute collateral (firm).
     TakeBackSubstitution(Seen),
     /// Declare that a loan is in default, with the evidence (bank).
     ///
-    /// This is possible once the time to cure a margin call, or to pay after maturity, is over; the
-    /// disposal line alone gives no right to it. After that officers of the registry let the tonnes
-    /// be sold with `pledge enforce`.
+    /// This is possible only after the cure period of a margin call, or of the loan's maturity, has
+    /// ended. A price below the disposal line is not sufficient. Registry officers can then
+    /// authorize the sale of the collateral with `pledge enforce`.
     Default(party::Default),
-    /// Pay on the bank's claim after a default (firm).
+    /// Pay towards the bank's claim after a default (firm).
     ///
-    /// The money is the account's at that bank. With the last fen the tonnes come back, also while
-    /// the pledge is being enforced.
+    /// The payment is made from the account's money at that bank. Once the claim is paid in full,
+    /// the collateral is released, even if the pledge is being enforced.
     Pay(party::Pay),
-    /// Propose to let the tonnes of a pledge in default be sold (registry).
+    /// Propose to authorize the sale of a defaulted pledge's collateral (registry).
     ///
-    /// After the approval the exchange sells them with `pledge sell`.
+    /// After the approval, the exchange sells the allowances with `pledge sell`.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Enforce(officer::WithDocument),
-    /// Settle a sale of tonnes of a pledge that is enforced (exchange).
+    /// Settle a sale of collateral from an enforced pledge (exchange).
     Sell(party::Sell),
-    /// Pay out to your bank what sales of pledged tonnes have brought (bank).
+    /// Pay out the proceeds of collateral sales to your bank (bank).
     TakeProceeds(party::TakeProceeds),
-    /// Propose to give a whole pledge back, as a court orders (registry).
+    /// Propose to release an entire pledge, as a court orders (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     CourtRelease(officer::WithDocument),
     /// Propose a maximum secured amount that a court has set (registry).
     ///
-    /// This is for a pledge that states none. Under strict controls such a pledge secures twice
-    /// its principal.
+    /// This is for a pledge that states no maximum. Under strict controls, such a pledge secures
+    /// twice its principal.
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     MaxSecured(correction::MaxSecured),
-    /// Check whether a pledge is recognised, and what it is worth now.
+    /// Check whether a pledge is active, and show its current value.
     ///
-    /// Registry, auditors, exchange and banks may ask about every pledge, a firm about its own.
-    /// `UNKNOWN_PLEDGE` always means that there is none.
+    /// The registry, auditors, the exchange and banks may check any pledge. A firm may check its
+    /// own. `UNKNOWN_PLEDGE` always means that the pledge does not exist.
     Verify(reads::Verify),
-    /// Save a certificate of how a pledge stands (registry, exchange, bank, firm).
+    /// Save a proof certificate of a pledge (registry, exchange, bank, firm).
     ///
-    /// Nodes of both cities sign it, and anybody checks it with `verify`, without a node. The loan
-    /// is not in it.
+    /// It shows the pledge's current state, without the details of the loan. Nodes of both cities
+    /// sign it, and anybody can check it offline with `verify`.
     Certificate(OfPledge),
-    /// Find the pledges that have a filing reference.
+    /// Find pledges by their filing reference.
     ///
-    /// One filing in the movable-property register may cover several; those that have ended are
-    /// found too. A firm finds its own.
+    /// One filing in the movable-property register may cover several pledges. Pledges that have
+    /// ended are included. A firm finds only its own pledges.
     Find(filing::Find),
-    /// Tell all that happened to a pledge (bank, firm, registry, auditor).
+    /// Show the history of a pledge (bank, firm, registry, auditor).
     ///
-    /// Offers, approvals, releases, margin calls and freezes, each with its time and who did it.
+    /// It lists offers, approvals, releases, margin calls and freezes, each with its time and
+    /// actor.
     Show(story::Story),
     /// List pledges (registry, auditor, a bank or a firm its own).
     List(reads::List),
     /// Follow a bank's pledges, until interrupted (registry, auditor, bank).
     ///
-    /// It goes on at another node, and says when it is cut off, as `events watch` does.
+    /// Like `events watch`, it switches to another node after a failure, and warns when it is cut
+    /// off.
     Watch(reads::Watch),
 }
 
-/// A pledge as the caller has seen it.
+/// A pledge, and the version of it that the caller has reviewed.
 #[derive(Debug, Args)]
 #[command(disable_version_flag = true)]
 pub(crate) struct Seen {
     /// Number of the pledge, as `pledge list` shows it.
     #[arg(long)]
     pledge: u64,
-    /// Version of the pledge that you have looked at, as `pledge verify` shows it; if it has
-    /// changed since, the command is refused.
+    /// Version of the pledge that you reviewed, as `pledge verify` shows it. The command is
+    /// rejected if the pledge has changed since.
     #[arg(long)]
     version: u32,
 }
@@ -144,7 +146,7 @@ impl Seen {
     }
 }
 
-/// Where a pledge stands after a command, and whom it waits for.
+/// Returns the page that shows a pledge's status after a command, and the party that must act next.
 fn stepped(reply: &PledgeReply) -> Page {
     let step = reply.pledge.unwrap_or_default();
     let page = Page::default().one(views::pledge::step(&step)).stamp(stamp(reply.stamp));
@@ -158,9 +160,9 @@ impl PledgeCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let page = self.answer(global).await?;
         Ok(match self {
-            // It has told it before its first line.
+            // The watch has already printed the notice, before its first line.
             Self::Watch(_) => page,
-            // It is among what the certificate does not prove.
+            // The certificate already includes the notice in its list of limitations.
             Self::Certificate(_) => page,
             _ => page.with_notice(views::pledge::NOTICE),
         })
@@ -210,7 +212,7 @@ impl PledgeCommand {
         Ok(stepped(&reply))
     }
 
-    /// Whether it only looks.
+    /// Returns whether the command is read-only.
     pub(crate) fn is_read(&self) -> bool {
         matches!(
             self,

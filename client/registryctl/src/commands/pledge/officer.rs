@@ -1,4 +1,4 @@
-//! What two registry officers do with a pledge.
+//! The pledge commands that need two registry officers.
 
 use anyhow::Result;
 use clap::Args;

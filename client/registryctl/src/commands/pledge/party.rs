@@ -1,4 +1,4 @@
-//! What the parties of a pledge and the exchange do.
+//! The pledge commands of the pledgor, the pledgee and the exchange.
 
 use std::path::PathBuf;
 
@@ -26,7 +26,7 @@ use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{day, pledge, stamp};
 
-/// The lines of a contract in the price of its instrument.
+/// The reference price of a pledge contract, and its warning and disposal lines.
 #[derive(Debug, Args)]
 pub(super) struct Lines {
     /// Last settled close, yuan per tonne, as `price list` shows it; it must not be older than ten
@@ -36,30 +36,30 @@ pub(super) struct Lines {
     /// Day of that close, YYYY-MM-DD.
     #[arg(long)]
     reference_date: Day,
-    /// Warning line (警戒线), yuan per tonne: a settled close below it calls for more tonnes.
+    /// Warning line (警戒线), yuan per tonne. A settled close below it triggers a margin call.
     #[arg(long)]
     warning_price: String,
     /// Disposal line (处置线) of the contract, yuan per tonne.
     ///
-    /// It is only recorded, and gives the bank no right by itself: a default needs evidence and a
-    /// time to cure that is over.
+    /// It is only recorded, and gives the bank no additional right. Declaring a default requires
+    /// evidence and an expired cure period.
     #[arg(long)]
     disposal_price: String,
 }
 
-/// Tonnes of an instrument in one of the free positions.
+/// The allowances offered as collateral, and the position from which they are taken.
 #[derive(Debug, Args)]
 pub(super) struct Tonnes {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Whole tonnes of CO2 equivalent.
+    /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
-    /// Position that the tonnes are in.
+    /// Position from which the allowances are taken.
     #[arg(long, value_enum)]
     from: From,
-    /// Time for the bank to accept, in milliseconds, at most 30 days; left out, it is one day.
+    /// Time for the bank to accept, in milliseconds. Default: 1 day. Maximum: 30 days.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     time_to_live_ms: i64,
 }
@@ -87,15 +87,14 @@ pub(crate) struct Propose {
     /// Day on which the loan is due, YYYY-MM-DD.
     #[arg(long)]
     maturity: Day,
-    /// Most that may be lent on the value of the tonnes, in hundredths of a per cent: 5000 is half
-    /// of it.
+    /// Maximum loan-to-value ratio, in basis points: 5000 is 50%.
     #[arg(long)]
     loan_to_value_bp: u32,
-    /// Time to cure a margin call, or to pay after maturity, in milliseconds, at most 90 days:
-    /// 259200000 is three days.
+    /// Cure period after a margin call or after maturity, in milliseconds: 259200000 is three days.
+    /// Maximum: 90 days.
     #[arg(long)]
     cure_period_ms: i64,
-    /// The most that the pledge secures, in yuan; required under strict controls.
+    /// Maximum secured amount, in yuan; required under strict controls.
     #[arg(long, value_name = "YUAN", default_value = "", hide_default_value = true)]
     max_secured: String,
     #[command(flatten)]
@@ -106,7 +105,7 @@ pub(crate) struct Propose {
 pub(crate) struct Add {
     #[command(flatten)]
     seen: Seen,
-    /// Position that the tonnes are in.
+    /// Position from which the allowances are taken.
     #[arg(long, value_enum)]
     from: From,
     /// Whole tonnes to add.
@@ -120,7 +119,7 @@ pub(crate) struct Add {
 pub(crate) struct Release {
     #[command(flatten)]
     seen: Seen,
-    /// Whole tonnes to give back; left out, all of them.
+    /// Whole tonnes to release. Default: all.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     quantity: i64,
 }
@@ -141,7 +140,7 @@ pub(crate) struct Substitute {
 pub(crate) struct Pay {
     #[command(flatten)]
     seen: Seen,
-    /// Yuan with at most two decimals, no more than is still claimed.
+    /// Amount in yuan with at most two decimals, up to the outstanding claim.
     #[arg(long, allow_hyphen_values = true)]
     amount: String,
     #[command(flatten)]
@@ -155,7 +154,7 @@ pub(crate) struct Default {
     /// Amount that is owed, in yuan with at most two decimals.
     #[arg(long, allow_hyphen_values = true)]
     claim: String,
-    /// File of the document; only its hash is sent and kept, so keep the file.
+    /// File with the evidence. Only its hash is sent and stored, so keep the file.
     #[arg(long)]
     evidence: PathBuf,
 }
@@ -168,9 +167,9 @@ pub(crate) struct Sell {
     /// Settlement day, which must be open, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// CSV file with the one trade, in the columns of `day submit`.
+    /// CSV file with exactly one trade, in the columns of `day submit`.
     ///
-    /// Its seller is the firm that pledged, its seller_bank the bank that lent.
+    /// The seller is the pledgor, and seller_bank is the lending bank.
     #[arg(long)]
     trade: PathBuf,
 }
@@ -285,8 +284,8 @@ impl Pay {
             later::upgraded(in_yuan(error, "--amount", &self.amount), global, &["firm"])
         })?;
         let headline = match reply.pledge.unwrap_or_default().status() {
-            PledgeStatus::Released => "paid in full: the tonnes are free again",
-            _ => "paid in part: the tonnes stay pledged until the whole claim is met",
+            PledgeStatus::Released => "paid in full: the allowances are free again",
+            _ => "paid in part: the allowances stay pledged until the claim is paid in full",
         };
         Ok(stepped(&reply).with_headline(headline.to_owned()))
     }

@@ -17,7 +17,7 @@ use crate::output::{Page, Record};
 use crate::own;
 use crate::views::{next, pledge, stamp};
 
-/// The pledge that is looked at, with its flag or without.
+/// The number of a pledge, given as a positional argument or with `--pledge`.
 #[derive(Clone, Copy, Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(super) struct Asked {
@@ -30,7 +30,8 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    /// One of them is there: the group is required.
+    /// Returns the pledge's number. The argument group guarantees that one of the two forms is
+    /// present.
     pub(super) fn id(self) -> u64 {
         self.number.or(self.pledge).unwrap_or_default()
     }
@@ -40,26 +41,27 @@ impl Asked {
 pub(crate) struct Verify {
     #[command(flatten)]
     pub(super) pledge: Asked,
-    /// Ask each node of --endpoints itself, as those of the other city, and show what it says.
+    /// Query each node in --endpoints directly, for example those of the other city, and show each
+    /// response.
     #[arg(long)]
     pub(super) every_node: bool,
-    /// Filing reference that the pledge must have; with another or none the exit code is 7.
+    /// Filing reference that the pledge must have. If it differs or is missing, the exit code is 7.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     pub(super) filing_reference: Option<String>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only of this account; a firm must name its own.
+    /// Only pledges of this account; a firm must name its own.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Only to this bank; a bank must name itself.
+    /// Only pledges to this bank; a bank must name itself.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-    /// Only pledges that still hold tonnes.
+    /// Only pledges that still hold collateral.
     #[arg(long)]
     open: bool,
-    /// For the next page: the number that the page before ends with.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Pledges per page, 1 to 1000.
@@ -69,10 +71,10 @@ pub(crate) struct List {
 
 #[derive(Debug, Args)]
 pub(crate) struct Watch {
-    /// Code of the settlement bank, as `bank list` shows it; left out, a bank's own.
+    /// Code of the settlement bank, as `bank list` shows it. Default for a bank: its own code.
     #[arg(long)]
     bank: Option<u32>,
-    /// Number of the last event that you have seen; 0 begins with the first of all.
+    /// Start after the event with this number; 0 starts with the first event.
     #[arg(long, default_value_t = 0)]
     after: u64,
 }
@@ -87,7 +89,7 @@ impl Verify {
         Ok(page.stamp(stamp(at)))
     }
 
-    /// What each node says, or why it does not.
+    /// Queries each node separately, and returns its response or error.
     async fn by_node(&self, global: &Global) -> Result<Vec<Record>> {
         let consistency = global.consistency();
         let request = VerifyPledgeRequest { pledge_id: self.pledge.id(), consistency };
@@ -103,7 +105,7 @@ impl Verify {
         try_join_all(answers).await
     }
 
-    /// What the pledge is, and where that holds.
+    /// Returns the page that shows the pledge, and the metadata of the response.
     pub(super) async fn look(&self, global: &Global) -> Result<(Page, Option<Stamp>)> {
         let consistency = global.consistency();
         let request = VerifyPledgeRequest { pledge_id: self.pledge.id(), consistency };
@@ -118,10 +120,10 @@ impl Verify {
         let found = reply.pledge.unwrap_or_default();
         let page = match (mismatch, reply.recognised) {
             (Some(alarm), _) => Page::default().with_headline(alarm.text.clone()).with_alarm(alarm),
-            // What one node knows is no yes and no no.
+            // A stale read supports neither a yes nor a no.
             (None, _) if reply.stamp.is_some_and(|at| at.stale) => Page::default(),
-            (None, true) => Page::default().note("yes: this pledge is recognised".to_owned()),
-            (None, false) => Page::default().note("no: this pledge is not recognised".to_owned()),
+            (None, true) => Page::default().note("yes: this pledge is active".to_owned()),
+            (None, false) => Page::default().note("no: this pledge is not active".to_owned()),
         };
         let page = page
             .one(pledge::pledge(&found, reply.value.as_ref()).and(parties))
@@ -165,7 +167,7 @@ impl Watch {
         notes::tell(pledge::NOTICE);
         let watch = |on_reply: OnReply| reads.watch_pledges(bank, self.after, on_reply);
         feed::print(global.output, watch).await?;
-        // Everything was printed line by line.
+        // The events have already been printed line by line.
         Ok(Page::default())
     }
 }

@@ -1,4 +1,4 @@
-//! `pledge show`: what a pledge is now, and everything that happened to it.
+//! `pledge show`: the current state of a pledge, and its history.
 
 use anyhow::Result;
 use clap::Args;
@@ -14,7 +14,7 @@ use crate::output::{Page, Record};
 use crate::views::{pledge_story, stamp};
 use crate::words::BEIJING_TIME;
 
-/// Events behind one that two officers decided, among which the approval is.
+/// The number of subsequent events that are searched for the approval of a maker-checker event.
 const BEHIND: u32 = 50;
 
 #[derive(Debug, Args)]
@@ -30,8 +30,8 @@ impl Story {
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),
             Err(error) if later::is_unknown_call(&error) => page.note(
-                "what happened to it is told to its parties, the registry and auditors; a node of an \
-                 earlier release does not tell its parties"
+                "the history of a pledge is shown only to its parties, the registry and \
+                 auditors; a node of an earlier release does not show it to the parties"
                     .to_owned(),
             ),
             Err(error) => return Err(error.into()),
@@ -52,7 +52,7 @@ async fn steps(global: &Global, pledge: u64) -> Result<Vec<Record>, ClientError>
     Ok(steps)
 }
 
-/// Who proposed what this event decided. Not everybody may see it.
+/// Returns the maker of the proposal that caused this event, if the caller may see it.
 async fn maker(
     reads: &ReadClient,
     event: &Event,
@@ -82,7 +82,7 @@ async fn maker(
         Err(ClientError::Denied { .. }) => return Ok(None),
         Err(error) => return Err(error),
     };
-    // The approval follows what it brought about, in the same entry of the log.
+    // The approval event follows the events that it caused, in the same log entry.
     let of_entry = behind.into_iter().take_while(|other| other.log_index == event.log_index);
     let mut approvals = of_entry.filter_map(|other| match other.what {
         Some(What::Approved(approved)) => Some(approved.maker),

@@ -1,4 +1,4 @@
-//! Asking for certificates, and saving them.
+//! Requests proof certificates and saves them to files.
 
 use std::path::PathBuf;
 
@@ -22,37 +22,38 @@ use crate::exit::{Alarm, UNAVAILABLE};
 use crate::output::{Page, Record};
 use crate::{later, own};
 
-/// Certificates that anybody can verify.
+/// Proof certificates that anybody can verify.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CertificateCommand {
-    /// Certify that a firm has met a year's obligation (registry, firm).
+    /// Certify that a firm has fulfilled a year's obligation (registry, firm).
     Compliance(OfYear),
-    /// Certify that tonnes were cancelled for a beneficiary (registry, firm).
+    /// Certify that allowances were cancelled for a beneficiary (registry, firm).
     Cancellation(OfCancellation),
-    /// Certify that tonnes were surrendered for a firm's year (registry, firm).
+    /// Certify that a firm surrendered allowances for a year (registry, firm).
     Surrender(OfSurrender),
-    /// Certify what an account had, got and gave in a period (registry, firm).
+    /// Certify an account's balances and movements in a period (registry, firm).
     Statement(OfPeriod),
-    /// Have a certificate signed anew, with the keys of today.
+    /// Have a proof certificate signed again with the current keys.
     ///
-    /// It says what it said before, as of the same time. Whoever has the file may ask for this.
+    /// Its content, and the time that it refers to, do not change. Any holder of the file may
+    /// request this.
     Renew(Renew),
 }
 
-/// Where it goes.
+/// The output files of a proof certificate.
 #[derive(Debug, Args)]
 pub(crate) struct Files {
-    /// Text file to make; one that is there is never overwritten.
+    /// Text file to create. An existing file is never overwritten.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: PathBuf,
-    /// Page to make as well, to print from a browser: Chinese and English, with a QR code.
+    /// Also create this HTML page for printing, in Chinese and English, with a QR code.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     html: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Holder {
-    /// Number of the account, as `account list` shows it; a firm may leave it out.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
     #[command(flatten)]
@@ -109,7 +110,7 @@ pub(crate) struct OfPeriod {
 
 #[derive(Debug, Args)]
 pub(crate) struct Renew {
-    /// File of the certificate.
+    /// File of the proof certificate.
     file: PathBuf,
     #[command(flatten)]
     files: Files,
@@ -167,7 +168,7 @@ impl CertificateCommand {
 }
 
 impl Holder {
-    /// Has something of this account certified, and saves that.
+    /// Requests a proof certificate for this account with `certify`, and saves it.
     async fn save(
         &self,
         global: &Global,
@@ -212,7 +213,7 @@ impl OfEvent {
 }
 
 impl Files {
-    /// Before anything is asked.
+    /// Fails if an output file already exists. Call it before sending any request.
     fn check(&self) -> Result<()> {
         [&self.out].into_iter().chain(&self.html).try_for_each(|path| files::must_be_new(path))
     }
@@ -229,7 +230,7 @@ impl Files {
             read.and_then(|it| Some((Event::from_bytes(&it.event).ok()?, it)))
         else {
             bail!(ClientError::Protocol(
-                "the answer has no certificate that this version reads".to_owned()
+                "the response contains no proof certificate that this version can read".to_owned()
             ));
         };
         let origin = &read.signed.checkpoint.origin;
@@ -241,7 +242,7 @@ impl Files {
         if !reply.lacking.is_empty() {
             return Ok(page.with_alarm(Alarm {
                 text: format!(
-                    "saved without a page, for it does not verify yet: {}",
+                    "saved without a page, because it does not verify yet: {}",
                     reply.lacking
                 ),
                 exit_code: UNAVAILABLE,
@@ -252,6 +253,6 @@ impl Files {
         if let Some(html) = &self.html {
             files::write_new(html, &paper::page(claim, &reply.certificate)?)?;
         }
-        Ok(page.with_headline("saved: whoever has the file checks it with `verify`".to_owned()))
+        Ok(page.with_headline("saved: anybody with the file can check it with `verify`".to_owned()))
     }
 }

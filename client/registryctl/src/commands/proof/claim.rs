@@ -1,6 +1,7 @@
-//! What the event of a certificate says, what that proves, and what it does not.
+//! Describes the event of a proof certificate: its content, and the limits of the proof.
 //!
-//! An event is read by its kind alone: an objection whose text claims a pledge is in the tree too.
+//! Only the kind of an event determines how it is read. The tree also contains free text, such as
+//! an objection that merely claims that a pledge exists.
 
 use registry_client::amount::format_fen;
 use registry_client::hex;
@@ -12,19 +13,19 @@ use crate::output::{Page, Record};
 use crate::views::pledge;
 
 const NOT_OF_NOW: &str =
-    "It does not prove that this is still so: for today's state ask for a new certificate.";
+    "It does not prove that this is still so: request a new certificate for the current state.";
 
-/// For the terminal and for paper.
+/// The content of a proof certificate, for display in the terminal and on the printed page.
 pub(super) struct Claim {
     pub(super) title: &'static str,
     pub(super) record: Record,
     pub(super) lists: Vec<(&'static str, Vec<Record>)>,
-    /// What it proves, then what it does not.
+    /// Sentences that state the scope of the proof, followed by its limitations.
     pub(super) limits: Vec<&'static str>,
 }
 
 impl Claim {
-    /// None for an event that is no certificate.
+    /// Returns the claim of an event, or `None` if the event is not a proof certificate.
     pub(super) fn of(event: &Event, origin: &str) -> Option<Self> {
         event.salt?;
         let claim = match &event.what {
@@ -40,7 +41,7 @@ impl Claim {
                 record: Record::default().with("policy_sha256", hex(&Sha256::digest(policy))),
                 lists: Vec::new(),
                 limits: vec![
-                    "It proves that the keys which were trusted before have signed this policy.",
+                    "It proves that the previously trusted keys have signed this policy.",
                 ],
             }),
             _ => None,
@@ -48,7 +49,8 @@ impl Claim {
         Some(Self { record: claim.record.and(place(event, origin)), ..claim })
     }
 
-    /// Of an event that is no certificate: its kind, and no word of what it says.
+    /// Describes an event that is not a proof certificate. It shows the kind but none of the
+    /// content.
     pub(super) fn of_any(event: &Event, origin: &str) -> Self {
         let kind = Record::default().with("kind", event.what.name());
         Self {
@@ -56,7 +58,8 @@ impl Claim {
             record: kind.and(place(event, origin)),
             lists: Vec::new(),
             limits: vec![
-                "It proves that this event is in the journal, and nothing of what followed it.",
+                "It proves that this event is in the journal. It proves nothing about later \
+                 events.",
             ],
         }
     }
@@ -132,13 +135,15 @@ fn of_pledge(what: &What) -> Option<Claim> {
         .with("version", *version)
         .with("activated_log_index", *activated_log_index);
     let limits = vec![
-        "It proves that the nodes which the policy names have signed a history in which the pledge \
-         stood so at this time, and that no release was recorded before which it does not show.",
+        "It proves that the nodes named in the policy have signed a history in which the pledge \
+         had this state at this time, and that every earlier release of collateral is reflected \
+         in it.",
         NOT_OF_NOW,
-        "It does not prove that the loan contract or the price is sound, nor who sent the requests.",
+        "It does not prove that the loan contract or the price is sound, or the identity of the \
+         persons who sent the requests.",
         pledge::NOTICE,
-        "The filing reference is as officers entered it: look it up in the movable-property \
-         register.",
+        "The filing reference is shown as registry officers entered it: confirm it in the \
+         movable-property register.",
     ];
     let title = match is_recognised {
         true => "Certificate of a pledge",
@@ -163,9 +168,10 @@ fn of_year(what: &What) -> Option<Claim> {
             .with("quantity_tco2e", tonnes.to_string())
     };
     let limits = vec![
-        "It proves that by this time the firm had surrendered as much as its verified emissions of \
-         the year.",
-        "It does not prove that the emissions were measured rightly; a later correction is not in it.",
+        "It proves that by this time the firm had surrendered enough to cover its verified \
+         emissions of the year.",
+        "It does not prove that the emissions were measured correctly, and it does not reflect \
+         later corrections.",
     ];
     let title = match in_time >= verified {
         true => "Certificate of compliance",
@@ -199,8 +205,9 @@ fn of_cancellation(what: &What) -> Option<Claim> {
         .with("cancelled_at_ms", *cancelled_at_ms)
         .and(holder(*account, uscc, name));
     let limits = vec![
-        "It proves that these tonnes were cancelled for good, for this beneficiary alone.",
-        "Count each number of a cancellation once: all certificates with it are of the same tonnes.",
+        "It proves that these tonnes were cancelled permanently, for this beneficiary alone.",
+        "Count each cancellation number only once: all certificates with that number refer to \
+         the same tonnes.",
         "It does not prove that another country or scheme recognises them.",
     ];
     Some(Claim { title: "Certificate of a cancellation", record, lists: Vec::new(), limits })
@@ -228,11 +235,12 @@ fn of_surrender(what: &What) -> Option<Claim> {
         .with("decided_at_ms", *approved_at_ms)
         .and(holder(*account, uscc, name));
     let limits = vec![
-        "It proves that these tonnes were surrendered for good, for this firm's own emissions of \
-         the year: they offset nobody else's.",
-        "Count each number of a surrender once: all certificates with it are of the same tonnes.",
-        "It does not prove what was paid for them, nor that another country or scheme recognises \
-         them.",
+        "It proves that these tonnes were surrendered permanently for this firm's own emissions \
+         of the year: they cannot offset the emissions of others.",
+        "Count each surrender number only once: all certificates with that number refer to the \
+         same tonnes.",
+        "It does not prove the price paid for them, or that another country or scheme \
+         recognises them.",
     ];
     Some(Claim { title: "Certificate of a surrender", record, lists: Vec::new(), limits })
 }
@@ -262,10 +270,10 @@ fn of_period(holder: Record, figures: &StatementFigures) -> Claim {
         .with("after_event", figures.after_event)
         .with("through_event", figures.through_event);
     let limits = vec![
-        "It proves that the registry has stated these sums for good, pledged and frozen tonnes \
-         included. A period that ends on the day of the certificate ends at its time.",
-        "It does not prove the single entries. One node has summed them up; `query statement` at \
-         any node gives them.",
+        "It proves that the registry has irrevocably stated these totals, including pledged and \
+         frozen allowances. A period that ends on the day of issue ends at the time of issue.",
+        "It does not prove the individual entries. A single node computed the totals; `query \
+         statement` at any node lists the entries.",
     ];
     let lists = vec![("goods", goods.collect()), ("cash", cash.collect())];
     Claim { title: "Certificate of an account's period", record, lists, limits }

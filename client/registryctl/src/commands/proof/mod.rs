@@ -1,4 +1,4 @@
-//! Certificates, the policy that says who signs them, and the public log.
+//! Proof certificates, the policy that lists the keys that must sign them, and the public log.
 
 pub(crate) mod certificate;
 mod claim;

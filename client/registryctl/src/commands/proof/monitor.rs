@@ -1,4 +1,5 @@
-//! `journal monitor`: holds published checkpoints against each other and against the last one seen.
+//! `journal monitor`: checks that published log checkpoints are consistent with each other and with
+//! the checkpoint of the previous run.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -18,35 +19,35 @@ use crate::words::moment;
 
 #[derive(Debug, Args)]
 pub(crate) struct Monitor {
-    /// Address or folder of the published log; give it once for each city.
+    /// URL or folder of the published log. Give it once for each city.
     #[arg(long, value_name = "PLACE", required = true)]
     from: Vec<String>,
-    /// File of the policy. Get it from the registry.
+    /// Policy file, obtained from the registry.
     #[arg(long, value_name = "FILE")]
     policy: PathBuf,
-    /// File that keeps the last checkpoint between two runs; the first run makes it.
+    /// File that stores the last checkpoint between runs. The first run creates it.
     #[arg(long, value_name = "FILE")]
     state: PathBuf,
-    /// Tell of a place whose checkpoint was signed longer ago, such as 30m or 24h.
+    /// Warn if a site's checkpoint was signed longer ago than this, such as 30m or 24h.
     #[arg(long, value_name = "AGE", value_parser = verify::age)]
     max_age: Option<Duration>,
 }
 
-/// A checkpoint that the registry has signed.
+/// A log checkpoint that the registry has signed, and the site from which it was read.
 struct Seen<'a> {
     place: &'a str,
     signed: SignedCheckpoint,
-    /// By the slowest clock among those that signed.
+    /// The earliest timestamp among the signatures, in Unix seconds.
     at_s: i64,
     /// False while a required external witness has not cosigned. Such a checkpoint is compared
     /// with the other checkpoints, but is neither listed nor stored.
     is_accepted: bool,
 }
 
-/// Reads the checkpoint of one place, and adds an alarm if it is unavailable or not cosigned yet.
+/// Reads the checkpoint of one site, and adds an alarm if it is unavailable or not cosigned yet.
 ///
 /// # Errors
-/// The place serves a well-formed checkpoint that the registry has not validly signed.
+/// The site serves a well-formed checkpoint that the registry has not validly signed.
 async fn fetch<'a>(
     place: &'a str,
     policy: &Policy,
@@ -80,8 +81,8 @@ async fn fetch<'a>(
         return Err(Coded {
             reason: LOG_BROKEN,
             text: format!("do not rely on {place}: {unmet}"),
-            hint: "if the registry has a later policy, check its proof in the folder `policies` with \
-                   `verify --out`, and give that policy; otherwise tell the registry",
+            hint: "if the registry has a newer policy, check its proof in the folder `policies` \
+                 with `verify --out`, and use that policy; otherwise notify the registry",
         });
     }
     let hint = "do not rely on this checkpoint yet; if this persists, ask the witness why it does \
@@ -107,7 +108,7 @@ impl Monitor {
                 Err(refused) => failure = failure.or(Some(refused.into())),
             }
         }
-        // A place that is broken must not keep the others from being compared.
+        // A broken site must not prevent the comparison of the other sites.
         let mut left: Vec<&Seen<'_>> = seen.iter().collect();
         left.sort_by_key(|it| (it.signed.checkpoint.size, it.at_s));
         while let Some(latest) = left.pop() {
@@ -142,7 +143,7 @@ impl Monitor {
         let page = Page::default().many("checkpoints", seen.iter().map(row).collect());
         Ok(match alarms.is_empty() {
             true => {
-                page.with_headline("one history: all checkpoints go on from each other".to_owned())
+                page.with_headline("one history: all checkpoints are consistent with each other".to_owned())
             }
             false => alarms.into_iter().fold(page, Page::with_alarm),
         })
@@ -152,22 +153,25 @@ impl Monitor {
         self.state.with_added_extension("evidence")
     }
 
-    /// It was checked when it was kept, under the policy of then.
+    /// Reads the stored checkpoint. Its signatures were verified when it was stored, under the
+    /// policy in force at that time.
     fn kept(&self) -> Result<Option<SignedCheckpoint>> {
         let read = || Ok::<_, anyhow::Error>(text::read(&self.state)?.parse()?);
         let kept = self.state.exists().then(read).transpose();
         kept.with_context(|| format!("cannot read {}", self.state.display()))
     }
 
-    /// Holds all against the latest, and keeps that. While a place is not read, a smaller log may
-    /// only be behind the one that was kept.
+    /// Checks that `latest` extends all other checkpoints, and then stores it.
+    ///
+    /// `is_all` is false if a site could not be read. A log that is smaller than the stored
+    /// checkpoint may then merely be lagging, and is not reported as a rollback.
     async fn compare(&self, latest: &Seen<'_>, all: &[&Seen<'_>], is_all: bool) -> Result<()> {
         let (source, now) = (Source::Published(latest.place), &latest.signed.checkpoint);
         let kept = self.kept()?;
         if let Some(kept) = kept.as_ref().filter(|kept| kept.checkpoint.origin != now.origin) {
             let (state, other) = (self.state.display(), &kept.checkpoint.origin);
             bail!(crate::exit::Usage(format!(
-                "{state} is of the log {other}: choose another --state"
+                "{state} belongs to the log {other}: choose another --state"
             )));
         }
         let others = all.iter().map(|it| &it.signed).chain(&kept);

@@ -1,5 +1,5 @@
-//! A certificate as one page to print: what it says in Chinese and English, its text, and the same
-//! text as a QR code. Only the text is signed.
+//! Renders a proof certificate as a printable page: its content in Chinese and English, its text,
+//! and that text as a QR code. Only the text is signed.
 
 use anyhow::Result;
 use qrcodegen::{QrCode, QrCodeEcc};
@@ -9,9 +9,10 @@ use crate::language::{self, Language};
 use crate::output::{self, Record};
 
 const FRAME: &str = include_str!("paper.html");
-/// What one code holds, so that a camera still reads it at 8 cm; 100 million events need 2,100.
+/// Maximum bytes per QR code, so that a camera can read a code that is 8 cm wide. A certificate
+/// from a journal of 100 million events needs about 2,100 bytes.
 const BYTES_PER_CODE: usize = 2_400;
-/// White modules around a code.
+/// Width of the white border around a QR code, in modules.
 const QUIET_ZONE: i32 = 4;
 
 fn escaped(text: &str) -> String {
@@ -22,7 +23,7 @@ fn element(name: &str, inside: &str) -> String {
     format!("<{name}>{inside}</{name}>")
 }
 
-/// Chinese, and English beside it where that differs.
+/// Returns the Chinese text, followed by the English text if it differs.
 fn both(chinese: &str, english: &str) -> String {
     match chinese == english {
         true => escaped(english),
@@ -34,7 +35,7 @@ fn sentence(text: &str) -> String {
     both(&Language::Zh.say(text), text)
 }
 
-/// Title and value of each cell.
+/// Returns the bilingual title and value of each cell.
 fn cells(chinese: &Record, english: &Record) -> Vec<(String, String)> {
     let zh = language::reading(Language::Zh, || chinese.titled_words());
     let en = language::reading(Language::En, || english.titled_words());
@@ -53,8 +54,8 @@ fn list(name: &str, chinese: &[Record], english: &[Record]) -> String {
     element("table", &(element("caption", &both(&zh, &en)) + &rows))
 }
 
-/// As few as will do. Only a line that is too long for one is cut: scanners end what they read with
-/// a line break.
+/// Splits the text into as few QR codes as possible. It splits at line ends unless a line is too
+/// long for one code, because scanners append a line break to each code.
 pub(super) fn parts(text: &str) -> Vec<String> {
     let mut parts: Vec<String> = Vec::new();
     for mut line in text.split_inclusive('\n') {
@@ -81,7 +82,7 @@ fn code(part: &str) -> Result<String> {
     Ok(picture.set("shape-rendering", "crispEdges").add(path).to_string())
 }
 
-/// `claim` is asked once in each language.
+/// Renders the page. `claim` is called once for each language.
 pub(super) fn page(claim: impl Fn() -> Claim, certificate: &str) -> Result<String> {
     let [zh, en] = [Language::Zh, Language::En].map(|it| language::reading(it, &claim));
     let row = |(title, value): &(String, String)| {
@@ -98,7 +99,7 @@ pub(super) fn page(claim: impl Fn() -> Claim, certificate: &str) -> Result<Strin
         parts(certificate).iter().map(|part| code(part)).collect::<Result<_>>()?,
         escaped(certificate),
     ];
-    // In one pass: a name may look like a place to fill.
+    // Fill the template in one pass, because a name could look like a placeholder.
     let filling = filling.iter().map(String::as_str).chain([""]);
     Ok(FRAME.split("<!--here-->").zip(filling).flat_map(<[&str; 2]>::from).collect())
 }

@@ -1,4 +1,4 @@
-//! `journal policy`: whose signatures make a checkpoint.
+//! `journal policy`: manages the policy, which lists the keys that must sign a log checkpoint.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -19,22 +19,22 @@ use crate::later;
 use crate::output::{self, Page, Record};
 use crate::views::stamp;
 
-/// Whose signatures make a checkpoint.
+/// The subcommands of `journal policy`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PolicyCommand {
-    /// Write a policy with the newest keys of all voters, to be read and set (registry).
+    /// Draft a policy with the newest keys of all voters (registry).
     ///
-    /// It asks what a commit asks: most nodes of each city. Have each city's operators confirm the
-    /// keys of their nodes.
+    /// Like a commit, it requires a majority of the nodes of each city. Before setting it, have
+    /// each city's operators confirm the keys of their nodes.
     Draft(Draft),
     /// Propose to put a policy in force (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Set(Set),
     /// List the policies, and save the one in force.
     Show(Show),
-    /// Print the hash by which nodes know a policy; asks no node.
+    /// Print the hash by which nodes identify a policy; works offline.
     ///
     /// Append the printed line to `accepted-policies.txt`. Unlike the output of `sha256sum`, it
     /// does not depend on the file's line endings or encoding.
@@ -43,33 +43,33 @@ pub(crate) enum PolicyCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Draft {
-    /// Name of the log, such as ets.example/registry: an address of yours, without https://.
+    /// Name of the log, such as ets.example/registry: a URL that you control, without https://.
     #[arg(long)]
     origin: String,
-    /// Text file to make; one that is there is never overwritten.
+    /// Text file to create. An existing file is never overwritten.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Set {
-    /// File of the policy.
+    /// Policy file.
     file: PathBuf,
-    /// Propose it although the nodes that answer now could not meet it with their newest keys.
+    /// Propose the policy even if the responding nodes cannot satisfy it with their newest keys.
     #[arg(long)]
     force: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Show {
-    /// Text file to make; one that is there is never overwritten.
+    /// Text file to create. An existing file is never overwritten.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Hash {
-    /// File of the policy.
+    /// Policy file.
     file: PathBuf,
 }
 
@@ -84,11 +84,13 @@ impl PolicyCommand {
     }
 }
 
-/// A comment, with the event of the policy before. The tree that a policy's keys sign has the
-/// earlier policies too: without it, one whose keys have leaked could pass for the next.
+/// The prefix of the comment that names the event of the previous policy.
+///
+/// The tree that a policy's keys sign also contains all earlier policies. Without this comment, an
+/// old policy with compromised keys could be presented as the next policy.
 const FOLLOWS: &str = "# follows-event ";
 
-/// The event of the policy before this one, if its text says so.
+/// Returns the event of the previous policy, if the text names it.
 pub(super) fn follows(policy: &str) -> Option<u64> {
     policy.lines().filter_map(|line| line.strip_prefix(FOLLOWS)?.trim().parse().ok()).max()
 }
@@ -97,7 +99,7 @@ fn sha256(policy: &str) -> String {
     hex(&Sha256::digest(policy))
 }
 
-/// By their ids.
+/// Returns the statuses of the responding nodes, sorted by node id.
 async fn answering(global: &Global) -> Result<Vec<GetStatusReply>> {
     let all = global.operator()?.statuses_of_all(0).await.into_iter().map(|node| node.status);
     let (answers, failures): (Vec<_>, Vec<_>) = all.partition(Result::is_ok);
@@ -120,7 +122,7 @@ impl Draft {
         nodes.retain(|node| voters.contains(&node.node_id));
         if let Some(id) = voters.iter().find(|id| nodes.iter().all(|node| node.node_id != **id)) {
             bail!(
-                "node {id} does not answer, so its key is not known: bring it back or replace it"
+                "node {id} does not answer, so its key is not known: restart or replace it"
             );
         }
         let mut text = draft_policy(&self.origin, &nodes)?;
@@ -130,7 +132,7 @@ impl Draft {
             text = format!("{FOLLOWS}{}\n{text}", before.event);
         }
         text.parse::<Policy>()
-            .map_err(|why| anyhow::anyhow!("the nodes' keys make no policy: {why}"))?;
+            .map_err(|why| anyhow::anyhow!("the nodes' keys do not form a valid policy: {why}"))?;
         text::save_policy(&self.out, &text)?;
         let record = Record::default().with("file", self.out.display().to_string());
         let headline = "drafted: read it, then propose it with `journal policy set`".to_owned();
@@ -145,7 +147,7 @@ impl Set {
             check_met(&read, &answering(global).await?)?;
         }
         let policy_sha256 = sha256(&policy);
-        // A pipe cannot be read a second time, and nobody runs `sha256sum` on it afterwards.
+        // Skip pipes: they cannot be read twice, and nobody would run `sha256sum` on them.
         let bytes = self.file.is_file().then(|| std::fs::read(&self.file).ok()).flatten();
         let file_sha256 = bytes.map(|bytes| hex(&Sha256::digest(bytes)));
         if let Some(file_sha256) = file_sha256.filter(|hash| *hash != policy_sha256) {
@@ -171,7 +173,7 @@ impl Hash {
     }
 }
 
-/// A policy that the nodes cannot meet would stop all certificates.
+/// Rejects a policy that the nodes cannot satisfy, because it would block all proof certificates.
 fn check_met(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Usage> {
     let has_log_key = |node: &&GetStatusReply| {
         policy.log_keys().iter().any(|key| key.public().to_string() == node.log_key)
@@ -180,7 +182,7 @@ fn check_met(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Usage> {
     let able = policy.witnesses().iter().filter(|it| keys.contains(&&it.key.public().to_string()));
     policy.is_met_by(&able.map(|it| it.name.as_str()).collect()).map_err(|why| {
         Usage(format!(
-            "the nodes could not meet this policy ({why}); draft it anew, or give --force"
+            "the nodes could not satisfy this policy ({why}); draft it again, or use --force"
         ))
     })
 }

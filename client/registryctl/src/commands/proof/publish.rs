@@ -1,5 +1,5 @@
-//! `journal publish`: the log as static files (c2sp.org/tlog-tiles). They hold hashes, checkpoints
-//! and policies, and no entry.
+//! `journal publish`: writes the log as static files (c2sp.org/tlog-tiles). They contain hashes,
+//! checkpoints and policies, but no events.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -24,17 +24,17 @@ use crate::output::{Page, Record};
 
 pub(super) const CHECKPOINT: &str = "checkpoint";
 const WIDTH: u64 = TILE_WIDTH as u64;
-/// As many as any tree has.
+/// The maximum number of tile levels in any tree.
 const LEVELS: u8 = 8;
-/// Each a later one, while a witness has signed a later one still.
+/// Maximum number of checkpoints to try if a witness keeps having signed a newer checkpoint.
 const CHECKPOINTS_TRIED: usize = 3;
 
 #[derive(Debug, Args)]
 pub(crate) struct Publish {
-    /// Folder that a web server shows; what was published there before is added to.
+    /// Folder that a web server serves. New files are added to those already published.
     #[arg(long, value_name = "FOLDER")]
     out: String,
-    /// Policy file whose witnesses with an address are asked to cosign.
+    /// Policy file. The witnesses for which it gives a URL are asked to cosign.
     #[arg(long, value_name = "FILE")]
     witnesses: Option<PathBuf>,
 }
@@ -47,11 +47,11 @@ pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
 }
 
 fn not_yet(text: String) -> Alarm {
-    let hint = "nothing was published; `cluster status` says what is wrong".to_owned();
+    let hint = "nothing was published; `cluster status` shows the cause".to_owned();
     Alarm { text, exit_code: UNAVAILABLE, hint }
 }
 
-/// The newest checkpoint, and the first leaf that is public.
+/// Returns the newest checkpoint and the index of the first public leaf.
 async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoint, u64)> {
     let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
     let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
@@ -62,7 +62,7 @@ async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoin
     let (size, first) = (signed.checkpoint.size, reply.first_public_leaf);
     if size < first {
         let text =
-            format!("the log has {size} events, and begins to be public behind event {first}");
+            format!("the log has {size} events, and is public only after event {first}");
         let hint = "the hashes of events without a salt could be guessed: publish later".to_owned();
         bail!(Alarm { text, exit_code: UNAVAILABLE, hint });
     }
@@ -141,10 +141,10 @@ impl Publish {
                 }
                 false => format!("published without the witness {name}: {why:#}"),
             };
-            let hint = "ask who runs it; the next run tries again".to_owned();
+            let hint = "contact the witness's operator; the next run tries again".to_owned();
             page.with_alarm(Alarm { text, exit_code: UNAVAILABLE, hint })
         });
-        // Last: who reads it finds all its tiles.
+        // Write the checkpoint last, so that a reader always finds all its tiles.
         replace(&self.path(CHECKPOINT), signed.to_string().as_bytes())?;
         self.remove_narrow_tiles(before, now.size);
         let record = Record::default()
@@ -160,14 +160,14 @@ impl Publish {
         Path::new(&self.out).join(below)
     }
 
-    /// Two at once might put the older checkpoint last.
+    /// Locks the folder, because two concurrent runs could leave the older checkpoint in place.
     fn lock(&self) -> Result<File> {
         let folder = fs::create_dir_all(&self.out).and_then(|()| File::open(&self.out));
         let folder = folder.with_context(|| format!("cannot write {}", self.out))?;
         folder
             .try_lock()
             .ok()
-            .with_context(|| format!("another command publishes to {}", self.out))?;
+            .with_context(|| format!("another command is publishing to {}", self.out))?;
         Ok(folder)
     }
 
@@ -185,19 +185,20 @@ impl Publish {
         if before.origin != now.origin {
             let (folder, other) = (&self.out, &before.origin);
             bail!(Usage(format!(
-                "{folder} has the log {other}: keep it, and choose another --out"
+                "{folder} contains the log {other}: keep it, and choose another --out"
             )));
         }
         match source.goes_on(before, now).await? {
             true => Ok(Some(published)),
             false => bail!(broken(format!(
-                "the registry's {} events do not go on from the {} that were published",
+                "the registry's {} events do not extend the {} events that were published",
                 now.size, before.size
             ))),
         }
     }
 
-    /// From the top, so that each full tile is held against its hash in the level above.
+    /// Writes the new tiles from the top level down, so that each full tile can be verified against
+    /// its hash in the level above. Returns the number of tiles written.
     async fn write_tiles(
         &self,
         source: &Source<'_>,
@@ -229,7 +230,7 @@ impl Publish {
         }
     }
 
-    /// The one in force, and the proof of each under the one before.
+    /// Writes the policy in force, and the proof of each policy signed under its predecessor.
     async fn write_policies(&self, nodes: &ProofClient, signed: &SignedCheckpoint) -> Result<()> {
         let mut policies = nodes.list_policies(ListPoliciesRequest::default()).await?.policies;
         policies.retain(|it| it.event <= signed.checkpoint.size);
@@ -246,13 +247,13 @@ impl Publish {
         replace(&self.path("policy.txt"), text.as_bytes())
     }
 
-    /// Of the tiles that have become full.
+    /// Removes the partial versions of the tiles that have become full.
     fn remove_narrow_tiles(&self, before: u64, size: u64) {
         for level in 0..LEVELS {
             let tile =
                 Tile { level, index: Tile::hashes_at(level, before) / WIDTH, width: TILE_WIDTH };
             if Tile::of_tree(size, level, tile.index) == Some(tile) {
-                // They do no harm where they stay.
+                // Errors are ignored, because leftover partial tiles are harmless.
                 let _ = fs::remove_dir_all(self.path(&(tile.path() + ".p")));
             }
         }

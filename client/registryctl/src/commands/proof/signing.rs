@@ -1,4 +1,4 @@
-//! `signing`: the keys with which participants sign, and who must.
+//! `signing`: manages the participants' signing keys, and the roles that must sign.
 
 use std::path::PathBuf;
 
@@ -24,39 +24,39 @@ use crate::views::stamp;
 /// Participants' signatures.
 #[derive(Debug, Subcommand)]
 pub(crate) enum SigningCommand {
-    /// Make a key to sign with; asks no node.
+    /// Create a signing key; works offline.
     ///
-    /// Give the registry the public key that is shown. Once it is registered, put the file beside
-    /// the key of your certificate, as bank-102.signing.key beside bank-102.key: from then on every
-    /// command signs what binds you.
+    /// Give the printed public key to the registry. Once it is registered, put the file next to the
+    /// key of your TLS certificate, for example bank-102.signing.key next to bank-102.key. All your
+    /// binding requests are then signed automatically.
     NewKey(NewKey),
-    /// Propose to let a participant sign with a key (registry).
+    /// Propose to register a participant's signing key (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Register(Register),
-    /// Propose to end a key for good; what it has signed stays signed (registry).
+    /// Propose to revoke a key; its earlier signatures stay valid (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Revoke(Key),
-    /// Propose that a role must sign from a day on (registry).
+    /// Propose to require a role's signatures from a given day (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Demand(Demand),
-    /// Propose that a role need not sign any more (registry).
+    /// Propose to stop requiring a role's signatures (registry).
     ///
-    /// This only proposes it: another officer of the registry looks at it with `control show` and
-    /// has it carried out with `control approve`.
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
     Waive(OfRole),
-    /// List the keys, and who must sign (registry, auditor, a participant its own).
+    /// List keys and signing requirements (registry, auditor, a participant its own).
     List,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct NewKey {
-    /// File to make; one that is there is never overwritten.
+    /// File to create. An existing file is never overwritten.
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
 }
@@ -66,7 +66,7 @@ pub(crate) struct Key {
     /// The public key, 64 hexadecimal digits, as `signing new-key` shows it.
     #[arg(long, value_name = "DIGITS")]
     public_key: PublicKey,
-    /// Reference of the decision, kept for auditors.
+    /// Reference number of the decision, stored for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -75,7 +75,7 @@ pub(crate) struct Key {
 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
-    /// Whose key it is, as `whoami` shows it there, such as bank/102.
+    /// Holder of the key, as the holder's `whoami` shows it, such as bank/102.
     #[arg(long)]
     holder: String,
     #[command(flatten)]
@@ -84,22 +84,22 @@ pub(crate) struct Register {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Role {
-    /// Officers: their approvals.
+    /// Registry officers sign their approvals.
     Registry,
-    /// The exchange: chunks and manifests.
+    /// The exchange signs its chunks of trades and its manifests.
     Exchange,
-    /// Banks: acceptances, releases and defaults of pledges.
+    /// Banks sign acceptances, releases and defaults of pledges.
     Bank,
-    /// Firms: the approvals of their representatives.
+    /// Firms' representatives sign their approvals.
     Firm,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct OfRole {
-    /// Who is meant.
+    /// Role to which the requirement applies.
     #[arg(long, value_enum)]
     role: Role,
-    /// Reference of the decision, kept for auditors.
+    /// Reference number of the decision, stored for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -143,7 +143,7 @@ impl SigningCommand {
                 public_key: key.public_key.to_string(),
                 document: key.document.clone(),
             }),
-            // A script's empty variable would end the demand.
+            // An empty variable in a script would otherwise cancel the requirement.
             Self::Demand(Demand { from_date, .. }) if from_date.is_empty() => {
                 return Err(Usage("--from-date is empty".to_owned()).into());
             }

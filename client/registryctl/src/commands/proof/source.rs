@@ -1,4 +1,5 @@
-//! Where a log is read from, and whether one of its checkpoints goes on from another.
+//! Reads a log from the nodes or from a published copy, and checks that one checkpoint extends
+//! another.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -15,14 +16,14 @@ use crate::exit::{Alarm, Coded, LOG_BROKEN, UNAVAILABLE};
 
 type Fetched = BTreeMap<Tile, Vec<Hash>>;
 
-/// Nothing that comes from one is believed.
+/// A source of tiles. It is untrusted, so its data is verified against signed checkpoints.
 pub(super) enum Source<'a> {
     Nodes(&'a ProofClient),
-    /// A folder, or the address of one.
+    /// A published log, given as a directory or a URL.
     Published(&'a str),
 }
 
-/// A file of a published log, if it is there.
+/// Reads a file of a published log. Returns `None` if the file does not exist.
 pub(super) async fn file(place: &str, path: &str) -> Result<Option<Vec<u8>>> {
     if web::is_address(place) {
         return match web::ask(place, path, None).await? {
@@ -39,14 +40,14 @@ pub(super) async fn file(place: &str, path: &str) -> Result<Option<Vec<u8>>> {
 }
 
 pub(super) fn broken(text: String) -> Coded {
-    let hint = "keep all files as they are and tell the registry of both cities: `registryctl runbook \
-                checkpoints`";
+    let hint = "leave all files unchanged and notify the registry in both cities: `registryctl runbook \
+         checkpoints`";
     Coded { reason: LOG_BROKEN, text, hint }
 }
 
 /// Reports that a published log cannot be read or is late, which is no evidence of a forgery.
 pub(super) fn outage(text: String) -> Alarm {
-    let hint = "see whether `journal publish` runs there; the next run looks again".to_owned();
+    let hint = "check that `journal publish` is running there; the next run checks again".to_owned();
     Alarm { text, exit_code: UNAVAILABLE, hint }
 }
 
@@ -77,7 +78,7 @@ async fn published_tile(place: &str, tile: Tile) -> Result<Vec<Hash>, Alarm> {
 }
 
 pub(super) fn tiles_differ() -> Coded {
-    broken("the tiles are not those of the signed checkpoint".to_owned())
+    broken("the tiles do not match the signed checkpoint".to_owned())
 }
 
 impl Source<'_> {
@@ -95,7 +96,7 @@ impl Source<'_> {
         }
     }
 
-    /// Fetches the few tiles that some work on a tree needs.
+    /// Runs `work` on a tree of the given size, fetching only the tiles that it needs.
     pub(super) async fn with_tree<T>(
         &self,
         size: u64,
@@ -110,8 +111,8 @@ impl Source<'_> {
         }
     }
 
-    /// Whether the tree that is here under `later` begins with that of `earlier`. Damaged tiles are
-    /// an error, and never taken for another history.
+    /// Returns whether the tree of `later` extends the tree of `earlier`. Damaged tiles cause an
+    /// error, and are never mistaken for a different history.
     pub(super) async fn goes_on(&self, earlier: &Checkpoint, later: &Checkpoint) -> Result<bool> {
         if earlier.size >= later.size || earlier.origin != later.origin {
             return Ok(earlier == later);

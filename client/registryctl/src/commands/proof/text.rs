@@ -1,5 +1,5 @@
-//! Certificates and policies as people bring them: mailed, pasted, saved by an editor. Whatever is
-//! made of the bytes here, the signatures decide.
+//! Parses proof certificates and policies that were mailed, pasted or saved by an editor. Lenient
+//! parsing is safe, because the signatures are verified afterwards.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -12,11 +12,12 @@ use registry_client::proof::{Certificate, Malformed, Policy};
 use crate::commands::files::output_file::{self, Audience};
 use crate::exit::Usage;
 
-/// A certificate has 2 KiB; one of the largest event, a policy, has 25.
+/// Maximum number of bytes to read. A typical certificate has 2 KiB, and a certificate of the
+/// largest event, a policy, has 25 KiB.
 const MOST_BYTES: u64 = 1 << 20;
 
-/// UTF-8, or what a byte order mark says, or what editors in China write. What is beyond the limit
-/// is left unread.
+/// Reads a text file in UTF-8, in the encoding that its byte order mark names, or in GB18030. Bytes
+/// beyond the limit are ignored.
 pub(super) fn read(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     File::open(path)
@@ -27,11 +28,11 @@ pub(super) fn read(path: &Path) -> Result<String> {
 
 pub(super) fn decoded(bytes: &[u8]) -> String {
     let encoding = if str::from_utf8(bytes).is_ok() { UTF_8 } else { GB18030 };
-    // Pages of the web have such blanks.
+    // Text copied from web pages contains non-breaking spaces.
     encoding.decode(bytes).0.replace('\u{a0}', " ")
 }
 
-/// Those that are not empty, with their numbers, and without the marks of a quoted mail.
+/// Returns the non-empty lines with their line numbers, without email quotation marks (`>`).
 fn lines(text: &str) -> Vec<(usize, String)> {
     let text = text.replace("\r\n", "\n");
     let is_margin = |letter: char| letter == '>' || letter.is_whitespace();
@@ -39,7 +40,8 @@ fn lines(text: &str) -> Vec<(usize, String)> {
     (1..).zip(bare).filter(|(_, line)| !line.is_empty()).map(|(at, it)| (at, it.into())).collect()
 }
 
-/// What follows the dash of a signature, whatever an encoding or a keyboard has made of that.
+/// Returns the text after the leading dash of a signature line, even if an encoding or a keyboard
+/// has altered the dash.
 fn behind_dash(line: &str) -> Option<&str> {
     let rest = line.trim_start_matches(['—', '–', '―', '－', '-', '?', '\u{fffd}']);
     rest.strip_prefix(' ').map(str::trim_start)
@@ -49,7 +51,8 @@ fn is_base64(line: &str) -> bool {
     line.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte))
 }
 
-/// Only the event and the signatures are so long that mail breaks their lines.
+/// Rejoins lines that an email program has wrapped. Only the event and the signatures are long
+/// enough to be wrapped.
 fn unwrapped(lines: Vec<(usize, String)>) -> Vec<(usize, String)> {
     let mut whole: Vec<(usize, String)> = Vec::new();
     for (number, line) in lines {
@@ -70,14 +73,15 @@ fn unwrapped(lines: Vec<(usize, String)>) -> Vec<(usize, String)> {
     whole
 }
 
-/// Text around a certificate is refused: nobody has signed it, and a reader would take it for genuine
-/// too.
+/// Parses a proof certificate. Surrounding text is rejected, because it is not signed and a reader
+/// might assume that it is.
 pub(super) fn certificate(text: &str) -> Result<Certificate, String> {
     let lines = unwrapped(lines(text));
     let first = lines.iter().position(|(_, line)| line.starts_with("c2sp.org/tlog-proof@"));
     if let Some((number, _)) = first.filter(|first| *first > 0).map(|first| &lines[first]) {
         return Err(format!(
-            "the text before line {number} is no part of the certificate, and is not signed: delete it"
+            "the text before line {number} is not part of the certificate, and is not signed: \
+             delete it"
         ));
     }
     let is_signature = |(_, line): &(usize, String)| line.starts_with("— ");
@@ -85,22 +89,23 @@ pub(super) fn certificate(text: &str) -> Result<Certificate, String> {
     if let Some(signatures @ 3..) = first.and(lines.iter().position(is_signature)) {
         if let Some((number, _)) = lines[signatures..].iter().find(|line| !is_signature(line)) {
             return Err(format!(
-                "the text from line {number} on is no part of the certificate, and is not signed: delete it"
+                "the text from line {number} on is not part of the certificate, and is not \
+                 signed: delete it"
             ));
         }
-        // Its two empty lines stand around the three of the checkpoint.
+        // Restore the two empty lines around the three lines of the checkpoint.
         kept.insert(signatures, "");
         kept.insert(signatures - 3, "");
     }
     (kept.join("\n") + "\n").parse().map_err(|why: Malformed| why.to_string())
 }
 
-/// The policy, and its text with the same lines as the file.
+/// Reads a policy file. Returns the policy and its normalized text, which keeps the line numbers.
 pub(super) fn policy(path: &Path) -> Result<(Policy, String)> {
     let text = read(path)?.replace("\r\n", "\n").replace('\r', "\n");
     let text: String = text.lines().flat_map(|line| [line.trim(), "\n"]).collect();
     let policy =
-        text.parse().map_err(|why| Usage(format!("{} is no policy: {why}", path.display())))?;
+        text.parse().map_err(|why| Usage(format!("{} is not a valid policy: {why}", path.display())))?;
     Ok((policy, text))
 }
 

@@ -1,4 +1,4 @@
-//! `verify`: a certificate against a policy, without a node.
+//! `verify`: checks a proof certificate against a policy, offline.
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -19,24 +19,26 @@ use crate::language::say;
 use crate::output::{Page, Record};
 use crate::words::moment;
 
-/// Check a certificate against the registry's policy; asks no node.
+/// Check a proof certificate against the registry's policy; works offline.
 ///
-/// Exit code 7 means that it proves nothing; the message says what is wrong. Otherwise the answer
-/// says what it proves and what it does not: a pledge may be certified as released.
+/// Exit code 7 means that the certificate proves nothing, and the message gives the cause.
+/// Otherwise, read the output for the scope of the proof: a genuine certificate may show that a
+/// pledge was released.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
-    /// File of the certificate.
+    /// File of the proof certificate.
     file: PathBuf,
-    /// File of the policy. Get it from the registry, never from whoever gave you the certificate.
+    /// Policy file. Get it from the registry, never from the party that gave you the certificate.
     #[arg(long, value_name = "FILE")]
     policy: PathBuf,
-    /// Refuse a certificate that speaks of a time longer ago, such as 30m, 24h or 7d.
+    /// Reject a certificate whose certified time is older than this, such as 30m, 24h or 7d.
     #[arg(long, value_name = "AGE", value_parser = age)]
     max_age: Option<Duration>,
-    /// Take the proof of any event, as `journal proof` makes it; it certifies nothing.
+    /// Accept the inclusion proof of any event, as made by `journal proof`. Such a proof is not a
+    /// certificate.
     #[arg(long)]
     any_event: bool,
-    /// Of the proof of a later policy: file to make with that policy.
+    /// For the proof of a newer policy: file in which to save that policy.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: Option<PathBuf>,
 }
@@ -55,12 +57,13 @@ pub(super) fn refused(file: &Path, why: &dyn Display) -> Coded {
     Coded {
         reason: CERTIFICATE_REFUSED,
         text: format!("do not rely on {}: {why}", file.display()),
-        hint: "see that the policy is the registry's of that time; if it is, ask for the file as it \
-               was saved, or for a new or renewed one",
+        hint: "check that the policy is the one that the registry used at that time; if it is, \
+             ask for the original file, or for a new or renewed certificate",
     }
 }
 
-/// The event of a certificate's text, and who signed it; or why not.
+/// Verifies the text of a certificate. Returns its event and its signers, or the reason for
+/// rejection.
 pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned>), String> {
     let certificate = text::certificate(text)?;
     let cosigned = certificate.verify(policy).map_err(|why| why.to_string())?;
@@ -68,7 +71,7 @@ pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned
         Ok(event) if event.number.checked_sub(1) == Some(certificate.index) => {
             Ok((event, cosigned))
         }
-        _ => Err("its event is not one that this version reads".to_owned()),
+        _ => Err("this version cannot read its event".to_owned()),
     }
 }
 
@@ -79,7 +82,7 @@ impl Verify {
         let (event, cosigned) = proven(&text::read(&self.file)?, &policy).map_err(refused)?;
         let any = || self.any_event.then(|| Claim::of_any(&event, policy.origin()));
         let mut claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
-            refused("its event is in the journal, but is no certificate".to_owned())
+            refused("its event is in the journal, but is not a certificate".to_owned())
         })?;
         let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
         if self
@@ -88,13 +91,13 @@ impl Verify {
         {
             let when = moment(event.ledger_time_ms);
             return Err(refused(format!(
-                "it speaks of {when}, which is longer ago than --max-age"
+                "it shows the state at {when}, which is longer ago than --max-age"
             ))
             .into());
         }
         if let What::PolicySet { policy: next } = &event.what {
             if follows(&policy_text).is_some_and(|before| event.number <= before) {
-                let why = "its policy is an earlier one than yours, and counts no more";
+                let why = "its policy is older than yours, and is no longer valid";
                 return Err(refused(why.to_owned()).into());
             }
             claim.record = claim.record.and(changes(&policy, next).unwrap_or_default());
@@ -111,7 +114,7 @@ impl Verify {
     }
 }
 
-/// What a reader should notice of the next policy.
+/// Summarizes how the next policy differs: the number of required signatures, and the new keys.
 fn changes(held: &Policy, next: &str) -> Option<Record> {
     let next: Policy = next.parse().ok()?;
     let is_known = |key| held.witnesses().iter().any(|known| known.key.public() == key);

@@ -1,4 +1,4 @@
-//! One request to a web server that a person has named: a published log, or a witness.
+//! Sends single HTTP requests to a server that the user has named: a published log or a witness.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,10 +17,10 @@ use rustls::{ClientConfig, RootCertStore};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-/// A tile has 8 KiB.
+/// Maximum size of a response. A tile has 8 KiB.
 const MOST_BYTES: usize = 256 << 10;
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);
-/// Where systems keep the authorities of the web, unless `SSL_CERT_FILE` says.
+/// The usual paths of the system's CA bundle, used unless `SSL_CERT_FILE` is set.
 const AUTHORITIES: [&str; 3] =
     ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
 
@@ -28,7 +28,8 @@ pub(super) fn is_address(text: &str) -> bool {
     text.starts_with("https://") || text.starts_with("http://")
 }
 
-/// A GET of a path below an address, or a POST of a text. No redirection is followed.
+/// Sends a GET request for `path` below `base`, or a POST request if `posted` is given. Redirects
+/// are not followed.
 pub(super) async fn ask(
     base: &str,
     path: &str,
@@ -36,14 +37,14 @@ pub(super) async fn ask(
 ) -> Result<(StatusCode, Bytes)> {
     let address = format!("{}/{path}", base.trim_end_matches('/'));
     let answer = tokio::time::timeout(ANSWER_WITHIN, Box::pin(exchange(&address, posted))).await;
-    let answer = answer.unwrap_or_else(|_| Err(anyhow!("no answer came in time")));
+    let answer = answer.unwrap_or_else(|_| Err(anyhow!("the request timed out")));
     answer.with_context(|| format!("cannot read {address}"))
 }
 
 async fn exchange(address: &str, posted: Option<String>) -> Result<(StatusCode, Bytes)> {
     let uri: Uri = address.parse()?;
     let (Some(authority), true) = (uri.authority(), is_address(address)) else {
-        bail!("an address begins with https:// or http://");
+        bail!("the address must begin with https:// or http://");
     };
     let (host, is_tls) = (authority.host().trim_matches(['[', ']']), address.starts_with("https"));
     let port = authority.port_u16().unwrap_or(if is_tls { 443 } else { 80 });
@@ -69,7 +70,7 @@ async fn exchange(address: &str, posted: Option<String>) -> Result<(StatusCode, 
 fn connector() -> Result<TlsConnector> {
     let usual = || AUTHORITIES.iter().map(Path::new).find(|path| path.exists()).map(Path::to_owned);
     let file = std::env::var_os("SSL_CERT_FILE").map(PathBuf::from).or_else(usual);
-    let file = file.context("this system's authorities were not found: set SSL_CERT_FILE")?;
+    let file = file.context("the system's CA certificates were not found: set SSL_CERT_FILE")?;
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(CertificateDer::pem_file_iter(file)?.flatten());
     let provider = Arc::new(rustls::crypto::ring::default_provider());

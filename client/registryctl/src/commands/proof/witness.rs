@@ -1,4 +1,4 @@
-//! Asks a witness from outside to cosign (c2sp.org/tlog-witness).
+//! Requests a cosignature from an external witness (c2sp.org/tlog-witness).
 
 use std::time::Duration;
 
@@ -11,14 +11,14 @@ use registry_client::proof::{NamedKey, NoteSignature, SignedCheckpoint};
 use super::source::Source;
 use super::web;
 
-/// The witness says what it signed last when it is told another size; the other city's publisher
-/// may come between.
+/// Maximum number of attempts. If we send the wrong previous size, the witness returns the size
+/// that it signed last. The other city's publisher may change that size again before we retry.
 const ATTEMPTS: usize = 3;
 /// Pauses before a request is repeated. Three requests of at most 15 s each and these pauses fit
 /// into the minute between two runs of the publisher.
 const RETRY_DELAYS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(3)];
 
-/// The witness has signed a later checkpoint already, of the other city's publisher.
+/// The witness has already signed a newer checkpoint, sent by the other city's publisher.
 #[derive(Debug, thiserror::Error)]
 #[error("it has signed a later checkpoint already")]
 pub(super) struct Overtaken;
@@ -45,7 +45,7 @@ pub(super) async fn cosignature(
             (StatusCode::OK, _) => {
                 let mut lines = answer.lines().filter_map(|line| line.parse().ok());
                 let own = lines.find(|line| key.signed_at_s(&text, line).is_some());
-                return own.context("its answer has no signature of its key");
+                return own.context("its response contains no signature by its key");
             }
             (StatusCode::CONFLICT, Ok(last)) if last != old => old = last,
             (StatusCode::CONFLICT, Ok(_)) | (StatusCode::UNPROCESSABLE_ENTITY, _) => {
@@ -54,7 +54,7 @@ pub(super) async fn cosignature(
             (status, _) => bail!("it answers {status}"),
         }
     }
-    bail!("others keep it busy with this log")
+    bail!("other publishers keep updating this log at the witness")
 }
 
 /// Sends the request, and repeats it while the witness is busy or unreachable. Repeating is safe:
