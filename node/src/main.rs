@@ -62,9 +62,10 @@ struct Args {
     clock_offset_ms: i64,
 }
 
-/// The node allocates and frees thousands of decoded requests and responses at a time. The system
-/// allocator kept returning that memory to the kernel and requesting it again, which cost a quarter
-/// of all CPU time.
+/// The node allocates and frees thousands of decoded requests and responses at a time.
+///
+/// The system allocator kept returning that memory to the kernel and requesting it again, which
+/// cost a quarter of all CPU time.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

@@ -1,9 +1,8 @@
-/* Settings of the allocator, which looks for this name before the environment's MALLOC_CONF.
+/* Settings for jemalloc, which reads this symbol before the MALLOC_CONF environment variable.
 
-   Large blocks come and go with every flush: their memory is kept for a while like that of
-   small ones instead of going back to the kernel at once. What half a second long nobody wanted
-   goes back: a snapshot that arrives takes 30 MiB, not 120. So it does where nobody asks for
-   memory any more, by a thread that looks after that: a node at rest takes what it took when it
-   was new. */
+   Every flush allocates and frees large blocks. They are cached like small blocks instead of
+   being returned to the kernel immediately. Memory that stays unused for half a second is
+   returned, so receiving a snapshot takes 30 MiB instead of 120 MiB. A background thread returns
+   it even when nothing allocates, so an idle node shrinks back to its initial size. */
 const char *malloc_conf =
     "oversize_threshold:0,dirty_decay_ms:500,muzzy_decay_ms:0,background_thread:true";

@@ -1,5 +1,6 @@
-//! The node's openraft type configuration, and the wire and disk encoding of those types. Only this
-//! module, `raft` and `storage` use openraft.
+//! The node's openraft type configuration, and the wire and disk encoding of those types.
+//!
+//! Only this module, `raft`, `storage`, `restore` and the benchmark helpers use openraft.
 
 mod runtime;
 pub(crate) mod wire;

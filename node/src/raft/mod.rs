@@ -1,7 +1,7 @@
 //! Consensus: one Raft log, replicated across both cities.
 //!
 //! The rest of the node proposes commands, requests read barriers and reads the applied ledger.
-//! Only this module, `consensus_types` and `storage` use openraft.
+//! The services never use openraft directly.
 //!
 //! Pitfalls of openraft and the layers below it. Review them at every upgrade:
 //!

@@ -215,7 +215,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     let (mut was_behind, mut tried_at) = (None, None::<Instant>);
     loop {
         let leads = consensus.leads();
-        // The same responses carry this node's watermark, which the startup check is waiting for.
+        // Hello responses also carry this node's watermark, which the startup check is waiting for.
         let is_urgent = !clock.was_compared() || durability.no_part() == Some(NoPart::Asking);
         let interval = match (!is_urgent, leads) {
             (false, _) => Duration::ZERO,
