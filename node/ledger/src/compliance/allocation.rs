@@ -1,5 +1,4 @@
-//! Allocation from a province's account to its firms, and recall of what was
-//! too much.
+//! Allocation from a province's account to its firms, and recall of excess allocations.
 
 use super::{
     Allocation, AllocationKind, ComplianceReceipt, EntryFilter, ProvinceCode, QUANTITY,
@@ -104,7 +103,9 @@ impl Ledger {
         Ok(ComplianceReceipt::Allocated { allocation, holding: after }.into())
     }
 
-    /// A firm without verified emissions of an earlier year has no limit: nothing says it.
+    /// Checks a pre-allocation against the allowed share of the firm's latest verified emissions. A
+    /// firm with no verified emissions for an earlier year has no limit, because there is no basis
+    /// for one.
     fn check_pre_allocation(
         &self,
         account: AccountId,

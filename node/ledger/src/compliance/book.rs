@@ -1,5 +1,4 @@
-//! Entries that are numbered from 1 and stay for ever, found by account and by
-//! province without a search.
+//! An append-only list of entries, numbered from 1 and indexed by account and by province.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +7,12 @@ use super::types::{
 };
 use crate::types::AccountId;
 
-/// What an entry is found by.
+/// The keys by which an entry is indexed.
 pub(crate) trait Entry {
     fn account(&self) -> AccountId;
     fn province(&self) -> Option<ProvinceCode>;
 
-    /// Another account that finds it among its own.
+    /// Returns a second account under which the entry is indexed, if any.
     fn other_account(&self) -> Option<AccountId> {
         None
     }
@@ -55,13 +54,13 @@ impl Entry for Surrender {
     }
 }
 
-/// All entries of a kind.
+/// All entries of one kind.
 #[derive(Clone, Debug)]
 pub(crate) struct Book<T> {
     entries: Vec<T>,
-    /// Index: numbers by account.
+    /// Index of entry numbers by account.
     by_account: BTreeMap<AccountId, Vec<u64>>,
-    /// Index: numbers by province.
+    /// Index of entry numbers by province.
     by_province: BTreeMap<ProvinceCode, Vec<u64>>,
 }
 
@@ -72,12 +71,12 @@ impl<T> Default for Book<T> {
 }
 
 impl<T: Entry> Book<T> {
-    /// Entries so far: the last one's number.
+    /// Returns the number of the last entry, which is also the number of entries.
     pub(crate) fn last(&self) -> u64 {
         u64::try_from(self.entries.len()).unwrap_or(u64::MAX)
     }
 
-    /// Number of the next entry.
+    /// Returns the number that the next entry will get.
     pub(crate) fn next(&self) -> u64 {
         self.last().saturating_add(1)
     }
@@ -90,7 +89,8 @@ impl<T: Entry> Book<T> {
         self.entries.iter()
     }
 
-    /// Appends the entry with the next number, or replaces one about the same account.
+    /// Appends the entry with the next number, or replaces an existing entry. A replacement must be
+    /// about the same account, because the indexes are not updated.
     pub(crate) fn put(&mut self, number: u64, entry: T) {
         if let Some(before) = place(number).and_then(|at| self.entries.get_mut(at)) {
             *before = entry;
@@ -105,7 +105,7 @@ impl<T: Entry> Book<T> {
         self.entries.push(entry);
     }
 
-    /// In order of number, from the one after `after`.
+    /// Returns up to `limit` matching entries with numbers greater than `after`, in order.
     pub(crate) fn after(&self, filter: EntryFilter, after: u64, limit: usize) -> Vec<&T> {
         let own = |account| self.by_account.get(account).map_or(&[][..], Vec::as_slice);
         let of = |province| self.by_province.get(province).map_or(&[][..], Vec::as_slice);

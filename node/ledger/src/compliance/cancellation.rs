@@ -1,4 +1,4 @@
-//! Voluntary cancellation: for good, and for everybody to see.
+//! Voluntary cancellation, which is permanent and public.
 
 use super::{Cancellation, ComplianceReceipt, into_control_account, less_of, minus};
 use crate::journal::{EventKind, GoodsControl, Position};

@@ -1,9 +1,8 @@
-//! Carry-over: so much of an old vintage is burned, and as much of a later one
-//! minted.
+//! Carry-over: allowances of an old vintage are retired, and the same quantity of a later vintage
+//! is issued.
 //!
-//! What an account may carry over into a vintage depends on what it has sold.
-//! That is added up here from the trades of the days named, so that trades
-//! themselves need not keep it.
+//! An account's limit depends on its net sales. These are computed here from the trades of the
+//! given days, so that settling a trade does not have to maintain them.
 
 use super::{
     CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY, Sector,
@@ -111,7 +110,8 @@ impl Ledger {
         Ok(ComplianceReceipt::CarriedOver { carry_over, from: old, to: new }.into())
     }
 
-    /// The days are over, and nothing of them can change any more.
+    /// Checks that all days from `from` to `to` have passed and that their trades can no longer
+    /// change.
     pub(super) fn check_window(&self, from: Date, to: Date) -> Result<(), Rejection> {
         const FIELD: &str = "sold_to_date";
         let refuse = |reason, message| Err(Rejection::new(reason, FIELD, message));
@@ -137,8 +137,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// What an account sold less what it bought on some final days, of all
-    /// vintages before one.
+    /// Returns an account's net sales on the final days from `from` to `to`, counting only vintages
+    /// earlier than `before`.
     pub(super) fn net_sold(&self, account: AccountId, before: u16, from: Date, to: Date) -> i128 {
         let days = self.days.range(from..).take_while(|(date, _)| **date <= to);
         days.fold(0_i128, |net, (_, day)| net.saturating_add(day.net_sold(account, before)))
@@ -147,13 +147,14 @@ impl Ledger {
 }
 
 impl Compliance {
-    /// What an account has carried over into a vintage so far.
+    /// Returns the quantity that an account has carried over into a vintage so far.
     pub(super) fn carried_into(&self, account: AccountId, to: InstrumentCode) -> Quantity {
         self.carried_into.get(&(account, to)).copied().unwrap_or_default()
     }
 }
 
-/// An allowance into one of a later vintage, which is answered.
+/// Checks that `from` is an allowance and `to` is an allowance of a later vintage. Returns the
+/// later vintage.
 pub(super) fn check_vintages(
     from: InstrumentCode,
     to: InstrumentCode,

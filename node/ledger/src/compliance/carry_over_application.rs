@@ -1,5 +1,5 @@
-//! Carry-over by application: the firm's tonnes are set aside when it applies, and become those
-//! of the later vintage when two officers process a batch.
+//! Carry-over by application. The firm's allowances are set aside when it applies, and become the
+//! later vintage when two officers process a batch of applications.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,7 +45,8 @@ impl Ledger {
         }
     }
 
-    /// The old vintage's last usable day does not bind: firms apply after it.
+    /// Applies for a carry-over. The old vintage's last usable day does not apply here, because
+    /// firms apply after it.
     fn apply_carry_over(
         &mut self,
         account: AccountId,
@@ -130,8 +131,11 @@ impl Ledger {
         Ok(MarketReceipt::Application { application }.into())
     }
 
-    /// A limit that was lowered since binds, as does a deadline that turned out missed. A court's
-    /// freeze of the account makes it wait.
+    /// Processes a batch of applications atomically.
+    ///
+    /// Each application is checked again, so a limit that was lowered or a deadline that turned out
+    /// to be missed rejects the batch. An application of a frozen account must wait until the
+    /// freeze ends.
     fn process_carry_overs(
         &mut self,
         numbers: &[u64],
@@ -167,7 +171,7 @@ impl Ledger {
         Ok(MarketReceipt::Processed { applications }.into())
     }
 
-    /// Of an application that was checked.
+    /// Executes an application that has already been checked.
     fn carry_application_over(
         &mut self,
         open: &CarryOverApplication,
@@ -221,7 +225,8 @@ impl Ledger {
         ended
     }
 
-    /// Another account's is unknown here.
+    /// Returns a pending application. If `of` is given, another account's application is reported
+    /// as unknown.
     fn pending_application(
         &self,
         number: u64,

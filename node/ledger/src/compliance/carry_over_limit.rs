@@ -1,5 +1,5 @@
-//! Who may carry over, and how much: the least of what a firm held at the cut-off, and a base
-//! with a share of what it sold net.
+//! Eligibility and limits for carry-over. The limit is the smaller of the firm's holding at the
+//! cut-off and a base quantity plus a share of its net sales.
 
 use std::collections::BTreeSet;
 
@@ -18,14 +18,14 @@ use crate::types::{AccountId, AccountKind, Date, InstrumentCode, Quantity};
 
 const ACCOUNT: &str = "account_id";
 
-/// Where an account stands with the carry-over into a vintage.
+/// An account's status for the carry-over into one vintage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CarryOverStanding {
     pub fixed: Option<CarryOverLimit>,
-    /// Carried over, or applied for.
+    /// The quantity carried over or applied for.
     pub used: Quantity,
     pub terms: CarryOverTerms,
-    /// By the registry's own days.
+    /// Net sales according to the registry's own settlement days.
     pub net_sold: Quantity,
     pub is_emitter: bool,
     pub missed_years: Vec<ComplianceYear>,
@@ -33,7 +33,7 @@ pub struct CarryOverStanding {
 
 impl Ledger {
     /// # Errors
-    /// `UNKNOWN_ACCOUNT`, `WRONG_INSTRUMENT`, `VINTAGE_NOT_ALLOWED`.
+    /// Rejects with `UNKNOWN_ACCOUNT`, `WRONG_INSTRUMENT` or `VINTAGE_NOT_ALLOWED`.
     pub fn carry_over_standing(
         &self,
         account: AccountId,
@@ -133,7 +133,8 @@ impl Ledger {
         Ok(held.min(saturated(self.firms_limit(account, sector, vintage, net_sold.0.into(), days))))
     }
 
-    /// The limit before the holding bounds it. `sector` counts only if none is recorded.
+    /// Returns a firm's limit before it is capped at the holding. `sector` is used only if the firm
+    /// has no recorded sectors.
     pub(super) fn firms_limit(
         &self,
         account: AccountId,
@@ -152,7 +153,8 @@ impl Ledger {
         )
     }
 
-    /// Key emitters only, and none that missed a deadline of the years before.
+    /// Checks that the account may carry over: it must be a key emitter that has missed no
+    /// surrender deadline of the relevant earlier years.
     pub(super) fn require_may_carry_over(
         &self,
         account: AccountId,
@@ -177,7 +179,7 @@ impl Ledger {
         counted.filter(|line| self.has_missed(line, self.today())).map(|line| line.year).collect()
     }
 
-    /// That a limit has room for so much beside what is `used` of it.
+    /// Checks that `quantity` plus the quantity already `used` does not exceed the limit.
     pub(super) fn check_carry_over_room(
         limit: &CarryOverLimit,
         used: Quantity,

@@ -1,23 +1,23 @@
-//! A firm's limit of carry-over, and its applications.
+//! Types for carry-over by application: commands, limits and applications.
 
 use super::ProvinceCode;
 use super::book::Entry;
 use crate::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
-/// Limits that one order fixes, and applications that one processes.
+/// Maximum number of limits that one command sets, and of applications that one command processes.
 pub const CARRY_OVERS_PER_ORDER: usize = 500;
 
-/// What is asked around a carry-over by application.
+/// A command for carry-over by application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CarryOverCommand {
-    /// Fixes limits, all or none; needs a checker.
+    /// Sets several firms' limits atomically. Needs a checker.
     FixLimits { to: InstrumentCode, cut_off: Date, firms: Vec<CarryOverFigures>, document: String },
-    /// Sets registered tonnes aside.
+    /// Applies for a carry-over, and sets the registered allowances aside.
     Apply { account: AccountId, from: InstrumentCode, to: InstrumentCode, quantity: Quantity },
-    /// Gives them back.
+    /// Declines an application, and returns its allowances.
     Decline { account: AccountId, application: u64, reason: String },
-    /// Carries applications out, all or none; needs a checker.
+    /// Executes several applications atomically. Needs a checker.
     Process { applications: Vec<u64>, document: String },
 }
 
@@ -30,23 +30,24 @@ pub enum Sector {
     Aluminium,
 }
 
-/// What a firm's limit follows from.
+/// The figures from which a firm's limit is computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CarryOverFigures {
     pub account: AccountId,
     pub sector: Sector,
-    /// Of all earlier vintages at the cut-off. The state has no past, so whoever puts the
-    /// approval into the log holds this against [`crate::history::held_for_carry_over`].
+    /// The holding of all earlier vintages at the cut-off. The ledger's state has no history, so
+    /// the node that appends the approval to the log validates this against
+    /// [`crate::history::held_for_carry_over`].
     pub held: Quantity,
-    /// By the exchange's books.
+    /// Net sales according to the exchange's books.
     pub net_sold: Quantity,
-    /// The registry began too late to know either.
+    /// Whether both figures are imported, because the registry started too late to know them.
     pub is_taken_over: bool,
-    /// The firm's own deadline, if a court kept it from applying.
+    /// The firm's individual deadline, if a court order prevented it from applying in time.
     pub apply_until: Option<Date>,
 }
 
-/// Most that a firm carries over into a vintage.
+/// The maximum that a firm may carry over into a vintage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CarryOverLimit {
     pub figures: CarryOverFigures,
@@ -57,7 +58,7 @@ pub struct CarryOverLimit {
     pub document: String,
 }
 
-/// Where an application stands.
+/// The state of a carry-over application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CarryOverState {
     Pending,
@@ -65,10 +66,10 @@ pub enum CarryOverState {
     Declined,
 }
 
-/// An application to carry over, and what became of it.
+/// An application to carry over, with its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CarryOverApplication {
-    /// From 1.
+    /// The application's number, starting at 1.
     pub number: u64,
     pub account: AccountId,
     pub from: InstrumentCode,
@@ -77,7 +78,7 @@ pub struct CarryOverApplication {
     pub state: CarryOverState,
     pub applied_at: LedgerTime,
     pub decided_at: Option<LedgerTime>,
-    /// Why it was declined; empty otherwise.
+    /// The reason for declining. Empty unless the application was declined.
     pub reason: String,
 }
 

@@ -4,172 +4,174 @@ use super::types::{AllocationKind, ComplianceYear, ProvinceCode, TransferCause};
 use crate::holder::Succession;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
-/// What is asked for around a year's obligations.
+/// A command of yearly compliance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ComplianceCommand {
-    /// Says to which province an emitter's account belongs, or which account of
-    /// the kind "province" is that province's own.
+    /// Assigns an emitter's account to a province, or makes an account of the kind "province" that
+    /// province's own account.
     AssignProvince {
         account: AccountId,
         province: ProvinceCode,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Gives tonnes of a province's account to one of its firms; needs a checker.
+    /// Allocates allowances from a province's account to one of its firms. Needs a checker.
     Allocate {
-        /// Whose account gives.
+        /// The province whose account is debited.
         province: ProvinceCode,
-        /// Who receives.
+        /// The receiving firm's account.
         account: AccountId,
         instrument: InstrumentCode,
         /// Pre-allocation or true-up.
         kind: AllocationKind,
-        /// How much, > 0.
+        /// The quantity, which must be positive.
         quantity: Quantity,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Takes tonnes out of circulation that were too much; needs a checker.
+    /// Retires allowances that were allocated in excess. Needs a checker.
     Recall {
-        /// A firm, or a province's own account.
+        /// A firm's account, or a province's own account.
         account: AccountId,
         instrument: InstrumentCode,
-        /// How much, > 0.
+        /// The quantity, which must be positive.
         quantity: Quantity,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Enters a firm's verified emissions of a year for the first time.
+    /// Records a firm's verified emissions for a year for the first time.
     RecordEmissions {
-        /// The province that enters them; `None` when the registry does.
+        /// The province that records them, or `None` if the registry does.
         by: Option<ProvinceCode>,
         account: AccountId,
         year: ComplianceYear,
-        /// How much, >= 0.
+        /// The verified emissions, which must not be negative.
         verified: Quantity,
-        /// Of the verification report.
+        /// Hash of the verification report.
         report_sha256: [u8; 32],
     },
-    /// Replaces an entry of verified emissions by a new one; needs a checker.
+    /// Replaces an entry of verified emissions with a new entry. Needs a checker.
     CorrectEmissions {
-        /// Number of the entry that counts now.
+        /// Number of the entry that is currently in force.
         corrects: u64,
-        /// How much, >= 0.
+        /// The verified emissions, which must not be negative.
         verified: Quantity,
-        /// Of the new verification report.
+        /// Hash of the new verification report.
         report_sha256: [u8; 32],
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Sets tonnes aside for the province to approve.
+    /// Applies to surrender, and sets the units aside until the province decides.
     ApplySurrender {
         account: AccountId,
         year: ComplianceYear,
         instrument: InstrumentCode,
-        /// How much, > 0.
+        /// The quantity, which must be positive.
         quantity: Quantity,
     },
-    /// The province says yes: surrendered for good.
+    /// Approves a surrender, which retires its units permanently.
     ApproveSurrender {
-        /// The province that was asked.
+        /// The province that received the application.
         province: ProvinceCode,
         /// The application's number.
         surrender: u64,
     },
-    /// The province says no: the holder has the tonnes back.
+    /// Declines a surrender, and returns its units to their holder.
     DeclineSurrender {
-        /// The province that was asked.
+        /// The province that received the application.
         province: ProvinceCode,
         /// The application's number.
         surrender: u64,
-        /// 1 to 200 bytes.
+        /// The reason, 1 to 200 bytes.
         reason: String,
     },
-    /// A firm asks another holder for allowances to surrender.
+    /// Asks another holder to surrender allowances on a firm's behalf.
     AskHelp {
         account: AccountId,
         helper: AccountId,
         year: ComplianceYear,
         instrument: InstrumentCode,
-        /// How much, > 0.
+        /// The quantity, which must be positive.
         quantity: Quantity,
     },
-    /// The helper sets them aside for the firm's province to approve.
+    /// Accepts a request for help, and sets the helper's allowances aside until the firm's province
+    /// decides.
     GiveHelp {
         helper: AccountId,
         /// The application's number.
         surrender: u64,
     },
-    /// Ends a request for help that its helper has not answered.
+    /// Ends a request for help to which the helper has not yet agreed.
     DeclineHelp {
-        /// The helper, or the firm.
+        /// The account that ends the request: the helper or the firm.
         party: AccountId,
         /// The application's number.
         surrender: u64,
-        /// 1 to 200 bytes.
+        /// The reason, 1 to 200 bytes.
         reason: String,
     },
-    /// Surrenders a firm's withheld allocation from its province's account; needs a checker.
+    /// Surrenders a firm's withheld allocation from its province's account. Needs a checker.
     EntrustSurrender {
-        /// Whose account gives.
+        /// The province whose account is debited.
         province: ProvinceCode,
-        /// Who owes.
+        /// The firm that has the obligation.
         account: AccountId,
         year: ComplianceYear,
         instrument: InstrumentCode,
-        /// What was withheld, > 0.
+        /// The quantity withheld, which must be positive.
         quantity: Quantity,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Turns tonnes of an old vintage into a later one; needs a checker.
+    /// Converts allowances of an old vintage into a later vintage. Needs a checker.
     CarryOver {
         account: AccountId,
-        /// What is burned.
+        /// The old vintage, which is retired.
         from: InstrumentCode,
-        /// What is minted.
+        /// The later vintage, which is issued.
         to: InstrumentCode,
-        /// How much, > 0.
+        /// The quantity, which must be positive.
         quantity: Quantity,
         /// First day whose trades count.
         sold_from: Date,
-        /// Last day whose trades count: over, and every day up to it final.
+        /// Last day whose trades count. It must have passed, and every day up to it must be final.
         sold_to: Date,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Gives tonnes up for good.
+    /// Cancels units voluntarily and permanently.
     Cancel {
         account: AccountId,
         instrument: InstrumentCode,
-        /// How much, > 0.
+        /// The quantity, which must be positive.
         quantity: Quantity,
-        /// On whose behalf, 1 to 200 bytes.
+        /// The party on whose behalf the units are cancelled, 1 to 200 bytes.
         beneficiary: String,
-        /// What for, 1 to 200 bytes.
+        /// The purpose of the cancellation, 1 to 200 bytes.
         reason: String,
     },
-    /// Moves tonnes to another holder without a trade; needs a checker.
+    /// Transfers units to another holder without a trade. Needs a checker.
     Transfer {
         cause: TransferCause,
-        /// Who gives.
+        /// The account that is debited.
         from: AccountId,
-        /// Who receives.
+        /// The account that is credited.
         to: AccountId,
-        /// Of what and how much, > 0; `None` for all that is registered.
+        /// The instrument and a positive quantity, or `None` to transfer all registered units.
         part: Option<(InstrumentCode, Quantity)>,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
-        /// Of the document.
+        /// Hash of the document.
         document_sha256: [u8; 32],
         succession: Succession,
     },
 }
 
 impl ComplianceCommand {
-    /// Whether it takes effect by an approval alone.
+    /// Returns whether the command takes effect only through a checker's approval.
     ///
-    /// Source: "Control" of the market's rules; a carry-over mints units.
+    /// The list follows the section "Control" of the market's rules. A carry-over is included
+    /// because it issues units.
     #[must_use]
     pub fn needs_checker(&self) -> bool {
         match self {

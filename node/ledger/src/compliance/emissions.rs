@@ -1,4 +1,4 @@
-//! Verified emissions: entered once, corrected only by a further entry.
+//! Verified emissions. They are recorded once, and corrected only by adding a new entry.
 
 use super::{ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode};
 use crate::journal::EventKind;

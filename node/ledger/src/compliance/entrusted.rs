@@ -1,7 +1,8 @@
-//! A firm's allocation that its province withheld (差异化), say because a court froze the firm:
-//! the province entrusts the registry, which surrenders it from the province's account.
+//! Entrusted surrender of an allocation that a province withheld from a firm (差异化), for example
+//! because a court froze the firm's account.
 //!
-//! What the firm does not owe goes to the firm; what is missing it still owes.
+//! The registry surrenders the allowances from the province's account on the province's
+//! instruction. Any surplus goes to the firm, and the firm still owes any shortfall.
 
 use super::surrender::require_allowance;
 use super::{

@@ -1,4 +1,4 @@
-//! Allowances that were surrendered beyond the corrected emissions go back to their holder.
+//! Returns allowances to their holder if they were surrendered in excess of corrected emissions.
 
 use super::{
     QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of, negative, plus,
@@ -13,7 +13,8 @@ use crate::text;
 use crate::types::Quantity;
 
 impl Ledger {
-    /// The surrender keeps its number and counts with the remaining quantity, which can be zero.
+    /// Returns part of an approved surrender. The surrender keeps its number and counts with the
+    /// remaining quantity, which can be zero.
     pub(crate) fn return_excess(
         &mut self,
         number: u64,

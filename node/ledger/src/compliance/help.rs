@@ -1,8 +1,9 @@
-//! Another holder's allowances for a firm that cannot buy any, say because a court froze its
-//! money. The firm asks, the helper gives, the firm's province decides as about any surrender.
+//! Surrender with another holder's allowances, for a firm that cannot buy any, for example because
+//! a court froze its money.
 //!
-//! The firm asks first, so that nobody learns or blocks its obligation unasked. The tonnes never
-//! enter its account, and are no sale.
+//! The firm asks, the helper provides the allowances, and the firm's province decides as for any
+//! surrender. The firm must ask first, so that nobody can learn or block its obligation without its
+//! consent. The allowances never enter the firm's account, and do not count as a sale.
 
 use super::surrender::require_allowance;
 use super::{
@@ -19,14 +20,15 @@ use crate::rejection::{Reason, Rejection};
 use crate::text;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 
-/// Requests of one firm that wait for their helpers.
+/// Maximum number of one firm's requests that may await their helpers.
 pub const HELP_ASKED_LIMIT: usize = 16;
 
 const HELPER: &str = "helper_account_id";
 const SURRENDER: &str = "surrender_id";
 
 impl Ledger {
-    /// Sets nothing aside, and tells nothing of what the helper holds.
+    /// Records a request for help. It sets nothing aside, and reveals nothing about the helper's
+    /// holdings.
     pub(super) fn ask_help(
         &mut self,
         account: AccountId,
@@ -73,7 +75,8 @@ impl Ledger {
         Ok(self.surrender_receipt(surrender, account))
     }
 
-    /// The helper's yes. From now on it is an application, and as timely as this moment.
+    /// Accepts a request for help. The request becomes an application, and the current time counts
+    /// as its time of application.
     pub(super) fn give_help(
         &mut self,
         helper: AccountId,
@@ -106,7 +109,7 @@ impl Ledger {
         Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
     }
 
-    /// The helper's no, or the firm takes its request back.
+    /// Ends a request for help, because the helper declines it or the firm withdraws it.
     pub(super) fn decline_help(
         &mut self,
         party: AccountId,
@@ -136,7 +139,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// A request that waits for its helper. To others than its two parties it is unknown.
+    /// Returns a request that awaits its helper. It is reported as unknown to any account other
+    /// than its two parties.
     fn asked_help(&self, party: AccountId, number: u64) -> Result<Surrender, Rejection> {
         self.require_market_rules()?;
         let is_of_party = |found: &&Surrender| {
@@ -154,7 +158,8 @@ impl Ledger {
     }
 }
 
-/// Of a surrender with a helper, whoever said no.
+/// Returns the event for a declined surrender that has a helper, regardless of which party declined
+/// it.
 pub(super) fn declined(surrender: &Surrender) -> EventKind {
     EventKind::HelpDeclined {
         surrender: surrender.number,

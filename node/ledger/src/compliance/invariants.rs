@@ -1,4 +1,4 @@
-//! What must hold of yearly compliance, computed from the entries alone.
+//! Invariants of yearly compliance, recomputed from the entries alone.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,11 @@ use crate::ledger::Ledger;
 use crate::types::{AccountKind, Quantity};
 
 impl Ledger {
-    /// Sums agree with the entries; what waits for a province is set aside, and
-    /// nothing else is; provinces fit their accounts.
+    /// Checks the invariants of yearly compliance:
+    ///
+    /// - The cached sums agree with the entries.
+    /// - Pending-out holdings equal the pending surrenders, carry-over applications and locks.
+    /// - The provinces' indexes agree with the kinds of their accounts.
     pub(crate) fn check_compliance(&self) -> Result<(), BrokenInvariant> {
         let compliance = &self.compliance;
         compliance.check_sums()?;
@@ -93,8 +96,8 @@ impl Compliance {
         })
     }
 
-    /// Every tonne of an item is left, waits for a province, or is in one instruction; what is
-    /// used is what counts for obligations.
+    /// Checks that every tonne of an item is unused, awaits a province, or is in exactly one
+    /// instruction, and that the used tonnes equal those counted for obligations.
     fn check_offsets(&self) -> Result<(), BrokenInvariant> {
         let mut parts: BTreeMap<u64, [Quantity; 2]> = BTreeMap::new();
         for instruction in self.instructions.iter() {

@@ -1,4 +1,5 @@
-//! A firm cannot surrender a purchase that officers have not delivered yet.
+//! Grace for late deliveries, because a firm cannot surrender a purchase that officers have not yet
+//! delivered.
 //!
 //! For example, a firm buys 100 t on 31 December, and the day is delivered on 4 January. With 30
 //! days of grace, those 100 t of its obligation are due on 3 February.
@@ -17,9 +18,10 @@ pub(super) struct LatePurchase {
 }
 
 impl Ledger {
-    /// Notes that a day's trades, or one of its held trades, have just been delivered. A delivery
-    /// more than `grace-days` after the day belongs to history that is being loaded, and excuses
-    /// nobody.
+    /// Records that a day's trades, or one of its held trades, have just been delivered.
+    ///
+    /// A delivery more than `grace-days` after the day is treated as historical data being
+    /// imported, and gives no grace.
     pub(crate) fn note_delivery(&mut self, date: Date) {
         let today = self.today();
         if self.excuses_delays() && date < today && today <= self.end_of_grace(date) {
@@ -35,8 +37,8 @@ impl Ledger {
         self.rules_version() >= DELAYS_ARE_EXCUSED
     }
 
-    /// Whether trades that were made by `due` are undelivered or held. Until they are resolved,
-    /// nobody can know whether a firm was late on that date.
+    /// Returns whether trades made on or before `due` are undelivered or held. Until they are
+    /// resolved, it is unknown whether a firm was late on that date.
     pub(super) fn awaits_delivery(&self, due: Date, today: Date) -> bool {
         self.days.last_key_value().is_some_and(|(date, day)| {
             let is_delivered =
@@ -48,7 +50,8 @@ impl Ledger {
         })
     }
 
-    /// The firm's purchases on days that were traded by one of `dues` and delivered after it.
+    /// Returns the firm's purchases that were traded on or before one of `dues` and delivered after
+    /// it.
     pub(super) fn late_purchases(&self, account: AccountId, dues: &[Date]) -> Vec<LatePurchase> {
         let spans_a_due_date = |(traded_on, delivered_on): &(&Date, &Date)| {
             dues.iter().any(|due| (**traded_on..**delivered_on).contains(due))

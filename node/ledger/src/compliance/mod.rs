@@ -1,10 +1,9 @@
-//! Yearly compliance: provinces allocate, emissions are verified, firms
-//! surrender, old vintages are carried over, holders cancel, tonnes change
-//! hands without a trade.
+//! Yearly compliance: allocation, verified emissions, surrender, carry-over, voluntary
+//! cancellation, and transfers without a trade.
 //!
-//! The state is the entries; sums over them are indexes that loading rebuilds.
-//! Nothing here is touched by a trade: what a firm has sold is added up from
-//! the days' trades when it matters.
+//! Only the entries are stored. Sums over them are indexes that are rebuilt on loading. Trades
+//! never touch this state: a firm's net sales are computed from the days' trades when they are
+//! needed.
 
 mod allocation;
 mod book;
@@ -68,10 +67,10 @@ pub use types::{
     TransferCause,
 };
 
-/// Where every number of tonnes is refused.
+/// The field named in every rejection of a quantity.
 const QUANTITY: &str = "quantity_tco2e";
 
-/// All entries, and what they add up to.
+/// All compliance entries, and the indexes derived from them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Compliance {
     pub(crate) provinces: BTreeMap<AccountId, ProvinceCode>,
@@ -84,29 +83,30 @@ pub(crate) struct Compliance {
     pub(crate) offsets: Book<Offset>,
     pub(crate) instructions: Book<OffsetInstruction>,
 
-    /// Index: the accounts that are the provinces' own.
+    /// Index of each province's own account.
     own_accounts: BTreeMap<ProvinceCode, AccountId>,
-    /// Index: the provinces' firms.
+    /// Index of each province's firms.
     firms: BTreeMap<ProvinceCode, BTreeSet<AccountId>>,
-    /// Index: what each firm owes for a year; none before its emissions.
+    /// Index of obligations by year and firm. An obligation exists once the firm's emissions are
+    /// recorded.
     years: BTreeMap<(ComplianceYear, AccountId), YearLine>,
-    /// Index: applications that wait for a helper or a province, by firm and by helper.
+    /// Index of undecided surrender applications, under both the firm and the helper.
     waiting: BTreeSet<(AccountId, u64)>,
-    /// Index: where tonnes went for good.
+    /// Index of the permanently retired quantities, by instrument.
     retired: BTreeMap<InstrumentCode, Retired>,
-    /// Index: what accounts have carried over into a vintage.
+    /// Index of the quantities carried over, by account and target vintage.
     carried_into: BTreeMap<(AccountId, InstrumentCode), Quantity>,
-    /// Index: the same of applications that wait.
+    /// Index of the quantities in pending carry-over applications, by account and target vintage.
     applied_into: BTreeMap<(AccountId, InstrumentCode), Quantity>,
-    /// Index: offsets by what the other registry calls them.
+    /// Index of offsets by the CCER registry's reference.
     offsets_by_reference: BTreeMap<String, u64>,
     /// The first offset under each reference, in the form of `text::comparable`.
     offsets_by_comparable_reference: BTreeMap<String, u64>,
-    /// Index: instructions that wait for the other registry.
+    /// Index of the instructions that await the CCER registry's response.
     open_instructions: BTreeSet<u64>,
 }
 
-/// What a firm owes for a year.
+/// A firm's obligation for one year, and the quantities surrendered and pending against it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct YearLine {
     emissions: u64,
@@ -120,7 +120,7 @@ impl YearLine {
         types::left_of(self.verified, self.surrendered.total())
     }
 
-    /// What is surrendered and what waits, together.
+    /// Returns the surrendered and pending quantities together.
     fn asked(&self) -> Result<Means, Rejection> {
         Ok(Means {
             allowances: plus(self.surrendered.allowances, self.pending.allowances)?,
@@ -128,7 +128,7 @@ impl YearLine {
         })
     }
 
-    /// What is neither surrendered nor waits for a province.
+    /// Returns the part of the obligation that is neither surrendered nor pending.
     fn not_asked_yet(&self) -> Quantity {
         types::left_of(self.shortfall(), self.pending.total())
     }
@@ -192,7 +192,8 @@ impl Ledger {
         }
     }
 
-    /// What an account holds of an instrument, and that so much of it is registered.
+    /// Returns an account's holding of an instrument, after checking that at least `quantity` is
+    /// registered.
     pub(crate) fn registered(
         &self,
         account: AccountId,
@@ -216,11 +217,11 @@ impl Ledger {
         Ok(holding)
     }
 
-    /// Takes tonnes that an account no longer holds out of the instrument's sum. Where they
-    /// went the entry's record says.
+    /// Subtracts retired units from the instrument's total holdings. The entry's own record adds
+    /// them to a control account.
     fn retire(&mut self, instrument: InstrumentCode, quantity: Quantity) {
         self.change(record::Instrument(instrument), |known| {
-            // What an account held is a part of it.
+            // This cannot underflow, because the account's holding was part of the total.
             known.held = known.held.checked_sub(quantity).unwrap_or_default();
         });
     }
@@ -241,7 +242,7 @@ impl Compliance {
             GoodsControl::Recalled => &mut retired.recalled,
             GoodsControl::Issued => return,
         };
-        // At most what was issued.
+        // This cannot overflow, because the sum is at most the quantity issued.
         *sum = sum.checked_add(quantity).unwrap_or_default();
     }
 
@@ -250,7 +251,8 @@ impl Compliance {
     }
 }
 
-/// An instrument's tonnes fit one number, so neither of these is ever refused.
+/// Adds two quantities. In practice neither this nor `minus` overflows, because an instrument's
+/// total fits in one `Quantity`.
 fn plus(quantity: Quantity, more: Quantity) -> Result<Quantity, Rejection> {
     quantity.checked_add(more).ok_or_else(|| overflow(QUANTITY))
 }
@@ -263,7 +265,7 @@ fn negative(quantity: Quantity) -> Quantity {
     Quantity(quantity.0.saturating_neg())
 }
 
-/// More tonnes in a part of an account's holding.
+/// Returns a posting that credits a part of an account's holding.
 pub(crate) fn more_of(
     account: AccountId,
     instrument: InstrumentCode,
@@ -273,7 +275,7 @@ pub(crate) fn more_of(
     Posting::Goods { account, instrument, position, quantity }
 }
 
-/// Less of them.
+/// Returns a posting that debits a part of an account's holding.
 pub(crate) fn less_of(
     account: AccountId,
     instrument: InstrumentCode,
@@ -283,7 +285,7 @@ pub(crate) fn less_of(
     more_of(account, instrument, position, negative(quantity))
 }
 
-/// More tonnes in a control account.
+/// Returns a posting that credits a control account.
 fn into_control_account(
     instrument: InstrumentCode,
     control: GoodsControl,

@@ -1,5 +1,7 @@
-//! What accounts sold and bought on a day. Of a finished day it is added up once for all
-//! accounts: its trades are not at hand whenever somebody carries over or pays fees.
+//! Accounts' sales and purchases on one day.
+//!
+//! For a day whose trades were evicted to disk, the sums are computed once for all accounts and
+//! cached. Carry-overs and fee charges then do not have to read the trades again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,18 +10,18 @@ use crate::settlement::day::{Day, Slot};
 use crate::settlement::trades::Kept;
 use crate::types::AccountId;
 
-/// By account and vintage, in order.
+/// One day's sums, sorted by account and vintage.
 #[derive(Debug)]
 pub(crate) struct NetSales(Box<[Line]>);
 
 #[derive(Clone, Copy, Debug)]
 struct Line {
-    /// Tonnes sold less tonnes bought.
+    /// Tonnes sold minus tonnes bought.
     net: i64,
-    /// Fen of both.
+    /// Total value of sales and purchases, in fen.
     turnover: i64,
     account: AccountId,
-    /// None for certified reductions.
+    /// The vintage, or `None` for CCER.
     vintage: Option<u16>,
 }
 
@@ -32,7 +34,7 @@ impl NetSales {
             {
                 let empty = Line { net: 0, turnover: 0, account, vintage };
                 let line = lines.entry((account, vintage)).or_insert(empty);
-                // No sum is larger than the day's, which was checked.
+                // This cannot overflow: no sum exceeds the day's total, which was checked.
                 line.net = line.net.saturating_add(sold);
                 line.turnover = line.turnover.saturating_add(trade.amount().unwrap_or_default().0);
             }
@@ -48,18 +50,18 @@ impl NetSales {
 }
 
 impl Day {
-    /// What an account sold less what it bought, of all vintages before one.
+    /// Returns an account's net sales, counting only vintages earlier than `before`.
     pub(super) fn net_sold(&self, account: AccountId, before: u16) -> i128 {
         let counts = |line: &Line| line.vintage.is_some_and(|vintage| vintage < before);
         self.sum_of(account, |line| if counts(line) { line.net } else { 0 })
     }
 
-    /// Fen of all that an account bought and sold.
+    /// Returns the total value of an account's purchases and sales, in fen.
     pub(crate) fn turnover(&self, account: AccountId) -> i128 {
         self.sum_of(account, |line| line.turnover)
     }
 
-    /// Whether the next question reads the day back.
+    /// Returns whether the next query of a sum has to read the day's trades from disk.
     pub(crate) fn lacks_sums(&self) -> bool {
         matches!(&self.trades, Kept::Away(away) if away.sales.get().is_none())
     }

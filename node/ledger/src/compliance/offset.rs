@@ -1,7 +1,8 @@
-//! Offsets (抵销): an item comes in, and its firm applies with parts of it or gives them back.
+//! Offsets (抵销). An item arrives from the CCER registry, and its firm either surrenders or releases
+//! parts of it.
 //!
-//! An item that cannot be used is not rejected but recorded and released: a message that
-//! comes late must not bring back what the other registry has been told to let go.
+//! An unusable item is recorded and released instead of being rejected. Otherwise a delayed message
+//! could revive an item that the CCER registry was already instructed to release.
 
 use super::surrender::check_within;
 use super::{
@@ -98,7 +99,8 @@ impl Ledger {
         (self.account_at(account)?.kind == AccountKind::Emitter).then_some(account)
     }
 
-    /// A court's freeze of the account does not reach what the other registry keeps.
+    /// Applies to surrender part of an offset. A court freeze of the account does not block this,
+    /// because the reductions are held by the CCER registry.
     fn surrender_offset(
         &mut self,
         account: AccountId,
@@ -167,7 +169,8 @@ impl Ledger {
         Ok(MarketReceipt::Instruction { instruction }.into())
     }
 
-    /// A firm's offset with so much less left. Another's is unknown here.
+    /// Returns a firm's offset with `quantity` deducted from its remainder. Another firm's offset
+    /// is reported as unknown.
     fn offset_less(
         &self,
         account: AccountId,
@@ -200,7 +203,7 @@ fn check_item(item: &OffsetItem) -> Result<(), Rejection> {
         (&item.project_type, "project_type"),
     ];
     texts.into_iter().try_for_each(|(line, field)| text::check_line(line, field))?;
-    // A code that is written otherwise would hide an emitter.
+    // Validate the code, because a malformed code could hide that the owner is an emitter.
     uscc::check(&item.owner_uscc)
         .map_err(|refused| Rejection { field: "owner_uscc".to_owned(), ..refused })?;
     positive_quantity(item.quantity, QUANTITY)

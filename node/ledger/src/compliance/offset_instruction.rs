@@ -1,5 +1,5 @@
-//! What the other registry is told, and what it answers. An obligation falls when it has
-//! confirmed that the tonnes are cancelled there, and not before.
+//! Instructions to the CCER registry, and its responses. An offset reduces an obligation only after
+//! that registry has confirmed the cancellation.
 
 use super::{
     ComplianceReceipt, InstructionKind, InstructionState, Offset, OffsetInstruction, Surrender,
@@ -17,7 +17,8 @@ use crate::types::Quantity;
 const INSTRUCTION: &str = "instruction_id";
 
 impl Ledger {
-    /// A province's yes, or with a reason its no, to an application that was checked.
+    /// Applies a province's decision on a checked offset application: an approval, or a refusal if
+    /// `declined_for` gives a reason.
     pub(super) fn decide_offset(
         &mut self,
         open: &Surrender,
@@ -38,12 +39,13 @@ impl Ledger {
         ComplianceReceipt::Surrender { surrender, holding: Holding::default() }.into()
     }
 
-    /// The offset that an application takes from, if it is of one.
+    /// Returns the offset that a surrender uses, if any.
     pub(super) fn offset_of(&self, surrender: &Surrender) -> Option<Offset> {
         self.compliance.offsets.get(surrender.offset()?).cloned()
     }
 
-    /// Writes the offset as it is, with one part more.
+    /// Issues the next instruction for an offset, and stores the offset with its count of parts
+    /// increased.
     pub(super) fn instruct(
         &mut self,
         offset: &mut Offset,
@@ -81,7 +83,8 @@ impl Ledger {
         instruction
     }
 
-    /// What is cancelled there counts here, whatever has changed since the approval.
+    /// Records the CCER registry's response. Reductions that it has cancelled count as surrendered,
+    /// even if the obligation has changed since the approval.
     pub(super) fn answer_instruction(
         &mut self,
         number: u64,
@@ -121,7 +124,7 @@ impl Ledger {
             Some(waiting) => {
                 self.decide(&waiting, SurrenderState::Approved, "");
                 self.change(record::Offset(instruction.offset), |offset| {
-                    // Both are parts of the item.
+                    // This cannot overflow, because both quantities are parts of the item.
                     offset.used = offset.used.checked_add(waiting.quantity).unwrap_or_default();
                 });
             }
@@ -132,7 +135,8 @@ impl Ledger {
         Ok(MarketReceipt::Instruction { instruction }.into())
     }
 
-    /// Instructions that wait for the other registry, in order, from the one after `after`.
+    /// Returns the instructions that await the CCER registry and have numbers greater than `after`,
+    /// in order.
     pub fn open_instructions(&self, after: u64) -> impl Iterator<Item = &OffsetInstruction> {
         let open = self.compliance.open_instructions.range(after.saturating_add(1)..);
         open.filter_map(|number| self.compliance.instructions.get(*number))

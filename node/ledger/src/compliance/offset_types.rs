@@ -1,32 +1,32 @@
-//! Certified reductions that another registry keeps, and what that registry is told to do
-//! with them. None of them is ever in a holding here.
+//! Types for offsets: reductions held by the CCER registry, and the instructions sent to it. These
+//! reductions never enter a holding in this ledger.
 
 use super::book::Entry;
 use super::{ComplianceYear, ProvinceCode};
 use crate::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, LedgerTime, Quantity};
 
-/// What bridge and firms ask about offsets.
+/// A command about offsets, from the bridge or a firm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OffsetCommand {
-    /// The other registry has frozen an item.
+    /// Reports that the CCER registry has frozen an item.
     Receive(Box<OffsetItem>),
-    /// The firm asks its province to count a part of an offset.
+    /// Applies to the firm's province to surrender part of an offset.
     Surrender { account: AccountId, year: ComplianceYear, offset: u64, quantity: Quantity },
-    /// The firm gives a part back.
+    /// Releases part of an offset back to the firm's account at the CCER registry.
     Release { account: AccountId, offset: u64, quantity: Quantity },
-    /// The other registry has carried an instruction out, or never will.
+    /// Reports that the CCER registry has executed an instruction, or refused it permanently.
     Answer { instruction: u64, is_refused: bool, answer: String },
 }
 
-/// Tonnes of one project, as the other registry has frozen them. Texts have 1 to 200 bytes.
+/// Reductions from one project, as frozen by the CCER registry. Each text field is 1 to 200 bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetItem {
-    /// The other registry's, for ever unique there.
+    /// The CCER registry's reference, which it never reuses.
     pub reference: String,
-    /// As the firm named it there.
+    /// The account in this registry, as the firm stated it to the CCER registry.
     pub account: AccountId,
-    /// Of who holds it there.
+    /// The credit code of the holder at the CCER registry.
     pub uscc: String,
     pub project: String,
     pub project_name: String,
@@ -36,39 +36,39 @@ pub struct OffsetItem {
     pub quantity: Quantity,
 }
 
-/// Why an item meets no obligation of any year.
+/// The reason why an item cannot be used for any year's obligation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OffsetRefusal {
-    /// No open account of an emitter has its number and credit code.
+    /// No open emitter account matches the item's account number and credit code.
     NotBound,
-    /// Its project is an emitter's.
+    /// The project's owner is an emitter.
     EmittersProject,
 }
 
-/// An item, and what became of it.
+/// A received item, with its usage so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offset {
-    /// From 1.
+    /// The number, starting at 1.
     pub number: u64,
     pub item: OffsetItem,
     pub refusal: Option<OffsetRefusal>,
-    /// To be offset (待抵销).
+    /// The quantity still available for offsetting (待抵销).
     pub left: Quantity,
-    /// Cancelled there, and counted here.
+    /// The quantity that the CCER registry has cancelled and that counts as surrendered.
     pub used: Quantity,
-    /// Instructions about it so far.
+    /// Number of instructions issued for this offset.
     pub parts: u32,
     pub received_at: LedgerTime,
 }
 
-/// What the other registry is to do with frozen tonnes.
+/// The action that the CCER registry is instructed to take on frozen reductions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InstructionKind {
     Cancel,
     Release,
 }
 
-/// Whether the other registry has answered.
+/// The CCER registry's response to an instruction, or `Open` until it responds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InstructionState {
     Open,
@@ -76,21 +76,22 @@ pub enum InstructionState {
     Refused,
 }
 
-/// One message to the other registry, which knows it by the item's reference and its part.
+/// An instruction to the CCER registry, which identifies it by the item's reference and the part
+/// number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetInstruction {
-    /// From 1.
+    /// The number, starting at 1.
     pub number: u64,
     pub offset: u64,
-    /// The item's.
+    /// The item's reference.
     pub reference: String,
-    /// From 1 for each item.
+    /// The part number, starting at 1 for each item.
     pub part: u32,
     pub kind: InstructionKind,
     pub quantity: Quantity,
     pub surrender: Option<u64>,
     pub state: InstructionState,
-    /// Empty while it is open.
+    /// The text of the response. Empty while the instruction is open.
     pub answer: String,
     pub issued_at: LedgerTime,
     pub answered_at: Option<LedgerTime>,
@@ -108,14 +109,15 @@ stored_struct!(OffsetInstruction:
     answered_at);
 
 impl Offset {
-    /// The firm whose it is. Whom an item names wrongly learns nothing of it.
+    /// Returns the firm that the offset belongs to. An item that is not bound has no holder, so a
+    /// wrongly named account cannot see it.
     #[must_use]
     pub fn holder(&self) -> Option<AccountId> {
         Some(self.item.account).filter(|_| self.refusal != Some(OffsetRefusal::NotBound))
     }
 }
 
-/// No account has this number.
+/// An account number that is never assigned.
 const NOBODY: AccountId = AccountId(0);
 
 impl Entry for Offset {

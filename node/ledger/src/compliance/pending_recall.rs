@@ -1,5 +1,7 @@
-//! A recall takes only registered allowances. Officers record the rest as a claim on the account,
-//! which keeps further allowances in `registered` until later recalls have collected it.
+//! Pending recalls. A recall can take only registered allowances, so officers record the remainder
+//! as a claim on the account.
+//!
+//! The claim keeps further allowances in `registered` until later recalls have collected it.
 
 use super::QUANTITY;
 use crate::journal::EventKind;
@@ -12,7 +14,8 @@ use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
 impl Ledger {
-    /// The allowances that are still to be recalled from an account, in order of instrument.
+    /// Returns the allowances that are still to be recalled from an account, in order of
+    /// instrument.
     pub fn pending_recalls_of(
         &self,
         account: AccountId,

@@ -1,4 +1,4 @@
-//! Which account belongs to which province.
+//! The assignment of accounts to provinces.
 
 use super::{Compliance, ProvinceCode};
 use crate::account::Account;
@@ -68,7 +68,7 @@ impl Ledger {
         })
     }
 
-    /// The province that an account belongs to.
+    /// Returns the province of an account, and rejects an account that has none.
     pub(super) fn known_province_of(
         &self,
         account: AccountId,
@@ -84,7 +84,7 @@ impl Ledger {
         })
     }
 
-    /// The province of an account that is a firm's.
+    /// Returns the province of an emitter's account, and rejects any other kind of account.
     pub(super) fn province_of_firm(
         &self,
         account: AccountId,
@@ -97,7 +97,7 @@ impl Ledger {
         self.known_province_of(account, field)
     }
 
-    /// Refuses a province that decides about another's firm.
+    /// Checks that the firm belongs to `province`.
     pub(super) fn check_own_firm(
         &self,
         province: ProvinceCode,
@@ -121,7 +121,7 @@ pub(super) fn same_province(
 }
 
 impl Compliance {
-    /// Notes the province and its indexes.
+    /// Records an account's province and updates the indexes.
     pub(super) fn put_province(
         &mut self,
         account: AccountId,

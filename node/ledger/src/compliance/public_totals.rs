@@ -15,8 +15,8 @@ use crate::totals::InstrumentTotals;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 impl Ledger {
-    /// The end of the last day before `today` by which `minimum-group` different firms had changed
-    /// since the cut-off before it. Entries from that time on are not published yet.
+    /// Returns the end of the last day before `today` by which `minimum-group` different firms had
+    /// changed since the previous cut-off. Entries from that time on are not published yet.
     fn public_cut_off(
         &self,
         changes: impl Iterator<Item = (LedgerTime, AccountId)>,
@@ -37,7 +37,7 @@ impl Ledger {
         cut_off
     }
 
-    /// The approved surrenders among `surrenders` that may be published.
+    /// Returns the approved surrenders among `surrenders` that may be published.
     fn published<'a>(&self, surrenders: &[&'a Surrender], today: Date) -> Vec<&'a Surrender> {
         let approved = surrenders.iter().filter(|it| it.state == SurrenderState::Approved);
         let approved = approved.filter_map(|it| Some((it.decided_at?, *it)));
@@ -45,7 +45,7 @@ impl Ledger {
         approved.filter(|(at, _)| *at < cut_off).map(|(_, it)| it).collect()
     }
 
-    /// The tonnes of an instrument that were surrendered after its cut-off.
+    /// Returns the tonnes of an instrument that were surrendered after its cut-off.
     #[must_use]
     pub fn unpublished_surrenders(&self, instrument: InstrumentCode, today: Date) -> Quantity {
         let all = self.compliance.surrenders.iter();
@@ -55,8 +55,10 @@ impl Ledger {
         Quantity(self.compliance.retired(instrument).surrendered.0.saturating_sub(published))
     }
 
-    /// An instrument's totals with the unpublished surrenders still counted as held. The positions
-    /// are empty, because each application and each pledge changes them by one firm's figure.
+    /// Returns an instrument's totals with the unpublished surrenders still counted as held.
+    ///
+    /// The positions are left empty, because each application and each pledge changes them by one
+    /// firm's figure.
     #[must_use]
     pub fn published_totals(&self, mut totals: InstrumentTotals, today: Date) -> InstrumentTotals {
         let unpublished = self.unpublished_surrenders(totals.code, today).0;
@@ -72,8 +74,10 @@ impl Ledger {
         totals
     }
 
-    /// A year's totals by province as of each province's cut-off. Small provinces are not pooled,
-    /// because the pool would change by a few firms when one of them leaves it.
+    /// Returns a year's totals by province, as of each province's cut-off.
+    ///
+    /// Small provinces are not pooled, because a province leaving the pool would change it by the
+    /// figures of only a few firms.
     #[must_use]
     pub fn published_summary(&self, year: ComplianceYear, today: Date) -> ComplianceSummary {
         let mut by_province: BTreeMap<ProvinceCode, (Vec<&Emissions>, Vec<&Surrender>)> =
@@ -105,7 +109,7 @@ impl Ledger {
     ) -> Option<ComplianceGroup> {
         let cut_off =
             self.public_cut_off(entries.iter().map(|it| (it.recorded_at, it.account)), today);
-        // A later entry of a firm replaces its earlier one.
+        // A firm's later entry replaces its earlier entry.
         let published = entries.iter().filter(|it| it.recorded_at < cut_off);
         let mut owed: BTreeMap<_, _> = published.map(|it| (it.account, it.verified.0)).collect();
         let (minimum, verified) = (self.minimum_group(today), sum(owed.values().copied()));

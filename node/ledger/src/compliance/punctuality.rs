@@ -1,8 +1,8 @@
-//! Whether a firm was late, judged only by what the firm could do in time.
+//! Decides whether a firm surrendered late, allowing for delays outside its control.
 //!
-//! Three things that a firm cannot control give it `grace-days` more days:
+//! Three events give a firm `grace-days` more days:
 //! - An increase of its emissions. Only the increase is due later.
-//! - A declined application. It counts for those days, in which the firm can apply again.
+//! - A declined application. It still counts during those days, in which the firm can apply again.
 //! - A purchase that was delivered after the due date. See [`super::late_delivery`].
 //!
 //! For example, a firm surrenders 500,000 t in time, and its emissions are corrected to 500,001 t
@@ -17,17 +17,19 @@ use crate::types::{Date, LedgerTime};
 struct Application {
     quantity: i64,
     applied_at: LedgerTime,
-    /// When it was declined, and the last day on which the firm may replace it.
+    /// The time at which it was declined, and the last day on which the firm may replace it.
     declined: Option<(LedgerTime, Date)>,
 }
 
 impl Ledger {
-    /// Whether the firm had applied for too little at the end of any due date before `today`.
+    /// Returns whether the firm had applied for too little at the end of any due date before
+    /// `today`.
     pub(super) fn was_late(&self, line: &Obligation, deadline: Date, today: Date) -> bool {
         self.was_late_with(line, None, deadline, today)
     }
 
-    /// Whether a punctual firm would be late if this surrender replaced the one with its number.
+    /// Returns whether a punctual firm would become late if `reduced` replaced the surrender with
+    /// the same number.
     pub(super) fn would_become_late(&self, line: &Obligation, reduced: &Surrender) -> bool {
         let (deadline, today) = (self.surrender_terms(line.year).deadline, self.today());
         !self.was_late(line, deadline, today)
@@ -58,7 +60,8 @@ impl Ledger {
         })
     }
 
-    /// For each entry of emissions: its due date, and the tonnes that no later entry has removed.
+    /// Returns, for each entry of emissions, its due date and the tonnes that no later entry has
+    /// removed.
     fn dues(&self, line: &Obligation, deadline: Date) -> Vec<(Date, i64)> {
         let filter = EntryFilter { account: Some(line.account), province: None };
         let entries = self.emissions_after(filter, 0, usize::MAX).into_iter().rev();
@@ -66,7 +69,8 @@ impl Ledger {
         let dues = entries.filter(|entry| entry.year == line.year).map(|entry| {
             lowest = lowest.min(entry.verified.0);
             let recorded_on = self.date_of(entry.recorded_at);
-            // Under `basic`, a first entry after the deadline is how earlier arrears are loaded.
+            // Under `basic`, a first entry after the deadline gets no grace, because that is how
+            // earlier arrears are imported.
             let has_grace = entry.corrects.is_some() || self.is_strict_on(recorded_on);
             let due = if has_grace { self.end_of_grace(recorded_on) } else { deadline };
             (due.max(deadline), lowest)
@@ -108,8 +112,8 @@ impl Ledger {
     }
 }
 
-/// The tonnes applied for by the end of a day. A declined application counts while its grace
-/// continues after that day.
+/// Returns the tonnes applied for by the end of a day. A declined application counts if its grace
+/// period extends beyond that day.
 fn applied_by(applications: &[Application], date: Date) -> i64 {
     let counts = |it: &&Application| {
         it.applied_at < beijing_day_end(date) && it.declined.is_none_or(|(_, until)| date < until)
@@ -117,8 +121,10 @@ fn applied_by(applications: &[Application], date: Date) -> i64 {
     applications.iter().filter(counts).fold(0, |sum, it| sum.saturating_add(it.quantity))
 }
 
-/// The most tonnes that were applied for at one time until the end of a day. This bounds what counts
-/// on the first due date, so a firm cannot meet it with an application and that one's replacement.
+/// Returns the peak quantity applied for at any one time up to the end of a day.
+///
+/// This caps the quantity that counts on the first due date, so that an application and its
+/// replacement cannot both count.
 fn most_at_one_time(applications: &[Application], date: Date) -> i64 {
     let end = LedgerTime(beijing_day_end(date).0.saturating_sub(1));
     let at = |moment: LedgerTime, is_before_declines: bool| {

@@ -1,4 +1,4 @@
-//! Reads of yearly compliance.
+//! Queries of yearly compliance.
 
 use std::ops::Bound::{Excluded, Included, Unbounded};
 
@@ -24,32 +24,38 @@ macro_rules! pages {
 
 impl Ledger {
     pages! {
-        /// Allocations and recalls in order of number, from the one after `after`.
+        /// Returns a page of allocations and recalls with numbers greater than `after`.
         allocations_after: allocations -> Allocation;
-        /// Entries of verified emissions, the same way.
+        /// Returns a page of entries of verified emissions with numbers greater than `after`.
         emissions_after: emissions -> Emissions;
-        /// Applications to surrender, the same way.
+        /// Returns a page of surrender applications with numbers greater than `after`.
         surrenders_after: surrenders -> Surrender;
-        /// Voluntary cancellations, the same way; they have no province.
+        /// Returns a page of voluntary cancellations with numbers greater than `after`. They have
+        /// no province to filter by.
         cancellations_after: cancellations -> Cancellation;
-        /// Carry-overs, the same way; they have no province.
+        /// Returns a page of carry-overs with numbers greater than `after`. They have no province
+        /// to filter by.
         carry_overs_after: carry_overs -> CarryOver;
-        /// Applications to carry over, likewise.
+        /// Returns a page of carry-over applications with numbers greater than `after`. They have
+        /// no province to filter by.
         applications_after: applications -> CarryOverApplication;
-        /// Offsets, likewise.
+        /// Returns a page of offsets with numbers greater than `after`. They have no province to
+        /// filter by.
         offsets_after: offsets -> Offset;
-        /// Instructions to the other registry; they have neither account nor province.
+        /// Returns a page of instructions to the CCER registry with numbers greater than `after`.
+        /// They have no account or province to filter by.
         instructions_after: instructions -> OffsetInstruction;
     }
 
-    /// The province of an account, if it has one.
+    /// Returns the province of an account, if it has one.
     #[must_use]
     pub fn province_of(&self, account: AccountId) -> Option<ProvinceCode> {
         self.compliance.provinces.get(&account).copied()
     }
 
     /// # Errors
-    /// `OTHER_PROVINCE`, and what else makes the account no firm of this province.
+    /// Rejects with `OTHER_PROVINCE` if the firm belongs to another province. Also rejects an
+    /// account that is unknown, is not an emitter's, or has no province.
     pub fn require_firm_of(
         &self,
         province: ProvinceCode,
@@ -58,7 +64,7 @@ impl Ledger {
         self.check_own_firm(province, account)
     }
 
-    /// A province's account and how many firms it has.
+    /// Returns a province's own account and its number of firms.
     #[must_use]
     pub fn province(&self, province: ProvinceCode) -> ProvinceView {
         let firms = self.compliance.firms.get(&province).map_or(0, |firms| firms.len());
@@ -69,18 +75,19 @@ impl Ledger {
         }
     }
 
-    /// What a firm owes for a year, and what it gave.
+    /// Returns a firm's obligation for a year, with the quantities surrendered and pending.
     ///
     /// # Errors
-    /// `UNKNOWN_ACCOUNT`; `NO_OBLIGATION` before its emissions are verified;
-    /// `OTHER_PROVINCE` when a province is named that is not the firm's.
+    /// - `UNKNOWN_ACCOUNT` if the account does not exist.
+    /// - `NO_OBLIGATION` if its emissions are not yet verified.
+    /// - `OTHER_PROVINCE` if `asked_by` is not the firm's province.
     pub fn obligation(
         &self,
         account: AccountId,
         year: ComplianceYear,
         asked_by: Option<ProvinceCode>,
     ) -> Result<Obligation, Rejection> {
-        // What a closed account gave can still be read.
+        // The obligations of a closed account can still be read.
         match (asked_by, self.province_of(account).filter(|_| self.is_closed(account))) {
             (Some(asking), Some(of)) => same_province(account, of, asking)?,
             (Some(asking), None) => self.check_own_firm(asking, account)?,
@@ -95,7 +102,7 @@ impl Ledger {
         })
     }
 
-    /// What a firm owes for every year whose emissions are verified, in order.
+    /// Returns a firm's obligations for all years with verified emissions, in order.
     #[must_use]
     pub fn obligations_of(&self, account: AccountId) -> Vec<Obligation> {
         let years = &self.compliance.years;
@@ -110,7 +117,8 @@ impl Ledger {
         found
     }
 
-    /// Applications to surrender that wait, of a firm or with it as their helper, in order.
+    /// Returns up to `limit` undecided surrenders in which the account is the firm or the helper,
+    /// in order.
     #[must_use]
     pub fn surrenders_waiting(&self, account: AccountId, limit: usize) -> Vec<&Surrender> {
         let all = (account, 0)..=(account, u64::MAX);
@@ -118,8 +126,8 @@ impl Ledger {
         numbers.filter_map(|number| self.compliance.surrenders.get(number)).take(limit).collect()
     }
 
-    /// Obligations of a year in order of account, from the one after `after`: of
-    /// one province, or all; with a shortfall only, or all.
+    /// Returns a page of a year's obligations for the accounts after `after`, in order. `province`
+    /// limits it to one province, and `only_short` to obligations with a shortfall.
     #[must_use]
     pub fn obligations_after(
         &self,

@@ -1,4 +1,4 @@
-//! What the ledger answers to commands of yearly compliance.
+//! Receipts for the commands of yearly compliance.
 
 use super::types::{Allocation, Cancellation, CarryOver, Emissions, Surrender};
 use crate::receipt::{Holding, Receipt};
@@ -6,14 +6,14 @@ use crate::stored::stored_enum;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
 stored_enum! {
-    /// What was done.
+    /// The result of a compliance command.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum ComplianceReceipt ("compliance receipt") {
-        /// Tonnes were allocated or recalled.
+        /// Allowances were allocated or recalled.
         Allocated = 1 {
             /// The new entry.
             allocation: Allocation,
-            /// What the receiver holds, or of a recall the giver.
+            /// The resulting holding of the receiver, or of the debited account for a recall.
             holding: Holding,
         }
         /// Emissions were recorded or corrected.
@@ -21,45 +21,45 @@ stored_enum! {
             /// The new entry.
             emissions: Emissions,
         }
-        /// A surrender was asked, approved or declined.
+        /// A surrender was applied for, approved or declined.
         Surrender = 3 {
-            /// As it stands now.
+            /// The surrender in its new state.
             surrender: Surrender,
-            /// What the firm holds now; in the answer to a helper, what that holds.
+            /// The firm's resulting holding, or the helper's in a response to the helper.
             holding: Holding,
         }
-        /// Tonnes were given up.
+        /// Units were cancelled.
         Cancelled = 4 {
             /// The new entry.
             cancellation: Cancellation,
-            /// What the holder has now.
+            /// The resulting holding.
             holding: Holding,
         }
-        /// Tonnes became those of a later vintage.
+        /// Allowances were carried over into a later vintage.
         CarriedOver = 5 {
             /// The new entry.
             carry_over: CarryOver,
-            /// What the account holds of the old one now.
+            /// The resulting holding of the old vintage.
             from: Holding,
-            /// What it holds of the new one now.
+            /// The resulting holding of the new vintage.
             to: Holding,
         }
-        /// Tonnes changed hands.
+        /// Units were transferred without a trade.
         Transferred = 6 {
-            /// Who gave.
+            /// The account that was debited.
             from: AccountId,
-            /// Who received.
+            /// The account that was credited.
             to: AccountId,
-            /// Of what and how much.
+            /// The quantity transferred of each instrument.
             moved: Vec<(InstrumentCode, Quantity)>,
         }
         /// A withheld allocation was surrendered.
         Entrusted = 7 {
             /// The new entry.
             surrender: Surrender,
-            /// What the firm got, because it did not owe it.
+            /// The quantity credited to the firm, because it exceeded the obligation.
             surplus: Quantity,
-            /// What it still owes.
+            /// The quantity that the firm still owes.
             shortfall: Quantity,
         }
     }

@@ -1,4 +1,4 @@
-//! Records of yearly compliance.
+//! The stored form of the records of yearly compliance.
 
 use super::types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, ProvinceCode,
@@ -46,8 +46,10 @@ stored_struct!(Cancellation:
 stored_struct!(CarryOver:
     number, account, from, to, quantity, sold_from, sold_to, net_sold, document, decided_at);
 
-/// Stands where the state does, and is none: the giver follows, then the state. A surrender of
-/// the firm's own tonnes has the bytes that every version of the rules gives it.
+/// A marker in place of the state byte, which means that a giver follows and then the state.
+///
+/// No state has this value, so a surrender of the firm's own units has the same bytes in every
+/// version of the rules.
 const GIVER_FOLLOWS: u8 = 0;
 
 impl Stored for Surrender {
@@ -94,7 +96,8 @@ impl Stored for Surrender {
     }
 }
 
-/// What entries add up to follows them, whether they are new or read.
+/// Implements `Table` for each book. The indexes are updated in the same way for new entries and
+/// for loaded entries.
 macro_rules! books {
     ($($record:ident: $book:ident, $count:expr;)+) => {$(
         impl Table<record::$record> for Compliance {
@@ -148,7 +151,7 @@ books! {
     };
     CarryOver: carry_overs, |all, _, entry| {
         let sum = all.carried_into.entry((entry.account, entry.to)).or_default();
-        // At most what was issued.
+        // This cannot overflow, because the sum is at most the quantity issued.
         *sum = sum.checked_add(entry.quantity).unwrap_or_default();
         all.note_retired(entry.from, GoodsControl::CarriedOut, entry.quantity);
     };
@@ -186,7 +189,7 @@ impl Compliance {
     }
 }
 
-/// What the account's own kind decides about it is known by then.
+/// Loading needs the account's kind, so this record is loaded after the accounts.
 impl Record for record::Province {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         let province = ledger.compliance.provinces.get(&self.0)?;

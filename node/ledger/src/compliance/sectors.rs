@@ -10,7 +10,7 @@ use crate::text;
 use crate::types::{AccountId, AccountKind};
 
 impl Ledger {
-    /// The recorded sectors in their fixed order. The list is empty if none are recorded.
+    /// Returns the recorded sectors in their fixed order. The list is empty if none are recorded.
     #[must_use]
     pub fn sectors_of(&self, account: AccountId) -> &[Sector] {
         self.sectors.get(&account).map_or(&[], Vec::as_slice)

@@ -1,4 +1,4 @@
-//! Where a firm stands with a year's obligation: what its notice and its certificate say.
+//! The status of a firm's obligation for a year, as shown in its notice and its proof certificate.
 
 use std::collections::BTreeMap;
 
@@ -9,22 +9,23 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::FIRMS_STAY_PUNCTUAL;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
-/// An obligation with what met it.
+/// An obligation with the surrenders that count towards it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct YearStanding {
     pub obligation: Obligation,
-    /// What provinces approved, in order of instrument.
+    /// The approved quantities, in order of instrument.
     pub surrendered: Vec<(InstrumentCode, Quantity)>,
-    /// How much of it was applied for by the deadline: a province's delay is not the firm's.
+    /// The part of the approved quantity that was applied for on time. A province's delay does not
+    /// count against the firm.
     pub in_time: Quantity,
-    /// When the last of it was approved.
+    /// The time of the last approval.
     pub last_approved_at: Option<LedgerTime>,
 }
 
-/// What is public of an obligation.
+/// The public status of an obligation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ObligationStatus {
-    /// There is still time, or what was applied for in time waits.
+    /// The deadline has not passed, or timely applications await a decision.
     Open,
     Met,
     MetLate,
@@ -42,7 +43,8 @@ impl Ledger {
         }
     }
 
-    /// The deadline is over, and what was applied for by then and not declined is too little.
+    /// Returns whether the deadline has passed and the firm's timely applications, excluding
+    /// declined ones, fall short. Newer rules add grace periods.
     pub(super) fn has_missed(&self, line: &Obligation, today: Date) -> bool {
         let terms = self.surrender_terms_on(line.year, today);
         if !terms.is_late {
@@ -65,7 +67,7 @@ impl Ledger {
     }
 
     /// # Errors
-    /// Those of [`Ledger::obligation`].
+    /// The errors of [`Ledger::obligation`].
     pub fn year_standing(
         &self,
         account: AccountId,
@@ -99,7 +101,7 @@ impl Ledger {
 
 impl YearStanding {
     /// # Errors
-    /// `OBLIGATION_OPEN` while anything is missing.
+    /// Rejects with `OBLIGATION_OPEN` while there is a shortfall.
     pub fn require_met(&self) -> Result<(), Rejection> {
         let Obligation { account, year, pending, .. } = self.obligation;
         let missing = self.obligation.shortfall().0;

@@ -1,5 +1,5 @@
-//! Surrender in two steps: the tonnes are set aside when the firm applies, and
-//! gone for good when its province approves.
+//! Surrender in two steps: the units are set aside when the firm applies, and retired permanently
+//! when its province approves.
 
 use super::{
     Compliance, ComplianceReceipt, ComplianceYear, Means, ProvinceCode, QUANTITY, Surrender,
@@ -56,9 +56,11 @@ impl Ledger {
         Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
     }
 
-    /// The part of a surrender that comes from today's purchases, because `registered` has too
-    /// little. It is zero while the day accepts trades: a declined surrender returns to
-    /// `registered`, from where the allowances could be resold on the day of their purchase.
+    /// Returns the part of a surrender that must come from today's purchases, because `registered`
+    /// has too little.
+    ///
+    /// It is zero while the day accepts trades. A declined surrender returns to `registered`, from
+    /// where the allowances could be resold on the day of their purchase.
     fn needed_from_purchases(
         &self,
         account: AccountId,
@@ -84,7 +86,7 @@ impl Ledger {
         let (open, holding) = self.pending_surrender(province, number)?;
         let Surrender { account, year, instrument, quantity, .. } = open;
         let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
-        // Emissions may have been corrected since it was asked.
+        // Check again, because the emissions may have been corrected since the application.
         let share = self.surrender_terms(year).ccer_share;
         let decided = self.decided_means(account, year, line.surrendered)?;
         check_within(&line, decided, share, instrument, quantity, "surrender_id")?;
@@ -146,7 +148,7 @@ impl Ledger {
         Ok(self.surrender_receipt(surrender, account))
     }
 
-    /// What is surrendered, with what only waits for the other registry.
+    /// Adds the approved offsets that await the CCER registry to the surrendered `means`.
     fn decided_means(
         &self,
         account: AccountId,
@@ -161,7 +163,8 @@ impl Ledger {
         Ok(means)
     }
 
-    /// That the firm's obligation takes so much of the instrument, beside all that waits.
+    /// Checks that the instrument can be surrendered for the year, and that `quantity` fits the
+    /// obligation in addition to all pending applications.
     pub(super) fn check_application(
         &self,
         account: AccountId,
@@ -176,8 +179,10 @@ impl Ledger {
         check_within(&line, line.asked()?, share, instrument, quantity, field)
     }
 
-    /// Reductions meet the obligation of any year, allowances that of the years that take them.
-    /// Arrears take a vintage also after its last usable day.
+    /// Checks that the instrument can be surrendered for the year.
+    ///
+    /// CCER can be used for any year, and allowances only for the years that accept their vintage.
+    /// For arrears, a vintage is accepted even after its last usable day.
     pub(super) fn check_vintage(
         &self,
         year: ComplianceYear,
@@ -225,7 +230,7 @@ impl Ledger {
         })
     }
 
-    /// The next application, of the firm's own tonnes.
+    /// Builds the next surrender application, for the firm's own units.
     pub(super) fn new_surrender(
         &self,
         account: AccountId,
@@ -249,14 +254,15 @@ impl Ledger {
         }
     }
 
-    /// With what one account holds now: firm and province are not told a helper's holding.
+    /// Builds a receipt with the current holding of the account `of`, so that the firm and the
+    /// province never see a helper's holding.
     pub(super) fn surrender_receipt(&self, surrender: Surrender, of: AccountId) -> Receipt {
         let holding = self.balances_at(of).map(|held| held.holding(surrender.instrument));
         ComplianceReceipt::Surrender { surrender, holding: holding.unwrap_or_default() }.into()
     }
 
-    /// An application that waits for this province, and the holding that it takes from.
-    /// Another's is unknown here.
+    /// Returns an application that awaits this province, and the holding that it draws on. Another
+    /// province's application is reported as unknown.
     fn pending_surrender(
         &self,
         province: ProvinceCode,
@@ -278,7 +284,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::SurrenderClosed, FIELD, message));
         }
         let holder = self.known_balances(found.holder(), "account_id")?;
-        // The tonnes of an offset stay in the other registry.
+        // An offset's reductions stay in the CCER registry, so nothing is reserved here.
         if self.offset_of(found).is_none() {
             let (claim, of) =
                 (format_args!("surrender {number}"), (found.holder(), found.instrument));
@@ -311,7 +317,7 @@ impl Compliance {
         more(&mut line.surrendered, surrender.instrument, surrender.quantity);
     }
 
-    /// Counts an application as what it is now.
+    /// Adds an application to the indexes, according to its current state.
     pub(super) fn count_surrender(&mut self, surrender: &Surrender) {
         let (instrument, quantity) = (surrender.instrument, surrender.quantity);
         let line = self.years.entry((surrender.year, surrender.account)).or_default();
@@ -353,7 +359,7 @@ impl Compliance {
     }
 }
 
-// Sums of tonnes that an instrument's accounts held: they fit.
+// These sums cannot overflow, because accounts held all of these units.
 fn more(means: &mut Means, instrument: InstrumentCode, quantity: Quantity) {
     let part = means.part_mut(instrument);
     *part = part.checked_add(quantity).unwrap_or_default();
@@ -364,7 +370,7 @@ fn less(means: &mut Means, instrument: InstrumentCode, quantity: Quantity) {
     *part = part.checked_sub(quantity).unwrap_or_default();
 }
 
-/// Nobody but the firm itself gives certified reductions for it.
+/// Checks that the instrument is an allowance. Only the firm itself may surrender CCER.
 pub(super) fn require_allowance(instrument: InstrumentCode) -> Result<(), Rejection> {
     if instrument.vintage().is_some() {
         return Ok(());
@@ -376,7 +382,7 @@ pub(super) fn require_allowance(instrument: InstrumentCode) -> Result<(), Reject
     ))
 }
 
-/// Neither more than the obligation, nor too large a part of it in reductions.
+/// Checks that `quantity` plus `before` exceeds neither the obligation nor its maximum CCER share.
 pub(super) fn check_within(
     line: &YearLine,
     before: Means,

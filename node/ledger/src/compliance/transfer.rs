@@ -1,5 +1,4 @@
-//! Tonnes that change hands without a trade: merger, division, succession,
-//! court transfer.
+//! Transfers without a trade: merger, division, succession and court order.
 
 use super::{ComplianceReceipt, TransferCause, less_of, minus, more_of, plus};
 use crate::holder::Succession;
@@ -70,7 +69,7 @@ impl Ledger {
         Ok(ComplianceReceipt::Transferred { from, to, moved }.into())
     }
 
-    /// Everything of an account that is registered, which must be something.
+    /// Returns all registered units of an account, and rejects an account that has none.
     fn all_registered(
         &self,
         account: AccountId,

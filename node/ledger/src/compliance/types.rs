@@ -1,4 +1,4 @@
-//! Names and entries of yearly compliance. Entries are kept for ever, in order.
+//! Types and entries of yearly compliance. Entries are retained permanently, in order.
 
 use crate::parameters::Vintages;
 use crate::stored::{stored_enum, stored_numbers};
@@ -8,20 +8,20 @@ use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProvinceCode(u8);
 
-/// A year whose emissions must be met with allowances, 2019 to 2099.
+/// A year whose emissions must be covered by surrendered allowances, 2019 to 2099.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ComplianceYear(u16);
 
 impl ProvinceCode {
-    /// A code whose authority takes part in the national market; 66 is the
-    /// Xinjiang Production and Construction Corps (新疆生产建设兵团).
+    /// Returns the province with this code, if it participates in the national market. Code 66 is
+    /// the Xinjiang Production and Construction Corps (新疆生产建设兵团).
     #[must_use]
     pub fn from_code(code: u32) -> Option<Self> {
         let known = matches!(code, 11..=15 | 21..=23 | 31..=37 | 41..=46 | 50..=54 | 61..=66);
         u8::try_from(code).ok().filter(|_| known).map(Self)
     }
 
-    /// The two digits as a number.
+    /// Returns the two-digit code as a number.
     #[must_use]
     pub fn code(self) -> u8 {
         self.0
@@ -35,19 +35,19 @@ impl std::fmt::Display for ProvinceCode {
 }
 
 impl ComplianceYear {
-    /// A year that instruments can be of.
+    /// Returns the compliance year, or `None` outside 2019 to 2099.
     #[must_use]
     pub fn from_year(year: u32) -> Option<Self> {
         u16::try_from(year).ok().filter(|year| (2019..=2099).contains(year)).map(Self)
     }
 
-    /// The year as a number.
+    /// Returns the year as a number.
     #[must_use]
     pub fn year(self) -> u16 {
         self.0
     }
 
-    /// The vintages that meet this year's obligation before version 7 of the rules.
+    /// Returns the vintages that can be surrendered for this year before version 7 of the rules.
     pub(crate) fn era(self) -> Vintages {
         if self.0 < 2025 { Vintages(2019, 2024) } else { Vintages(2025, 2099) }
     }
@@ -60,7 +60,7 @@ impl std::fmt::Display for ComplianceYear {
 }
 
 impl InstrumentCode {
-    /// The vintage of an allowance; `None` for a certified reduction.
+    /// Returns the vintage of an allowance, or `None` for CCER.
     #[must_use]
     pub fn vintage(&self) -> Option<u16> {
         self.as_str().strip_prefix("CEA-")?.parse().ok()
@@ -71,31 +71,31 @@ impl InstrumentCode {
     }
 }
 
-/// What an allocation is.
+/// The kind of an allocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AllocationKind {
-    /// Before emissions are known (预分配).
+    /// An allocation made before emissions are verified (预分配).
     PreAllocation,
-    /// What was missing, once they are known (多退少补).
+    /// An additional allocation after emissions are verified (多退少补).
     TrueUp,
-    /// What was too much, out of circulation for good.
+    /// A recall of excess allowances, which are retired permanently.
     Recall,
 }
 
 stored_numbers!(AllocationKind, "kind of allocation": PreAllocation = 1, TrueUp = 2, Recall = 3);
 
-/// Where an application stands.
+/// The state of a surrender application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SurrenderState {
-    /// The province has not decided.
+    /// Awaiting the province's decision.
     Pending,
-    /// Surrendered for good.
+    /// Approved. The units are retired permanently.
     Approved,
-    /// The holder has the tonnes back.
+    /// Declined. Any units set aside were returned to their holder.
     Declined,
-    /// The helper has not answered; nothing is set aside.
+    /// Awaiting the helper's response. Nothing is set aside yet.
     Asked,
-    /// Of an offset: approved, and the other registry has not answered.
+    /// An offset that the province approved, awaiting the CCER registry's response.
     Confirming,
 }
 
@@ -103,108 +103,109 @@ stored_numbers!(SurrenderState, "state of a surrender":
     Pending = 1, Approved = 2, Declined = 3, Asked = 4, Confirming = 5);
 
 stored_enum! {
-    /// Whose tonnes a surrender takes in place of the firm's own.
+    /// The source of a surrender's units, if it is not the firm's own holding.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum Giver ("giver") {
-        /// Another holder's, who agreed.
+        /// Another holder that agreed to help.
         Helper = 1 {
             account: AccountId,
         }
-        /// The province's, which withheld them of the firm's allocation.
+        /// The province, which withheld the allowances from the firm's allocation.
         Province = 2 {
             account: AccountId,
-            /// Reference of its decision.
+            /// Reference of the province's decision.
             document: String,
         }
-        /// The firm's, which the other registry keeps.
+        /// The firm's reductions held by the CCER registry.
         OtherRegistry = 3 {
             offset: u64,
         }
     }
 }
 
-/// Why tonnes change hands without a trade.
+/// The reason for a transfer without a trade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TransferCause {
-    /// 合并
+    /// A merger (合并).
     Merger,
-    /// 分立
+    /// A division (分立).
     Division,
-    /// 继承
+    /// A succession (继承).
     Succession,
-    /// 司法扣划
+    /// A transfer by court order (司法扣划).
     Court,
 }
 
 stored_numbers!(TransferCause, "cause of a transfer":
     Merger = 1, Division = 2, Succession = 3, Court = 4);
 
-/// Tonnes that a province gave to a firm, or that were taken out of circulation.
+/// An allocation from a province to a firm, or a recall.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Allocation {
-    /// Its number, from 1.
+    /// The entry's number, starting at 1.
     pub number: u64,
-    /// Whose decision it is.
+    /// The province that made the decision.
     pub province: ProvinceCode,
-    /// Who received, or of a recall gave.
+    /// The credited account, or the debited account for a recall.
     pub account: AccountId,
     pub instrument: InstrumentCode,
-    /// What it is.
+    /// Pre-allocation, true-up or recall.
     pub kind: AllocationKind,
-    /// How much, > 0.
+    /// The quantity, which is positive.
     pub quantity: Quantity,
     /// Reference of the decision.
     pub document: String,
-    /// Ledger time.
+    /// Ledger time of the decision.
     pub decided_at: LedgerTime,
 }
 
-/// A firm's verified emissions of a year. The newest entry counts.
+/// A firm's verified emissions for a year. Only the newest entry is in force.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Emissions {
-    /// Its number, from 1.
+    /// The entry's number, starting at 1.
     pub number: u64,
     pub account: AccountId,
     /// The firm's province.
     pub province: ProvinceCode,
     pub year: ComplianceYear,
-    /// How much, >= 0: the obligation.
+    /// The verified emissions, which are the obligation. Never negative.
     pub verified: Quantity,
-    /// Of the verification report.
+    /// Hash of the verification report.
     pub report_sha256: [u8; 32],
     /// The entry that this one replaces.
     pub corrects: Option<u64>,
-    /// Reference of the decision to correct; empty for a first entry.
+    /// Reference of the decision to correct. Empty for a first entry.
     pub document: String,
-    /// Ledger time.
+    /// Ledger time of the entry.
     pub recorded_at: LedgerTime,
 }
 
-/// An application to surrender, and what became of it (清缴).
+/// An application to surrender (清缴), with its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Surrender {
-    /// Its number, from 1.
+    /// The entry's number, starting at 1.
     pub number: u64,
     pub account: AccountId,
-    /// The province that decides: the firm's when it applied.
+    /// The province that decides, which is the firm's province at the time of the application.
     pub province: ProvinceCode,
     pub year: ComplianceYear,
     pub instrument: InstrumentCode,
-    /// How much, > 0.
+    /// The quantity, which is positive.
     pub quantity: Quantity,
     pub state: SurrenderState,
-    /// Ledger time of the application; with a helper, of its yes once it has said so.
+    /// Ledger time of the application. With a helper, this becomes the time at which the helper
+    /// agreed.
     pub applied_at: LedgerTime,
     /// Ledger time of the decision.
     pub decided_at: Option<LedgerTime>,
-    /// Why it was declined; empty otherwise.
+    /// The reason for declining. Empty unless the application was declined.
     pub reason: String,
-    /// None when the tonnes are the firm's own.
+    /// The source of the units, or `None` for the firm's own holding.
     pub giver: Option<Giver>,
 }
 
 impl Surrender {
-    /// The account whose tonnes it takes.
+    /// Returns the account whose units are surrendered.
     #[must_use]
     pub fn holder(&self) -> AccountId {
         match self.giver {
@@ -224,62 +225,62 @@ impl Surrender {
     }
 }
 
-/// Tonnes that a holder gave up for good, for everybody to see (自愿注销).
+/// A voluntary cancellation (自愿注销), which is permanent and public.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cancellation {
-    /// Its number, from 1.
+    /// The entry's number, starting at 1.
     pub number: u64,
     pub account: AccountId,
     pub instrument: InstrumentCode,
-    /// How much, > 0.
+    /// The quantity, which is positive.
     pub quantity: Quantity,
-    /// On whose behalf.
+    /// The party on whose behalf the units were cancelled.
     pub beneficiary: String,
-    /// What for.
+    /// The purpose of the cancellation.
     pub reason: String,
-    /// Ledger time.
+    /// Ledger time of the cancellation.
     pub cancelled_at: LedgerTime,
 }
 
-/// Tonnes of an old vintage turned into a new one (结转).
+/// A carry-over (结转) of allowances from an old vintage into a later vintage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CarryOver {
-    /// Its number, from 1.
+    /// The entry's number, starting at 1.
     pub number: u64,
     pub account: AccountId,
-    /// What was burned.
+    /// The old vintage, which was retired.
     pub from: InstrumentCode,
-    /// What was minted.
+    /// The later vintage, which was issued.
     pub to: InstrumentCode,
-    /// How much of either, > 0.
+    /// The quantity both retired and issued, which is positive.
     pub quantity: Quantity,
     /// First day whose trades count.
     pub sold_from: Date,
     /// Last day whose trades count.
     pub sold_to: Date,
-    /// Older vintages sold less bought by the account on those days; may be negative.
+    /// The account's net sales of older vintages on those days. May be negative.
     pub net_sold: Quantity,
     /// Reference of the decision.
     pub document: String,
-    /// Ledger time.
+    /// Ledger time of the decision.
     pub decided_at: LedgerTime,
 }
 
-/// Where an instrument's tonnes went for good.
+/// An instrument's permanently retired quantities, by reason.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Retired {
-    /// Met obligations.
+    /// Surrendered against obligations.
     pub surrendered: Quantity,
-    /// Given up voluntarily.
+    /// Cancelled voluntarily.
     pub cancelled: Quantity,
-    /// Turned into a later vintage.
+    /// Carried over into a later vintage.
     pub carried_out: Quantity,
-    /// Taken back by allocation.
+    /// Recalled as excess allocations.
     pub recalled: Quantity,
 }
 
 impl Retired {
-    /// All of it; `None` if it overflows.
+    /// Returns the total retired, or `None` on overflow.
     #[must_use]
     pub fn total(&self) -> Option<Quantity> {
         [self.cancelled, self.carried_out, self.recalled]
@@ -288,8 +289,8 @@ impl Retired {
     }
 }
 
-/// Allowances and certified reductions, apart because only so much of the
-/// latter counts.
+/// Quantities of allowances and of CCER. They are separate because CCER may cover only a share of
+/// an obligation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Means {
     /// CEA of all vintages.
@@ -299,7 +300,7 @@ pub struct Means {
 }
 
 impl Means {
-    /// Both together. Neither is more than what was issued.
+    /// Returns the sum of both quantities. Neither exceeds the quantity issued.
     #[must_use]
     pub fn total(&self) -> i128 {
         i128::from(self.allowances.0).saturating_add(self.reductions.0.into())
@@ -317,31 +318,32 @@ impl Means {
     }
 }
 
-/// What a firm owes for a year, and what it has given.
+/// A firm's obligation for a year, with the quantities surrendered and pending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Obligation {
     pub account: AccountId,
-    /// The firm's province now.
+    /// The firm's current province.
     pub province: ProvinceCode,
     pub year: ComplianceYear,
-    /// The entry of verified emissions that counts.
+    /// The number of the entry of verified emissions that is in force.
     pub emissions: u64,
-    /// What it must surrender.
+    /// The quantity that the firm must surrender.
     pub verified: Quantity,
-    /// What provinces approved.
+    /// The quantities that provinces have approved.
     pub surrendered: Means,
-    /// What waits for a province.
+    /// The quantities that await a decision.
     pub pending: Means,
 }
 
 impl Obligation {
-    /// Tonnes that are still missing; nothing when all is surrendered.
+    /// Returns the tonnes still owed, which is zero once the obligation is met.
     #[must_use]
     pub fn shortfall(&self) -> Quantity {
         left_of(self.verified, self.surrendered.total())
     }
 
-    /// Tonnes that were surrendered beyond the emissions, which were later corrected downwards.
+    /// Returns the tonnes surrendered in excess of the emissions, which can happen after a downward
+    /// correction.
     #[must_use]
     pub fn excess(&self) -> Quantity {
         let excess = self.surrendered.total().saturating_sub(self.verified.0.into());
@@ -349,27 +351,28 @@ impl Obligation {
     }
 }
 
-/// What is owed beyond what was given; never less than nothing.
+/// Returns `owed` minus `given`, or zero if that would be negative.
 pub(super) fn left_of(owed: Quantity, given: i128) -> Quantity {
     let missing = i128::from(owed.0).saturating_sub(given);
     Quantity(i64::try_from(missing.max(0)).unwrap_or(i64::MAX))
 }
 
-/// Whose entries to list.
+/// A filter for listing entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct EntryFilter {
-    /// Only this account's.
+    /// If set, only this account's entries match.
     pub account: Option<AccountId>,
-    /// Only this province's.
+    /// If set, only this province's entries match.
     pub province: Option<ProvinceCode>,
 }
 
-/// A province and what it may allocate from.
+/// A province, with the account from which it allocates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProvinceView {
     pub province: ProvinceCode,
-    /// The account that receives what is issued to it; `None` while there is none.
+    /// The account that receives the allowances issued to the province, or `None` until one is
+    /// assigned.
     pub account: Option<AccountId>,
-    /// Firms that belong to it.
+    /// Number of firms that belong to the province.
     pub firms: u64,
 }

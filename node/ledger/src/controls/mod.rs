@@ -29,12 +29,12 @@ pub(crate) use trade_reversal::ReversedTrade;
 /// A command of the financial controls. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ControlsCommand {
-    /// Two officers decide a command that one officer may not give under `strict`.
+    /// Executes, with two officers, a command that one officer may not submit alone under `strict`.
     Order(Box<Command>),
     /// Posts the opposite of an earlier event.
     Reverse {
         event: u64,
-        /// What that event posted. The ledger stores no events, so the node that proposes the
+        /// The postings of that event. The ledger stores no events, so the node that proposes the
         /// approval compares this with its journal.
         original: Reversible,
         document: String,
@@ -59,7 +59,7 @@ pub enum ControlsCommand {
     ReturnExcess { surrender: u64, quantity: Quantity, document: String },
     /// Takes a debtor's security for its overdue debt to the reserve.
     TakeSecurity { account: AccountId, bank: BankId, document: String },
-    /// Moves a day's top-up deadline forward.
+    /// Moves a day's top-up deadline to an earlier time.
     ShortenTopups { date: Date, deadline: LedgerTime, document: String },
     /// Sets the maximum secured amount of a pledge that states none, as a court has ruled.
     SetPledgeCeiling { pledge: PledgeId, ceiling: Fen, document: String },

@@ -1,5 +1,5 @@
-//! Which identities belong to one person, so that nobody approves their own proposal with a second
-//! TLS certificate.
+//! Records the identities that belong to one person, so that nobody can approve their own proposal
+//! with a second TLS certificate.
 
 use sha2::{Digest as _, Sha256};
 
@@ -13,11 +13,11 @@ use crate::rejection::{Reason, Rejection};
 use crate::stored::stored_struct;
 use crate::text;
 
-/// The most identities that one person can have.
+/// Maximum number of identities of one person.
 pub const IDENTITIES_PER_PERSON_LIMIT: usize = 20;
 const IDENTITIES: &str = "identities";
 
-/// An identity such as `registry/officer-1`, and the person who holds it.
+/// An identity such as `registry/officer-1`, and the person that holds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PersonOf {
     identity: String,
@@ -31,7 +31,7 @@ fn key_of(identity: &str) -> [u8; 32] {
 }
 
 impl Ledger {
-    /// An empty list removes the person.
+    /// Replaces a person's identities. An empty list removes the person.
     pub(super) fn register_person(
         &mut self,
         person: &str,
@@ -81,8 +81,8 @@ impl Ledger {
         self.persons.get(&key_of(identity)).map(|known| &*known.person)
     }
 
-    /// Rejects a maker and a checker who are one person, or who would be after this command.
-    /// Two deciders therefore always remain who can undo a wrong registration.
+    /// Rejects a maker and a checker that are the same person, or would be after this command. Two
+    /// different persons therefore always remain to undo a wrong registration.
     pub(crate) fn require_two_persons(
         &self,
         maker: &str,

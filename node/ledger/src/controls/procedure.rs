@@ -1,7 +1,7 @@
-//! Which commands one person may not give under `strict`.
+//! Lists the commands that one person may not submit alone under `strict`.
 //!
-//! No match here has a wildcard. A new command therefore does not compile until somebody has
-//! decided whether one person may give it. `docs/market/one-person.md` lists the worst loss of each.
+//! No match here has a wildcard, so a new command does not compile until it has been classified.
+//! `docs/market/one-person.md` lists the worst possible loss from each command.
 
 use crate::command::Command;
 use crate::compliance::{CarryOverCommand, ComplianceCommand};
@@ -15,23 +15,23 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES;
 use crate::types::BankId;
 
-/// The longest top-up window with which one officer opens a day under `strict`: 24 hours.
+/// The longest top-up window with which one officer may open a day under `strict`: 24 hours.
 pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = 24 * 3_600 * 1_000;
 
-/// What `strict` adds to a command.
+/// The additional requirement that `strict` places on a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Procedure {
     Unchanged,
     /// An officer needs a second officer.
     SecondOfficer,
-    /// Money arrives from outside. Only the bank books it, under its reference.
+    /// Money arrives from outside. Only the bank may book it, and must give its reference.
     Receipt(BankId),
-    /// Only the bank states its balance.
+    /// Only the bank may report its balance.
     Report(BankId),
 }
 
 impl Ledger {
-    /// Rejects a directly given command that needs another person under `strict`.
+    /// Rejects a directly submitted command that needs another person under `strict`.
     pub(crate) fn check_procedure(&self, actor: &str, command: &Command) -> Result<(), Rejection> {
         #[cfg(feature = "planted")]
         if crate::planted::disables_procedure(command) {
@@ -67,7 +67,7 @@ impl Ledger {
         }
     }
 
-    /// Executes a command that two officers have decided. The receipt names its first event.
+    /// Executes a command that two officers have approved. The receipt names its first event.
     pub(super) fn execute_officers_order(
         &mut self,
         entry: &Entry,

@@ -16,8 +16,8 @@ fn issuance_key(account: AccountId, instrument: InstrumentCode, document: &str) 
 }
 
 impl Ledger {
-    /// The latest event that issued this instrument to this account under this document, unless
-    /// it was reversed. Issuances before version 12 of the rules are not known.
+    /// Returns the latest event that issued this instrument to this account under this document,
+    /// unless it was reversed. Issuances before version 12 of the rules are not recorded.
     #[must_use]
     pub fn earlier_issuance(
         &self,
@@ -48,7 +48,7 @@ impl Ledger {
         Err(Rejection::new(Reason::DocumentUsed, "document", message))
     }
 
-    /// Remembers that the next event is this issuance.
+    /// Records that the next event is this issuance.
     pub(crate) fn note_issuance(
         &mut self,
         account: AccountId,

@@ -19,7 +19,7 @@ use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
 const EVENT: &str = "event";
 
-/// What an event that can be reversed has posted.
+/// The postings of an event that can be reversed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reversible {
     Deposit { account: AccountId, bank: BankId, amount: Fen },
@@ -28,7 +28,8 @@ pub enum Reversible {
 }
 
 impl Reversible {
-    /// Returns `None` for an event that cannot be reversed.
+    /// Extracts the reversible postings of an event. Returns `None` for an event that cannot be
+    /// reversed.
     #[must_use]
     pub fn of(event: &Event) -> Option<Self> {
         match (&event.what, *event.postings.first()?) {
@@ -78,7 +79,8 @@ impl Ledger {
         Ok(self.record_decision(what, postings))
     }
 
-    /// Frees the bank's reference, so that the payment can be booked again correctly.
+    /// Reverses a deposit, and frees its bank reference so that the payment can be booked again
+    /// correctly.
     fn reverse_deposit(
         &mut self,
         event: u64,
@@ -134,7 +136,7 @@ impl Ledger {
         ])
     }
 
-    /// The caller applies the returned postings to the account.
+    /// Reverses an issuance. The caller applies the returned postings to the account.
     fn reverse_issuance(
         &mut self,
         event: u64,

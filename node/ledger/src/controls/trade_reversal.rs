@@ -23,7 +23,7 @@ const TRADE: &str = "trade_number";
 /// The figures of a reversed trade. Fees and carry-over limits deduct them from the day's sums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ReversedTrade {
-    /// The event of the reversal.
+    /// The number of the reversal event.
     event: u64,
     buyer: AccountId,
     seller: AccountId,
@@ -35,7 +35,7 @@ pub(crate) struct ReversedTrade {
 stored_struct!(ReversedTrade: event, buyer, seller, instrument, quantity, amount);
 
 impl Ledger {
-    /// The event that reversed a trade.
+    /// Returns the number of the event that reversed a trade, if any.
     #[must_use]
     pub fn trade_reversal(&self, date: Date, number: TradeNumber) -> Option<u64> {
         self.reversed_trades.get(&(date, number.0)).map(|reversed| reversed.event)
@@ -106,7 +106,8 @@ impl Ledger {
         Ok(found.trade)
     }
 
-    /// The allowances come from the buyer's `pending_in`, `trading` and `registered`, in that order.
+    /// Returns the postings that give the allowances back to the seller. They come from the buyer's
+    /// `pending_in`, `trading` and `registered`, in that order.
     fn returned_allowances(&self, trade: &Trade) -> Result<Vec<Posting>, Rejection> {
         let Trade { buyer, seller, instrument, quantity, .. } = *trade;
         let mut held = self.known_balances(buyer, TRADE)?.holding(instrument);
@@ -134,8 +135,8 @@ impl Ledger {
         later.take_while(move |((date, _), _)| date <= dates.end()).map(|(_, reversed)| reversed)
     }
 
-    /// An account's sales less its purchases among the reversed trades of some days, in tonnes of
-    /// the vintages before `before`.
+    /// Returns an account's net sales in the reversed trades of `dates`, in tonnes of the vintages
+    /// earlier than `before`.
     pub(crate) fn reversed_net_sales(
         &self,
         account: AccountId,
@@ -149,7 +150,7 @@ impl Ledger {
         })
     }
 
-    /// The fen of an account's reversed trades of one day.
+    /// Returns the total value in fen of an account's reversed trades of one day.
     pub(crate) fn reversed_turnover(&self, account: AccountId, date: Date) -> i128 {
         let own =
             self.reversed_on(date..=date).filter(|it| [it.buyer, it.seller].contains(&account));

@@ -1,5 +1,5 @@
-//! A court takes what it froze (扣划): in one entry, so that the holder can do
-//! nothing with the tonnes between freeze and transfer.
+//! Court-ordered transfer of frozen allowances (扣划). It is atomic, so the holder cannot use the
+//! allowances between the freeze and the transfer.
 
 use super::state::{Freeze, FreezeTarget};
 use crate::account::positive_quantity;
@@ -13,9 +13,10 @@ use crate::text;
 use crate::types::{AccountId, FreezeId, InstrumentCode, Quantity};
 
 impl Ledger {
-    /// Moves tonnes that a freeze holds to another account's registered ones:
-    /// first what came from registered, as the freeze took them. The rest stays
-    /// frozen, and stays over pledges stay.
+    /// Moves frozen allowances to another account's `registered` position.
+    ///
+    /// Allowances that came from `registered` are taken first, in the order in which the freeze
+    /// took them. The remainder stays frozen, and court stays on pledges remain in force.
     pub(super) fn execute_freeze(
         &mut self,
         id: FreezeId,
@@ -26,7 +27,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let freeze = self.standing_freeze(id)?;
         let account = freeze.account;
-        // Whether the receiver is frozen does not matter: what comes in comes in.
+        // The receiver may itself be frozen, because a freeze does not block inflows.
         let takes = self.known_balances(to, "to_account_id")?;
         if to == account {
             let message = format!("account {} is the holder of what is frozen", to.0);
@@ -57,7 +58,8 @@ impl Ledger {
 }
 
 impl Freeze {
-    /// Of what it holds tonnes, if it may hold any.
+    /// Returns the frozen instrument, and rejects a freeze whose target is not a quantity of
+    /// allowances.
     fn held_instrument(&self) -> Result<InstrumentCode, Rejection> {
         let of = match self.target {
             FreezeTarget::Tonnes { instrument, .. } => return Ok(instrument),
@@ -69,7 +71,8 @@ impl Freeze {
         Err(Rejection::new(Reason::InsufficientHolding, "freeze_id", message))
     }
 
-    /// What it holds from registered and from trading, so many tonnes less.
+    /// Returns the frozen quantities from `registered` and from `trading` that remain after
+    /// `quantity` is taken.
     fn less(&self, quantity: Quantity) -> Result<(Quantity, Quantity), Rejection> {
         let from_registered = quantity.min(self.registered);
         let left = |of: Quantity, taken| of.checked_sub(taken).filter(|left| left.0 >= 0);

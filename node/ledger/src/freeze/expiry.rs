@@ -1,4 +1,5 @@
-//! A freeze can have a last day. A renewal (续冻) moves that day and keeps the freeze's rank.
+//! Expiry of freezes. A freeze can have a last day, and a renewal (续冻) changes that day without
+//! changing the freeze's priority.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,14 +13,14 @@ use crate::rules::FREEZES_HAVE_TERMS;
 use crate::text;
 use crate::types::{AccountId, Date, FreezeId, LedgerTime};
 
-/// How far in the future the last day of a freeze can be: three years.
+/// Maximum number of days from today to the last day of a freeze: three years.
 pub const FREEZE_TERM_LIMIT_DAYS: i64 = 1_096;
 
 /// The last days of the freezes that have one.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FreezeExpiries {
     by_id: BTreeMap<FreezeId, Date>,
-    /// Index: the freezes in the order in which they expire.
+    /// Index of the freezes in the order in which they expire.
     by_date: BTreeSet<(Date, FreezeId)>,
 }
 
@@ -50,7 +51,7 @@ impl Removable<record::FreezeExpiry> for FreezeExpiries {
 }
 
 impl Ledger {
-    /// The last day of a freeze, if it has one.
+    /// Returns the last day of a freeze, if it has one.
     #[must_use]
     pub fn freeze_expiry(&self, id: FreezeId) -> Option<Date> {
         self.freeze_expiries.by_id.get(&id).copied()
@@ -91,12 +92,12 @@ impl Ledger {
         self.freeze_receipt(id, account)
     }
 
-    /// When the next freeze expires.
+    /// Returns the time at which the next freeze expires.
     pub(crate) fn next_freeze_due(&self) -> Option<LedgerTime> {
         self.freeze_expiries.by_date.first().map(|(date, _)| beijing_day_end(*date))
     }
 
-    /// Ends at most `most` freezes whose last day is over.
+    /// Ends at most `most` freezes whose last day has passed.
     pub(crate) fn expire_freezes(&mut self, most: usize) {
         let today = self.today();
         let due = self.freeze_expiries.by_date.iter().take_while(|(date, _)| *date < today);

@@ -1,8 +1,8 @@
-//! Freezes by courts (司法冻结): of a whole account, of allowances, of money, or of a pledge.
+//! Court freezes (司法冻结) of a whole account, of allowances, of money, or of a pledge.
 //!
 //! Allowances are taken from the free positions first, and then from offers of collateral. Active
-//! pledges keep their collateral, under a court stay. A court can take what its freeze holds (扣划),
-//! and can queue for what other freezes hold.
+//! pledges keep their collateral, under a court stay. A court can order the transfer of the assets
+//! under its freeze (扣划), and can queue for assets that other freezes hold.
 
 mod execution;
 mod expiry;

@@ -1,5 +1,5 @@
-//! Freezes and money. A frozen amount waits in the account's `pending_out` at its bank, and a
-//! freeze of the whole account holds the withdrawals that are open.
+//! Freezes of money. A frozen amount is held in the account's `pending_out` at its bank, and a
+//! freeze of the whole account holds its open withdrawals.
 
 use super::state::FreezeTarget;
 use crate::amount::format_yuan;
@@ -19,7 +19,7 @@ use crate::types::{AccountId, BankId, Fen, FreezeId};
 const AMOUNT: &str = "amount_yuan";
 
 impl Ledger {
-    /// The money that a freeze holds.
+    /// Returns the money that a freeze holds.
     #[must_use]
     pub fn frozen_money(&self, id: FreezeId) -> Fen {
         self.frozen_money.get(&id).copied().unwrap_or_default()
@@ -63,7 +63,7 @@ impl Ledger {
         Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message))
     }
 
-    /// Pays frozen money out of the market (扣划). The rest stays frozen.
+    /// Pays frozen money out of the market (扣划). The remainder stays frozen.
     pub(super) fn pay_frozen_money(
         &mut self,
         id: FreezeId,

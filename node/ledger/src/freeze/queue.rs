@@ -1,7 +1,7 @@
 //! A freeze can queue for the allowances or the money that other freezes hold (轮候冻结).
 //!
-//! When a freeze ends, the queued freezes take what it releases, in the order of their numbers and
-//! in the same log entry. The holder therefore never has the assets in between.
+//! When a freeze ends, the queued freezes take the released assets, in the order of their numbers
+//! and in the same log entry. The holder therefore never regains the assets in between.
 
 use super::state::{Freeze, FreezeTarget};
 use crate::journal::EventKind;
@@ -10,7 +10,8 @@ use crate::records::record;
 use crate::types::{AccountId, Fen, FreezeId, Quantity};
 
 impl FreezeTarget {
-    /// Whether both targets name one account's holding of one instrument, or its money at one bank.
+    /// Returns whether both targets name the same account's holding of one instrument, or its money
+    /// at one bank.
     pub(super) fn has_same_asset(self, other: Self) -> bool {
         match (self, other) {
             (
@@ -25,7 +26,7 @@ impl FreezeTarget {
         }
     }
 
-    /// A count of the target's asset, as allowances and as money. The other part is zero.
+    /// Converts an amount of the target's asset to a pair of tonnes and fen, one of which is zero.
     fn split(self, count: i64) -> (Quantity, Fen) {
         match self {
             Self::Money { .. } => (Quantity(0), Fen(count)),
@@ -37,7 +38,7 @@ impl FreezeTarget {
 }
 
 impl Ledger {
-    /// The allowances and the money for which a freeze still queues.
+    /// Returns the allowances and the money for which a freeze is still queued.
     #[must_use]
     pub fn queued_for(&self, freeze: &Freeze) -> (Quantity, Fen) {
         freeze.target.split(self.freeze_queue.get(&freeze.id).copied().unwrap_or(0))

@@ -1,4 +1,4 @@
-//! Records of freezes.
+//! The stored form of freezes.
 
 use super::state::Freeze;
 use crate::stored::stored_struct;

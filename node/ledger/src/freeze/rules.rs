@@ -1,4 +1,4 @@
-//! Imposing and lifting a freeze; like taking what it holds, by two officers.
+//! Imposes and lifts freezes. Like every command about freezes, these need two officers.
 
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
 use crate::account::{overflow, positive_quantity, short_of};
@@ -13,22 +13,22 @@ use crate::rules::FREEZES_HAVE_TERMS;
 use crate::text;
 use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
 
-/// A command about freezes; all need a checker.
+/// A command about freezes. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FreezeCommand {
-    /// A court orders it.
+    /// Imposes a freeze on a court's order.
     Impose {
-        /// What is frozen.
+        /// The assets to freeze.
         target: FreezeTarget,
         /// Name of the court, 1 to 200 bytes.
         court: String,
-        /// Reference of its order, 1 to 200 bytes.
+        /// Reference of the court's order, 1 to 200 bytes.
         document: String,
         terms: FreezeTerms,
     },
-    /// A court gives it another last day.
+    /// Changes a freeze's last day on a court's order.
     Renew { freeze: FreezeId, expires_on: Date, document: String },
-    /// A court has frozen money paid to somebody outside the market.
+    /// Pays frozen money to a payee outside the market on a court's order.
     Pay {
         freeze: FreezeId,
         amount: Fen,
@@ -36,35 +36,37 @@ pub enum FreezeCommand {
         document: String,
         document_sha256: [u8; 32],
     },
-    /// A court ends it.
+    /// Lifts a freeze on a court's order.
     Lift {
         freeze: FreezeId,
-        /// Reference of its order, 1 to 200 bytes.
+        /// Reference of the court's order, 1 to 200 bytes.
         document: String,
     },
-    /// A court takes frozen tonnes (扣划).
+    /// Transfers frozen allowances on a court's order (扣划).
     Execute {
-        /// Out of which freeze.
+        /// The freeze that holds the allowances.
         freeze: FreezeId,
-        /// Who receives them, another than the holder.
+        /// The receiving account, which must not be the holder's.
         to: AccountId,
-        /// How many tonnes, > 0, at most what the freeze itself holds.
+        /// The quantity, which must be positive and at most the quantity that the freeze itself
+        /// holds.
         quantity: Quantity,
-        /// Reference of its order, 1 to 200 bytes.
+        /// Reference of the court's order, 1 to 200 bytes.
         document: String,
         /// SHA-256 of the document.
         document_sha256: [u8; 32],
     },
 }
 
-/// Where a freeze takes tonnes from.
+/// The sources from which a new freeze will take its assets.
 #[derive(Clone, Debug, Default)]
 struct Plan {
-    /// Offers to end, whose tonnes become free.
+    /// Pledge offers to end, so that their allowances become free.
     offers: Vec<PledgeId>,
-    /// Other tonnes offered for pledges, likewise.
+    /// Pledges whose offers of substitute collateral are ended, so that those allowances become
+    /// free.
     substitutions: Vec<PledgeId>,
-    /// Pledges to put under a stay.
+    /// Pledges to put under a court stay.
     stays: Vec<PledgeId>,
     /// The tonnes or fen to freeze, once offers have ended.
     frozen: i64,
@@ -146,7 +148,8 @@ impl Ledger {
         self.freeze_receipt(id, account)
     }
 
-    /// Freezes of an account or of a pledge do not exclude each other, so they never queue.
+    /// Plans a freeze, and returns its account. Freezes of an account or of a pledge do not exclude
+    /// each other, so they never queue.
     fn plan_freeze(
         &self,
         target: FreezeTarget,
@@ -176,7 +179,8 @@ impl Ledger {
         }
     }
 
-    /// Takes free positions first, then offers in order, then stays over pledges, and queues last.
+    /// Plans a freeze of allowances. It takes the free positions first, then ends offers in order,
+    /// then stays active pledges, and finally queues for the remainder.
     fn plan_tonnes(
         &self,
         account: AccountId,
@@ -226,7 +230,7 @@ impl Ledger {
         Ok(plan)
     }
 
-    /// Adds so many free tonnes or fen of the target's asset to a freeze. Allowances come from
+    /// Adds `count` free tonnes or fen of the target's asset to a freeze. Allowances come from
     /// `registered` first, and then from `trading`.
     pub(super) fn hold(&mut self, id: FreezeId, target: FreezeTarget, count: i64) -> Vec<Posting> {
         match target {
@@ -265,7 +269,8 @@ impl Ledger {
         self.freeze_receipt(id, account)
     }
 
-    /// Returns what a freeze holds to where it came from, records `what`, and advances the queue.
+    /// Ends a freeze: moves its assets back to their original positions, records the event `what`,
+    /// and advances the queue.
     pub(super) fn end_freeze(&mut self, freeze: &Freeze, what: EventKind) {
         let (id, account) = (freeze.id, freeze.account);
         let (money, was_frozen) = (self.frozen_money(id), self.is_frozen(account));
@@ -307,7 +312,7 @@ impl Ledger {
         pledges.iter().filter_map(|id| self.pledge(*id)).map(Pledge::to_ref).collect()
     }
 
-    /// Writes a holding after moves that were checked; says what was posted.
+    /// Applies changes that have already been checked to a holding, and returns their postings.
     pub(super) fn post_positions<const N: usize>(
         &mut self,
         account: AccountId,
@@ -318,7 +323,7 @@ impl Ledger {
         let mut postings = Vec::new();
         for (position, quantity) in changes.into_iter().filter(|(_, more)| more.0 != 0) {
             let part = held.position_mut(position);
-            // All positions together are what was issued.
+            // This cannot overflow, because no position exceeds the quantity issued.
             *part = part.checked_add(quantity).unwrap_or_default();
             postings.push(Posting::Goods { account, instrument, position, quantity });
         }

@@ -1,4 +1,4 @@
-//! What the ledger knows of freezes.
+//! The ledger's state of freezes.
 
 use std::collections::BTreeMap;
 
@@ -13,21 +13,21 @@ use crate::types::{
 };
 
 stored_enum! {
-    /// What a court freezes.
+    /// The target of a court freeze.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum FreezeTarget ("frozen target") {
-        /// All that an account may do with what it has.
+        /// A whole account, which then cannot dispose of any of its assets.
         Account = 1 {
             account: AccountId,
         }
-        /// Tonnes of an account.
+        /// A quantity of an account's allowances.
         Tonnes = 2 {
             account: AccountId,
             instrument: InstrumentCode,
-            /// How many, > 0.
+            /// The quantity, which must be positive.
             quantity: Quantity,
         }
-        /// A recognised pledge: it is neither released nor disposed of.
+        /// An active pledge, which then can be neither released nor enforced.
         Pledge = 3 {
             pledge: PledgeId,
         }
@@ -53,37 +53,37 @@ pub struct FreezeTerms {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Freeze {
     pub id: FreezeId,
-    /// What is frozen.
+    /// The frozen assets.
     pub target: FreezeTarget,
     pub account: AccountId,
     /// Name of the court, 1 to 200 bytes.
     pub court: String,
-    /// Reference of its order, 1 to 200 bytes.
+    /// Reference of the court's order, 1 to 200 bytes.
     pub document: String,
-    /// When it began.
+    /// The time at which the freeze was imposed.
     pub imposed_at: LedgerTime,
-    /// Tonnes that it holds of those from `registered`.
+    /// The frozen tonnes that came from `registered`.
     pub registered: Quantity,
-    /// Tonnes that it holds of those from `trading`.
+    /// The frozen tonnes that came from `trading`.
     pub trading: Quantity,
-    /// Pledges under its stay, in order.
+    /// The pledges that this freeze stays, in order.
     pub stayed: Vec<PledgeId>,
 }
 
 impl Freeze {
-    /// Tonnes that it holds in the position `frozen`.
+    /// Returns the tonnes that the freeze holds in the position `frozen`.
     #[must_use]
     pub fn frozen(&self) -> Quantity {
-        // Both were one holding's.
+        // This cannot overflow, because both came from one holding.
         self.registered.checked_add(self.trading).unwrap_or_default()
     }
 }
 
-/// All freezes.
+/// All active freezes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Freezes {
     pub(crate) by_id: BTreeMap<FreezeId, Freeze>,
-    /// Index: freezes of a whole account.
+    /// Index of the number of whole-account freezes on each account.
     accounts: BTreeMap<AccountId, u32>,
 }
 
@@ -106,7 +106,7 @@ impl Table<record::Freeze> for Freezes {
         self.by_id.keys().copied().map(record::Freeze)
     }
 
-    /// What is frozen stays the same.
+    /// Changes a freeze in place. Its target must not change, because the index is not updated.
     fn change(&mut self, record::Freeze(id): record::Freeze, change: impl FnOnce(&mut Freeze)) {
         if let Some(freeze) = self.by_id.get_mut(&id) {
             change(freeze);
@@ -137,13 +137,13 @@ impl Removable<record::Freeze> for Freezes {
 }
 
 impl Ledger {
-    /// Whether a court froze the whole account.
+    /// Returns whether a court has frozen the whole account.
     #[must_use]
     pub fn is_frozen(&self, account: AccountId) -> bool {
         !self.freezes.accounts.is_empty() && self.freezes.accounts.contains_key(&account)
     }
 
-    /// A freeze that has not been lifted.
+    /// Returns a freeze, unless it has ended.
     #[must_use]
     pub fn freeze(&self, id: FreezeId) -> Option<&Freeze> {
         self.freezes.by_id.get(&id)
@@ -171,7 +171,8 @@ impl Ledger {
         Ok(freeze)
     }
 
-    /// Freezes in order of number, from the one after `after`.
+    /// Returns the active freezes with numbers greater than `after`, in order, optionally of one
+    /// account only.
     pub fn freezes_after(
         &self,
         account: Option<AccountId>,

@@ -1,4 +1,4 @@
-//! The end of an account: only when it has and owes nothing, and for ever.
+//! Account closure. It is permanent, and requires that the account holds and owes nothing.
 
 use super::Closure;
 use crate::compliance::{ComplianceYear, EntryFilter};
@@ -53,8 +53,8 @@ impl Ledger {
         Err(Rejection::new(Reason::AccountClosed, field, message))
     }
 
-    /// The first thing that must end before the account does, in words. Pledges and
-    /// withdrawals are in what it holds.
+    /// Describes the first obstacle to closing the account, if any. Pledges and open withdrawals
+    /// show up in its holdings and money.
     pub(crate) fn what_keeps_open(&self, account: AccountId) -> Option<String> {
         let (id, balances) = (account.0, self.balances_at(account)?);
         let mut holdings = balances.holdings();
@@ -100,7 +100,8 @@ impl Ledger {
         None
     }
 
-    /// The same of what takes long to find.
+    /// Describes the first of the obstacles to closure that are expensive to find: another
+    /// account's obligation for which it is liable, or an undelivered trade.
     fn waits_for(&self, account: AccountId) -> Option<String> {
         let id = account.0;
         let mut givers =
@@ -115,7 +116,7 @@ impl Ledger {
         Some(format!("a trade of account {id} on {date} is not delivered yet"))
     }
 
-    /// Under `strict`, a debt that exists but has not been entered yet, in words.
+    /// Under `strict`, describes a debt that exists but has not been booked yet.
     fn unbooked_debt(&self, account: AccountId) -> Option<String> {
         if !self.is_strict() {
             return None;
@@ -136,7 +137,7 @@ impl Ledger {
         Some(format!("the emissions of account {id} in {year} are not verified; record them first"))
     }
 
-    /// Both sides of every trade that is accepted or held, with its day.
+    /// Returns both parties of every accepted or held trade, each with the trade's day.
     pub(crate) fn waiting_parties(&self) -> impl Iterator<Item = (Date, AccountId)> {
         let unfinished = self.days.values().filter(|day| day.state != DayState::Final);
         unfinished.flat_map(|day| {

@@ -1,5 +1,5 @@
-//! An account's life beside what it holds: restrictions, who may act for it, mergers and
-//! divisions, and its end.
+//! The account lifecycle: restrictions, representatives and their limits, mergers and divisions,
+//! and closure.
 
 mod closure;
 mod reorganisation;
@@ -21,44 +21,46 @@ pub use restriction::RESTRICTIONS_LIMIT;
 pub(crate) use state::Holders;
 pub use state::{Allowance, Authority, Closure, Holder, Restricted, Restriction};
 
-/// What maker and checker decide about an account; each needs a checker.
+/// A command about an account. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HolderCommand {
-    /// Keeps the account from something (限制使用).
+    /// Imposes a restriction on the account (限制使用).
     Restrict {
         account: AccountId,
         by: Authority,
         scope: Restricted,
-        /// 1 to 200 bytes.
+        /// The reason, 1 to 200 bytes.
         reason: String,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Ends a restriction.
+    /// Lifts a restriction.
     Lift {
         account: AccountId,
         restriction: u64,
-        /// Who imposed it.
+        /// The body that imposed the restriction.
         by: Authority,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Says how much one person may commit in a day.
+    /// Sets the daily totals that may be committed without a checker.
     SetLimits {
         account: AccountId,
-        /// Neither is negative; `None` leaves it to the parameter `second-person`.
+        /// The limits, which must not be negative. With `None`, the parameter `second-person`
+        /// decides.
         limits: Option<Allowance>,
         /// Reference of the firm's request, 1 to 200 bytes.
         document: String,
     },
-    /// Ends an account that has and owes nothing, for ever.
+    /// Permanently closes an account that holds and owes nothing.
     Close {
         account: AccountId,
         successor: Option<AccountId>,
         /// Reference of the request, 1 to 200 bytes.
         document: String,
     },
-    /// What one person could ask for the account within its limits, without any limit.
+    /// Executes a limit-controlled operation through maker-checker, so that the account's daily
+    /// limits do not apply.
     Order { account: AccountId, command: Box<Command> },
 }
 

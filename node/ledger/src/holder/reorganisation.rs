@@ -1,5 +1,7 @@
-//! Mergers, divisions and successions: the firm's province decides on the first two, somebody
-//! answers for what the firm still owes, and all of them are published.
+//! Mergers, divisions and successions.
+//!
+//! The firm's province decides on mergers and divisions. One of the two accounts is liable for the
+//! firm's outstanding obligations. All three kinds are published.
 
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, ComplianceYear, ProvinceCode, TransferCause};
@@ -13,19 +15,19 @@ use crate::types::{AccountId, AccountKind, LedgerTime};
 
 const HEIR: &str = "liable_account_id";
 
-/// What a transfer says beside what moves.
+/// The legal details of a transfer, in addition to the assets that move.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Succession {
     /// The province that decided.
     pub province: Option<ProvinceCode>,
-    /// Who answers for the giver's obligations: the giver or the receiver.
+    /// The account that is liable for the transferor's obligations: the transferor or the receiver.
     pub liable: Option<AccountId>,
 }
 
-/// An entry of the public register. What moved is between the two.
+/// An entry of the public register. The quantities transferred are not published.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reorganisation {
-    /// From 1.
+    /// The entry's number, starting at 1.
     pub number: u64,
     pub cause: TransferCause,
     pub from: AccountId,
@@ -85,7 +87,8 @@ impl Ledger {
         }
     }
 
-    /// Officers do not propose in a province's name what it has to decide first.
+    /// Checks that a command that names a deciding province was proposed by that province. Officers
+    /// may not propose it on the province's behalf.
     pub(super) fn check_province_proposed(
         &self,
         maker: &str,
@@ -107,7 +110,8 @@ impl Ledger {
         Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
     }
 
-    /// Behind the event of a transfer that was checked.
+    /// Publishes a transfer that has been checked. Call this directly after recording the
+    /// transfer's event.
     pub(crate) fn publish_reorganisation(
         &mut self,
         cause: TransferCause,
@@ -128,7 +132,7 @@ impl Ledger {
         self.record(what, Vec::new());
     }
 
-    /// The public register in order of number, from the entry after `after`.
+    /// Returns the entries of the public register with numbers greater than `after`, in order.
     pub fn reorganisations_after(&self, after: u64) -> impl Iterator<Item = &Reorganisation> {
         use std::ops::Bound::{Excluded, Unbounded};
         self.reorganisations.range((Excluded(after), Unbounded)).map(|(_, entry)| entry)

@@ -1,5 +1,8 @@
-//! Who acts for a firm. Whatever takes tonnes or money out of its hands without a trade is a
-//! deed: one person may do it within the account's limits for a day, two without any.
+//! A firm's representatives and their daily limits.
+//!
+//! An operation that takes or encumbers a firm's allowances or money without a trade is
+//! limit-controlled. One person may perform it within the account's daily limits, and a maker and a
+//! checker may perform it without limit.
 
 use super::{Allowance, HolderCommand};
 use crate::amount::format_yuan;
@@ -19,23 +22,25 @@ use crate::types::{AccountId, Fen, PledgeId, Quantity};
 
 const ACCOUNT: &str = "account_id";
 
-/// What a command would commit of an account.
+/// A limit-controlled operation: the account, and the tonnes and money that the command would
+/// commit.
 struct Deed {
     account: AccountId,
     commits: Allowance,
 }
 
-/// Whether an actor is `firm/17`, or one of its representatives such as `firm/17-a`.
+/// Returns whether an actor is the account's firm, such as `firm/17`, or one of its
+/// representatives, such as `firm/17-a`.
 pub(crate) fn is_of_firm(actor: &str, account: AccountId) -> bool {
     firm_of(actor) == Some(&account.0.to_string())
 }
 
-/// Whether an actor is of a firm that `other` is not of.
+/// Returns whether `actor` belongs to a firm and `other` does not belong to the same firm.
 pub(crate) fn is_of_another_firm(actor: &str, other: &str) -> bool {
     firm_of(actor).is_some_and(|firm| firm_of(other) != Some(firm))
 }
 
-/// The number of the actor's account, as it is written.
+/// Returns the account number in a firm actor's name, as text.
 pub(crate) fn firm_of(actor: &str) -> Option<&str> {
     let name = actor.strip_prefix("firm/")?;
     Some(name.split_once('-').map_or(name, |(number, _)| number))
@@ -57,7 +62,8 @@ fn is_surrender(command: &Command) -> bool {
     )
 }
 
-/// What officers may do on a firm's written request; everything else is the firm's alone.
+/// Returns whether officers may submit the command on a firm's written request. All other
+/// limit-controlled operations are reserved for the firm.
 fn is_open_to_officers(command: &Command) -> bool {
     is_cancellation(command)
         || is_surrender(command)
@@ -65,7 +71,7 @@ fn is_open_to_officers(command: &Command) -> bool {
 }
 
 impl Ledger {
-    /// Carries a command out as far as the accounts in it let one person.
+    /// Executes a command that one person submitted, subject to the daily limits of its account.
     pub(crate) fn carry_out_within_limits(
         &mut self,
         entry: &Entry,
@@ -75,7 +81,8 @@ impl Ledger {
             return self.dispatch(entry, command);
         }
         self.check_requested_outflows(&entry.actor, command)?;
-        // The rule refuses an account that is closed or unknown, and no second person would help.
+        // A closed or unknown account is left to the command's own rule, because a checker would
+        // not help.
         let is_open = |deed: &Deed| self.known_balances(deed.account, ACCOUNT).is_ok();
         let Some(deed) = self.deed(&entry.actor, command).filter(is_open) else {
             return self.dispatch(entry, command);
@@ -96,8 +103,10 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// Under `strict`, one officer commits nothing of a firm. One representative commits only
-    /// within limits that the firm has set, except for a surrender, which the province approves.
+    /// Checks the second-person rule of `strict`.
+    ///
+    /// One officer may not commit any of a firm's assets. One representative may do so only if the
+    /// firm has set limits, or for a surrender, which the province approves.
     fn check_strict_second_person(
         &self,
         actor: &str,
@@ -121,7 +130,8 @@ impl Ledger {
         Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
     }
 
-    /// Maker and checker have decided it: it counts against no limit.
+    /// Executes an operation that a maker and a checker have approved. It does not count towards
+    /// the daily limits.
     pub(super) fn carry_out_order(
         &mut self,
         entry: &Entry,
@@ -136,7 +146,7 @@ impl Ledger {
         self.dispatch(entry, command)
     }
 
-    /// Refuses a maker and a checker who are not the two that a command needs.
+    /// Checks that the maker and the checker are a pair that may approve this command.
     pub(crate) fn check_deciders(
         &self,
         maker: &str,
@@ -186,14 +196,16 @@ impl Ledger {
         Ok(Receipt::Account(account))
     }
 
-    /// What persons who act alone may commit of an account in a day; `None` for anything.
+    /// Returns the daily totals of an account that may be committed without a checker, or `None` if
+    /// there is no limit.
     #[must_use]
     pub fn limits_of(&self, account: AccountId) -> Option<Allowance> {
         let own = self.holder(account).and_then(|holder| holder.limits);
         own.or_else(|| self.needs_second_person().then(Allowance::default))
     }
 
-    /// All that is committed today with this deed, if the limits have room for it.
+    /// Returns today's totals including this operation, and rejects the operation if it exceeds a
+    /// limit.
     fn used_with(&self, deed: &Deed) -> Result<Allowance, Rejection> {
         let Deed { account, commits, .. } = *deed;
         let before = self.holder(account).map(|it| it.used_on(self.today())).unwrap_or_default();
@@ -218,7 +230,10 @@ impl Ledger {
         Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
     }
 
-    /// What is another's commits nothing here: its own rule refuses it, and tells no more.
+    /// Returns the limit-controlled operation of a command, if it is one.
+    ///
+    /// A command about another party's contract returns `None`. Its own rule then rejects it,
+    /// without revealing more.
     #[expect(
         clippy::wildcard_enum_match_arm,
         reason = "a command is a deed only if it is named here"
@@ -262,7 +277,8 @@ impl Ledger {
                 money(pledgor(pledge)?, *amount)
             }
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
-                // The return takes its price by itself, and nothing bounds that price.
+                // The interest counts too, because the return leg settles automatically and nothing
+                // limits its price.
                 let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
                 let amount = Fen(more.saturating_mul(terms.quantity.0));
                 let commits = Allowance { quantity: terms.quantity, amount };

@@ -1,4 +1,5 @@
-//! Imposes and lifts restrictions (限制使用). `outflow/table.rs` says what each scope blocks.
+//! Imposes and lifts restrictions (限制使用). `outflow/table.rs` defines the outflows that each scope
+//! blocks.
 
 use super::{Authority, Restricted, Restriction};
 use crate::journal::EventKind;
@@ -8,7 +9,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::text;
 use crate::types::AccountId;
 
-/// Restrictions of one account at a time.
+/// Maximum number of active restrictions on one account.
 pub const RESTRICTIONS_LIMIT: usize = 16;
 
 const ACCOUNT: &str = "account_id";
@@ -49,7 +50,8 @@ impl Ledger {
         Ok(Receipt::Account(account))
     }
 
-    /// Neither authority lifts what the other imposed.
+    /// Lifts a restriction. The registry and the exchange can each lift only their own
+    /// restrictions.
     pub(super) fn lift_restriction(
         &mut self,
         account: AccountId,
@@ -80,7 +82,7 @@ impl Ledger {
         self.holder(account).map_or(&[], |holder| &holder.restrictions)
     }
 
-    /// The number of the account's oldest restriction that covers one of the scopes.
+    /// Returns the number of the account's oldest restriction that covers one of the scopes.
     pub(crate) fn first_restriction(
         &self,
         account: AccountId,

@@ -1,4 +1,4 @@
-//! What the ledger knows of an account beside its holder's name and what it holds.
+//! The ledger's state of an account's restrictions, daily limits and closure.
 
 use std::collections::BTreeMap;
 
@@ -7,20 +7,20 @@ use crate::records::{Removable, Table, record};
 use crate::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, Fen, LedgerTime, Quantity};
 
-/// Who restricts an account.
+/// The body that imposes a restriction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Authority {
     Registry,
     Exchange,
 }
 
-/// What an account is kept from.
+/// The scope of a restriction: the operations that it blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Restricted {
     Trading,
-    /// Giving tonnes away or encumbering them.
+    /// Transferring or encumbering allowances.
     Units,
-    /// Taking money out.
+    /// Outflows of money.
     Cash,
     All,
 }
@@ -28,7 +28,7 @@ pub enum Restricted {
 /// A restriction that has not been lifted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restriction {
-    /// That of the event which imposed it.
+    /// The number of the event that imposed the restriction.
     pub number: u64,
     pub by: Authority,
     pub scope: Restricted,
@@ -37,14 +37,15 @@ pub struct Restriction {
     pub imposed_at: LedgerTime,
 }
 
-/// Tonnes and money of one day in Beijing.
+/// Daily totals of tonnes and money, used both for limits and for usage. A day is a calendar day in
+/// Beijing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Allowance {
     pub quantity: Quantity,
     pub amount: Fen,
 }
 
-/// The end of an account.
+/// The closure of an account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Closure {
     pub successor: Option<AccountId>,
@@ -52,14 +53,15 @@ pub struct Closure {
     pub closed_at: LedgerTime,
 }
 
-/// An account of which none of this is said has no record.
+/// An account's restrictions, limits and closure. An account that has none of them has no record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Holder {
-    /// In order of number.
+    /// The active restrictions, in order of number.
     pub restrictions: Vec<Restriction>,
-    /// What persons who act alone may commit together in a day.
+    /// The daily totals that all representatives together may commit without a checker.
     pub limits: Option<Allowance>,
-    /// What they committed on the last day on which any did, under such limits.
+    /// The totals committed without a checker on the last day that had such an operation. Recorded
+    /// only while the account has limits.
     pub used: Option<(Date, Allowance)>,
     pub closure: Option<Closure>,
 }
@@ -78,13 +80,13 @@ impl Restricted {
 }
 
 impl Holder {
-    /// What was committed alone on this day.
+    /// Returns the totals committed without a checker on `day`.
     #[must_use]
     pub fn used_on(&self, day: Date) -> Allowance {
         self.used.filter(|(date, _)| *date == day).map(|(_, used)| used).unwrap_or_default()
     }
 
-    /// From when on its trades are refused.
+    /// Returns the trade time from which the account's trades are rejected, if any.
     fn barred_from(&self) -> Option<LedgerTime> {
         let of_trading = self.restrictions.iter().filter(|it| it.scope.covers(Restricted::Trading));
         let closed = self.closure.as_ref().map(|_| LedgerTime(i64::MIN));
@@ -92,11 +94,12 @@ impl Holder {
     }
 }
 
-/// All accounts of which something is said.
+/// All accounts that have a restriction, limits or a closure.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Holders {
     by_account: BTreeMap<AccountId, Holder>,
-    /// Index, which every trade asks: the few that may not trade, and from when.
+    /// Index of the few accounts that may not trade, with the time from which that applies. It is
+    /// checked for every trade.
     barred: BTreeMap<AccountId, LedgerTime>,
 }
 
@@ -138,7 +141,7 @@ impl Removable<record::Holder> for Holders {
 }
 
 impl Ledger {
-    /// An account's restrictions, limits and end, if it has any.
+    /// Returns an account's restrictions, limits and closure, if it has any.
     #[must_use]
     pub fn holder(&self, account: AccountId) -> Option<&Holder> {
         self.holders.get(record::Holder(account))

@@ -1,4 +1,4 @@
-//! Accounts of persons, opened many at once.
+//! Opens persons' inclusive accounts in batches.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +42,7 @@ impl Ledger {
             self.put(record::InclusiveAccount(InclusiveAccountId(number)), account);
         }
         self.change(record::InclusivePlatform(platform), |platform| {
-            // At most all accounts, which were checked.
+            // This cannot overflow, because the total number of accounts was checked above.
             platform.accounts = platform.accounts.saturating_add(count);
         });
         let first = InclusiveAccountId(last.saturating_add(1));

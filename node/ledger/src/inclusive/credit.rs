@@ -10,32 +10,32 @@ use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 
-/// Many credits with what they add up to, as a manifest says it of trades.
+/// A batch of credits with its control totals, like the manifest of a day's trades.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreditBatch {
-    /// Whose persons.
+    /// The name of the crediting platform.
     pub platform: String,
-    /// The platform's own number, from 1 without gaps.
+    /// The platform's batch number, starting at 1 and without gaps.
     pub number: u64,
-    /// 1 to 8,192; a person may stand in several.
+    /// 1 to 8,192 lines. A person may appear in several lines.
     pub lines: Vec<CreditLine>,
-    /// How many lines there are.
+    /// The declared number of lines.
     pub line_count: u32,
-    /// Sum of their grams.
+    /// The declared sum of the lines' grams.
     pub total: Grams,
-    /// As [`credit_sha256`] gives it.
+    /// The declared hash, as computed by [`credit_sha256`].
     pub lines_sha256: [u8; 32],
 }
 
-/// What one person saved.
+/// A credit for one person's emission reductions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CreditLine {
     pub owner: OwnerId,
-    /// How much, > 0.
+    /// The quantity, which must be positive.
     pub grams: Grams,
 }
 
-/// SHA-256 over a batch: `docs/formats.md`.
+/// Returns the SHA-256 of a batch, as specified in `docs/formats.md`.
 #[must_use]
 pub fn credit_sha256(number: u64, lines: &[CreditLine]) -> [u8; 32] {
     let mut hasher = Sha256::new_with_prefix(b"registry.v1.credit\0");
@@ -90,7 +90,7 @@ impl Ledger {
 
         for (account, line) in accounts.into_iter().zip(&batch.lines) {
             self.change(record::InclusiveAccount(account), |account| {
-                // At most what was credited.
+                // This cannot overflow, because a balance is at most the total credited.
                 account.balance = account.balance.checked_add(line.grams).unwrap_or_default();
             });
         }

@@ -1,6 +1,7 @@
-//! The inclusive-platform instrument (碳普惠): grams that persons saved, credited
-//! by their platform within its quota and burned into bank vouchers. It touches
-//! neither allowances nor the market's money.
+//! Inclusive credits (碳普惠): persons' emission reductions, in grams.
+//!
+//! A platform credits them within its quota, and they can be exchanged for bank vouchers. They
+//! never touch allowances or the market's money.
 
 mod accounts;
 mod credit;
@@ -24,61 +25,60 @@ pub use types::{
     VoucherId, VoucherStatus,
 };
 
-/// Accounts or lines in one request.
+/// Maximum number of accounts or lines in one request.
 pub const INCLUSIVE_LINES_LIMIT: usize = 8_192;
-/// Longest time that a voucher is good for: a year.
+/// Maximum validity of a voucher: 366 days.
 pub const VOUCHER_LIFE_LIMIT_MS: i64 = 366 * 24 * 3_600 * 1_000;
-/// Longest name of a platform, in bytes.
+/// Maximum length of a platform's name, in bytes.
 pub const PLATFORM_NAME_LIMIT: usize = 64;
 
-/// What platforms, banks and the registry ask.
+/// A command about inclusive credits, from a platform, a bank or the registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InclusiveCommand {
-    /// Lets a platform credit so much more; its first quota admits it. Needs a
-    /// checker.
+    /// Increases a platform's quota. The first grant admits the platform. Needs a checker.
     GrantQuota {
-        /// Its name in certificates, 1 to 64 of `A-Z a-z 0-9 -`.
+        /// The platform's name in its TLS certificate: 1 to 64 characters of `A-Z a-z 0-9 -`.
         platform: String,
-        /// How much more, > 0.
+        /// The additional quota, which must be positive.
         grams: Grams,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Opens accounts of persons, all or none.
+    /// Opens persons' accounts atomically.
     OpenAccounts {
-        /// Whose persons.
+        /// The name of the persons' platform.
         platform: String,
-        /// 1 to 8,192, in the order of their numbers.
+        /// 1 to 8,192 persons, whose accounts are numbered in this order.
         owners: Vec<OwnerId>,
     },
-    /// Credits persons, all or none.
+    /// Credits persons atomically.
     Credit(CreditBatch),
-    /// Burns grams of a person into a voucher.
+    /// Exchanges a person's grams for a voucher.
     IssueVoucher {
-        /// Whose person.
+        /// The name of the person's platform.
         platform: String,
         owner: OwnerId,
-        /// Where the voucher counts.
+        /// The bank that can redeem the voucher.
         bank: BankId,
-        /// How much, > 0, a multiple of 5.
+        /// The quantity, which must be a positive multiple of 5.
         grams: Grams,
-        /// How long the bank may take it, ms, 1 to 366 days.
+        /// The voucher's validity in milliseconds, from 1 ms to 366 days.
         valid_for_ms: i64,
     },
-    /// The bank takes a voucher.
+    /// Redeems a voucher at its bank.
     RedeemVoucher {
         bank: BankId,
-        /// Which voucher.
+        /// The voucher to redeem.
         voucher: VoucherId,
     },
 }
 
-/// What was done.
+/// The result of a command about inclusive credits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InclusiveReceipt {
-    /// New accounts' numbers, without gaps.
+    /// Accounts were opened with consecutive numbers.
     Opened {
-        /// Of the first account.
+        /// The number of the first new account.
         first: InclusiveAccountId,
         count: u32,
     },
@@ -89,7 +89,7 @@ pub enum InclusiveReceipt {
 }
 
 impl InclusiveCommand {
-    /// Whether it takes effect by an approval alone.
+    /// Returns whether the command takes effect only through a checker's approval.
     pub(crate) fn needs_checker(&self) -> bool {
         matches!(self, Self::GrantQuota { .. })
     }
@@ -127,7 +127,7 @@ fn positive_grams(grams: Grams, field: &str) -> Result<(), Rejection> {
     Err(Rejection::new(Reason::NotPositive, field, message))
 }
 
-/// Refuses a list of nothing or of too much.
+/// Rejects a list that is empty or too long, and returns its length.
 fn check_count(count: usize, field: &str) -> Result<u32, Rejection> {
     if count == 0 {
         return Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is empty")));

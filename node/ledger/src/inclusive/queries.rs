@@ -1,4 +1,4 @@
-//! Reads of platforms, persons and vouchers.
+//! Queries of platforms, persons and vouchers.
 
 use super::{
     InclusiveAccountId, InclusiveAccountView, OwnerId, PlatformId, PlatformView, Voucher,
@@ -8,14 +8,14 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::BankId;
 
-/// Which vouchers to list.
+/// A filter for listing vouchers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct VoucherFilter {
-    /// Only at this bank.
+    /// If set, only this bank's vouchers match.
     pub bank: Option<BankId>,
-    /// Only this platform's.
+    /// If set, only this platform's vouchers match.
     pub platform: Option<PlatformId>,
-    /// Only with this status.
+    /// If set, only vouchers with this status match.
     pub status: Option<VoucherStatus>,
 }
 
@@ -27,10 +27,10 @@ impl VoucherFilter {
 }
 
 impl Ledger {
-    /// The account of a platform's person.
+    /// Returns the account of a platform's person.
     ///
     /// # Errors
-    /// `UNKNOWN_INCLUSIVE_ACCOUNT`.
+    /// Rejects with `UNKNOWN_INCLUSIVE_ACCOUNT` if the person has no account.
     pub fn known_inclusive_account(
         &self,
         platform: PlatformId,
@@ -42,7 +42,7 @@ impl Ledger {
         })
     }
 
-    /// One person's account.
+    /// Returns one person's account.
     #[must_use]
     pub fn inclusive_account(&self, id: InclusiveAccountId) -> Option<InclusiveAccountView> {
         let account = self.inclusive.account(id)?;
@@ -56,7 +56,7 @@ impl Ledger {
         })
     }
 
-    /// Accounts of persons in order of number, from the one after `after`.
+    /// Returns a page of persons' accounts with numbers greater than `after`.
     #[must_use]
     pub fn inclusive_accounts_after(&self, after: u32, limit: usize) -> Vec<InclusiveAccountView> {
         let Some(first) = after.checked_add(1) else { return Vec::new() };
@@ -66,14 +66,14 @@ impl Ledger {
             .collect()
     }
 
-    /// Platforms in the order in which they were admitted.
+    /// Returns all platforms, in the order in which they were admitted.
     #[must_use]
     pub fn platforms(&self) -> Vec<PlatformView> {
         let all = (1..=self.inclusive.platform_count()).map(PlatformId);
         all.filter_map(|id| self.inclusive.view(id)).collect()
     }
 
-    /// Vouchers in order of number, from the one after `after`.
+    /// Returns a page of matching vouchers with numbers greater than `after`.
     #[must_use]
     pub fn vouchers_after(&self, filter: VoucherFilter, after: u32, limit: usize) -> Vec<Voucher> {
         let wanted = |id: VoucherId| {

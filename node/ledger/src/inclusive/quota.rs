@@ -1,4 +1,4 @@
-//! Platforms, and how much they may credit.
+//! Platforms and their quotas.
 
 use super::state::Platform;
 use super::{Grams, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams};
@@ -10,7 +10,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::text;
 
 impl Ledger {
-    /// Lets a platform credit more; a name that is new becomes a platform.
+    /// Increases a platform's quota. An unknown name admits a new platform.
     pub(super) fn grant_quota(
         &mut self,
         name: &str,
@@ -21,7 +21,7 @@ impl Ledger {
         check_name(name)?;
         positive_grams(grams, FIELD)?;
         text::check_line(document, "document")?;
-        // All quotas together fit one number, so no sum of grams overflows later.
+        // The sum of all quotas must fit in one number, so that no sum of grams can overflow later.
         let mut quotas = self.inclusive.platforms.iter().map(|platform| platform.quota);
         let all = quotas.try_fold(grams, Grams::checked_add);
         all.ok_or_else(|| overflow(FIELD))?;
@@ -64,10 +64,10 @@ impl Ledger {
         Ok(InclusiveReceipt::Platform(view))
     }
 
-    /// The platform with this name, if two officers admitted it.
+    /// Returns the platform with this name.
     ///
     /// # Errors
-    /// `UNKNOWN_PLATFORM`.
+    /// Rejects with `UNKNOWN_PLATFORM` if two officers have not admitted it.
     pub fn known_platform(&self, name: &str) -> Result<PlatformId, Rejection> {
         self.inclusive.platform_named(name).ok_or_else(|| unknown_platform(name))
     }
@@ -78,7 +78,7 @@ fn unknown_platform(name: &str) -> Rejection {
     Rejection::new(Reason::UnknownPlatform, "platform", message)
 }
 
-/// As names in certificates are.
+/// Checks that a platform's name follows the rules for names in TLS certificates.
 fn check_name(name: &str) -> Result<(), Rejection> {
     const FIELD: &str = "platform";
     text::check_line(name, FIELD)?;

@@ -1,4 +1,4 @@
-//! Records of platforms, persons' accounts and vouchers, and what must hold.
+//! The stored form and the invariants of platforms, persons' accounts and vouchers.
 
 use super::state::{Platform, SmallAccount};
 use super::{
@@ -17,7 +17,7 @@ stored_struct!(
 );
 
 impl InclusiveReceipt {
-    /// Numbers 60 to 62.
+    /// Writes the receipt with one of the tags 60 to 62.
     pub(crate) fn write(&self, writer: &mut Writer) {
         match self {
             Self::Opened { first, count } => {
@@ -47,8 +47,8 @@ impl InclusiveReceipt {
 }
 
 impl Ledger {
-    /// What platforms credited is in accounts or burned into vouchers, and
-    /// within their quotas.
+    /// Checks that each platform's credited grams equal its persons' balances plus its vouchers,
+    /// and do not exceed its quota.
     pub(crate) fn check_inclusive(&self) -> Result<(), BrokenInvariant> {
         let inclusive = &self.inclusive;
         let broken = |problem: String| Err(BrokenInvariant(problem));

@@ -1,4 +1,4 @@
-//! What the ledger keeps of it: some 40 bytes for each account.
+//! The ledger's state of inclusive credits. It takes about 40 bytes per account.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher as _};
@@ -23,7 +23,7 @@ pub(crate) struct SmallAccount {
 
 const _: () = assert!(size_of::<SmallAccount>() == 32);
 
-/// A platform; its number is its place, from 1.
+/// A platform. Its number is its index plus one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Platform {
     pub(crate) name: String,
@@ -34,28 +34,28 @@ pub(crate) struct Platform {
     pub(crate) last_batch: u64,
 }
 
-/// All of it.
+/// All platforms, persons' accounts and vouchers, with their indexes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Inclusive {
-    /// An account's place is its number less one.
+    /// The accounts. Account `n` is at index `n - 1`.
     pub(crate) accounts: Segmented<SmallAccount>,
     pub(crate) platforms: Vec<Platform>,
-    /// A voucher's place is its number less one.
+    /// The vouchers. Voucher `n` is at index `n - 1`.
     pub(crate) vouchers: Segmented<Voucher>,
-    /// Index: account numbers by platform and person.
+    /// Index of account numbers by platform and person.
     by_owner: HashTable<u32>,
-    /// Index: open vouchers by the end of their time.
+    /// Index of open vouchers by expiry time.
     due: BTreeSet<(LedgerTime, VoucherId)>,
-    /// Index: a bank's vouchers, ascending.
+    /// Index of each bank's vouchers, in ascending order.
     of_bank: BTreeMap<BankId, Vec<VoucherId>>,
 }
 
-/// The place of the item with this number.
+/// Returns the index of the item with this number.
 pub(crate) fn place_of(number: u32) -> Option<usize> {
     usize::try_from(number.checked_sub(1)?).ok()
 }
 
-/// How many there are, which is the last number given.
+/// Converts a length to a count, which is also the last number assigned.
 fn count_of(length: usize) -> u32 {
     u32::try_from(length).unwrap_or(u32::MAX)
 }
@@ -85,7 +85,7 @@ impl Inclusive {
         self.platforms.get(place_of(id.0.into())?)
     }
 
-    /// A platform by its name; there are few.
+    /// Finds a platform by name. A linear search suffices, because there are few platforms.
     pub(crate) fn platform_named(&self, name: &str) -> Option<PlatformId> {
         let found = (1..).zip(&self.platforms).find(|(_, platform)| platform.name == name);
         found.map(|(number, _)| PlatformId(number))
@@ -104,7 +104,7 @@ impl Inclusive {
         })
     }
 
-    /// The account of a platform's person.
+    /// Returns the account of a platform's person.
     pub(crate) fn account_of(
         &self,
         platform: PlatformId,
@@ -114,12 +114,12 @@ impl Inclusive {
         self.by_owner.find(hash((platform, owner)), is_it).copied().map(InclusiveAccountId)
     }
 
-    /// Open vouchers by the end of their time.
+    /// Returns the open vouchers, ordered by expiry time.
     pub(crate) fn due(&self) -> &BTreeSet<(LedgerTime, VoucherId)> {
         &self.due
     }
 
-    /// A bank's vouchers, ascending.
+    /// Returns a bank's vouchers, in ascending order.
     pub(crate) fn of_bank(&self, bank: BankId) -> &[VoucherId] {
         self.of_bank.get(&bank).map(Vec::as_slice).unwrap_or_default()
     }
@@ -178,7 +178,7 @@ impl Table<record::Voucher> for Inclusive {
         self.voucher(id)
     }
 
-    /// Adds the voucher with the next number, or says what became of one.
+    /// Adds the voucher with the next number, or updates an existing voucher.
     fn put(&mut self, record::Voucher(id): record::Voucher, voucher: Voucher) {
         match place_of(id.0).and_then(|at| self.vouchers.get_mut(at)) {
             Some(before) => {
@@ -242,7 +242,7 @@ impl Table<record::InclusivePlatform> for Inclusive {
     }
 }
 
-/// Refuses a number that is not the next one.
+/// Checks that `number` is the next number after `count`.
 fn follows(number: u32, count: u32, what: &str) -> Result<(), Problem> {
     if count.checked_add(1) == Some(number) {
         return Ok(());
@@ -255,8 +255,8 @@ fn key_of(accounts: &Segmented<SmallAccount>, number: u32) -> Option<(PlatformId
     Some((account.platform, account.owner))
 }
 
-/// The same on every node: the standard hasher with its fixed keys. Its order
-/// is never looked at.
+/// Hashes a key with the standard hasher's fixed keys, so the result is the same on every node.
+/// Nothing depends on the table's iteration order.
 fn hash((platform, owner): (PlatformId, OwnerId)) -> u64 {
     let mut hasher = DefaultHasher::new();
     hasher.write(&owner.0);

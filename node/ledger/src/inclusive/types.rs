@@ -1,77 +1,78 @@
-//! What the inclusive-platform instrument is made of.
+//! Types of inclusive credits.
 
 use crate::stored::{Stored, stored_numbers};
 use crate::types::{BankId, Fen, LedgerTime};
 
-/// Whole grams of CO2 equivalent that persons saved: never tonnes, never CEA.
+/// Persons' emission reductions in whole grams of CO2 equivalent. They are never converted to
+/// tonnes or allowances.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Grams(pub i64);
 
-/// Number of a platform, given in order from 1.
+/// Number of a platform, assigned in order from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PlatformId(pub u16);
 
-/// A person as a platform knows it: 16 bytes that mean nothing to anybody else,
-/// such as the first half of a keyed hash.
+/// A platform's pseudonym for a person: 16 bytes that are meaningless to others, such as the first
+/// half of a keyed hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OwnerId(pub [u8; 16]);
 
-/// Number of a person's account, given in order from 1 over all platforms; it
-/// is no [`crate::AccountId`].
+/// Number of a person's account, assigned in order from 1 across all platforms. It is not an
+/// [`crate::AccountId`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct InclusiveAccountId(pub u32);
 
-/// Number of a voucher, given in order from 1.
+/// Number of a voucher, assigned in order from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VoucherId(pub u32);
 
-/// Where a voucher stands. The grams that it burned never come back.
+/// The status of a voucher. Its grams are never returned, even if it expires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VoucherStatus {
-    /// Its bank may take it.
+    /// Issued, and redeemable by its bank.
     Issued,
-    /// Its bank took it.
+    /// Redeemed by its bank.
     Redeemed,
-    /// Its time was over first.
+    /// Expired before it was redeemed.
     Expired,
 }
 
 stored_numbers!(VoucherStatus, "voucher status": Issued = 1, Redeemed = 2, Expired = 3);
 
-/// A right to so much less loan interest at one bank.
+/// A right to a reduction of loan interest at one bank.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Voucher {
     pub id: VoucherId,
-    /// Whose grams were burned.
+    /// The account whose grams were exchanged.
     pub account: InclusiveAccountId,
-    /// Whose customer it is.
+    /// The platform of that account.
     pub platform: PlatformId,
-    /// Where it counts.
+    /// The bank that can redeem the voucher.
     pub bank: BankId,
-    /// What was burned.
+    /// The quantity exchanged.
     pub grams: Grams,
     pub status: VoucherStatus,
-    /// Ledger time when the grams were burned.
+    /// Ledger time at which the voucher was issued.
     pub issued_at: LedgerTime,
-    /// From then on its bank can no longer take it.
+    /// Ledger time from which the voucher cannot be redeemed.
     pub expires_at: LedgerTime,
-    /// Ledger time when it was redeemed or expired.
+    /// Ledger time at which the voucher was redeemed or expired.
     pub closed_at: Option<LedgerTime>,
 }
 
-/// A platform with its quota and what became of it.
+/// A platform with its quota and its usage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlatformView {
     pub id: PlatformId,
-    /// Its name in certificates.
+    /// The platform's name in its TLS certificate.
     pub name: String,
-    /// What it may credit in all.
+    /// The total that the platform may credit.
     pub quota: Grams,
-    /// What it credited so far.
+    /// The total credited so far.
     pub credited: Grams,
-    /// What its persons burned so far.
+    /// The total that its persons have exchanged for vouchers so far.
     pub burned: Grams,
-    /// Accounts of its persons.
+    /// Number of its persons' accounts.
     pub accounts: u32,
     /// Number of its last batch.
     pub last_batch: u64,
@@ -81,27 +82,27 @@ pub struct PlatformView {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InclusiveAccountView {
     pub id: InclusiveAccountId,
-    /// Whose customer the person is.
+    /// The person's platform.
     pub platform: PlatformId,
     /// The platform's name.
     pub platform_name: String,
-    /// The person, to the platform.
+    /// The platform's pseudonym for the person.
     pub owner: OwnerId,
-    /// What is there.
+    /// The current balance.
     pub balance: Grams,
 }
 
 impl Grams {
-    /// 1 kg is 2 yuan of loan interest: 5 g a fen.
+    /// The exchange rate: 5 g per fen, so 1 kg is worth 2 yuan of loan interest.
     pub const PER_FEN: i64 = 5;
 
-    /// The sum, unless it overflows.
+    /// Returns the sum, or `None` on overflow.
     #[must_use]
     pub fn checked_add(self, other: Self) -> Option<Self> {
         self.0.checked_add(other.0).map(Self)
     }
 
-    /// The difference, unless it overflows.
+    /// Returns the difference, or `None` on overflow.
     #[must_use]
     pub fn checked_sub(self, other: Self) -> Option<Self> {
         self.0.checked_sub(other.0).map(Self)
@@ -109,7 +110,8 @@ impl Grams {
 }
 
 impl Voucher {
-    /// What it is worth. Only multiples of [`Grams::PER_FEN`] are burned.
+    /// Returns the voucher's value. The division is exact, because only multiples of
+    /// [`Grams::PER_FEN`] are exchanged.
     #[must_use]
     pub fn amount(&self) -> Fen {
         Fen(self.grams.0 / Grams::PER_FEN)

@@ -1,4 +1,4 @@
-//! Vouchers: grams burned for good into less loan interest at one bank.
+//! Vouchers: grams permanently exchanged for a reduction of loan interest at one bank.
 
 use super::{
     Grams, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId, VoucherStatus,
@@ -12,7 +12,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::span;
 use crate::types::{BankId, LedgerTime};
 
-/// Vouchers that one entry lets expire, so that an entry's work stays small.
+/// Maximum number of vouchers that expire in one log entry, which bounds the entry's work.
 const EXPIRED_PER_ENTRY: usize = 1_000;
 
 impl Ledger {
@@ -106,7 +106,7 @@ impl Ledger {
         Ok(InclusiveReceipt::Voucher(voucher))
     }
 
-    /// Ends vouchers that had their time; one event for all of them.
+    /// Expires the vouchers that are due, and records one event for all of them.
     pub(crate) fn expire_vouchers(&mut self) {
         let now = self.now();
         let due = self.inclusive.due().iter().take_while(|(at, _)| *at <= now);
@@ -122,13 +122,13 @@ impl Ledger {
         self.record(EventKind::VouchersExpired { vouchers }, Vec::new());
     }
 
-    /// When a voucher's time is over next.
+    /// Returns the time at which the next voucher expires.
     pub(crate) fn next_voucher_due(&self) -> Option<LedgerTime> {
         self.inclusive.due().first().map(|(at, _)| *at)
     }
 }
 
-/// Nothing rounds: a voucher is worth whole fen.
+/// Checks that the grams are worth a whole number of fen, so that nothing is rounded.
 fn check_whole_fen(grams: Grams) -> Result<(), Rejection> {
     let over = grams.0.checked_rem(Grams::PER_FEN).unwrap_or_default();
     if over == 0 {

@@ -1,7 +1,7 @@
 //! The gate that money and allowances pass before they leave an account or are encumbered.
 //!
-//! [`table`] says which claim on an account blocks which purpose. [`requests`] names the outflows
-//! of every command. A rule calls [`Ledger::check_outflow`] before it moves the asset.
+//! [`table`] defines which claim on an account blocks which purpose. [`requests`] lists the
+//! outflows of every command. A rule calls [`Ledger::check_outflow`] before it moves the asset.
 
 mod requests;
 mod table;
@@ -22,7 +22,8 @@ pub(crate) use table::Purpose;
 pub(crate) struct Outflow {
     account: AccountId,
     purpose: Purpose,
-    /// `None` if the outflow takes nothing that a trade could be delivered from.
+    /// The asset taken, or `None` if the outflow takes nothing that a trade could be delivered
+    /// from.
     asset: Option<Asset>,
 }
 
@@ -53,12 +54,12 @@ impl Outflow {
         Self { account, purpose, asset: None }
     }
 
-    /// Takes allowances from the `trading` position.
+    /// Marks the outflow as taking allowances from the `trading` position.
     pub(crate) fn of_trading(self, instrument: InstrumentCode, quantity: Quantity) -> Self {
         Self { asset: Some(Asset::TradingAllowances(instrument, quantity)), ..self }
     }
 
-    /// Takes money that is available at a bank.
+    /// Marks the outflow as taking available money at a bank.
     pub(crate) fn of_money(self, bank: BankId, amount: Fen) -> Self {
         Self { asset: Some(Asset::Money(bank, amount)), ..self }
     }
@@ -82,7 +83,8 @@ impl Ledger {
         self.blocker_at(stage, outflow).map_or(Ok(()), |it| Err(it.rejection(outflow, field)))
     }
 
-    /// The gate. The first claim of the purpose's row that applies to the account is the result.
+    /// Returns the first claim in the purpose's row that applies to the account at this stage.
+    /// Every outflow check goes through this function.
     #[inline]
     fn blocker_at(&self, stage: Stage, outflow: Outflow) -> Option<Blocker> {
         let Outflow { account, purpose, asset } = outflow;
@@ -114,7 +116,8 @@ impl Ledger {
 }
 
 impl Blocker {
-    /// These sentences are stored with the response, so they must not be reworded.
+    /// Builds the rejection. Its sentences are stored with the response, so they must not be
+    /// reworded.
     fn rejection(self, outflow: Outflow, field: &str) -> Rejection {
         let account = outflow.account;
         let is_repo_sale =
@@ -132,7 +135,7 @@ impl Blocker {
                 );
                 Rejection::new(Reason::AccountRestricted, field, message)
             }
-            // The caller is the repo's buyer, who must not learn what the seller sold to others.
+            // The caller is the repo's buyer, which must not learn about the seller's other sales.
             Self::AllowancesOwed(..) if is_repo_sale => {
                 let message = format!(
                     "account {} needs these tonnes for trades that wait; accept when \

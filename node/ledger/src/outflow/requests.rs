@@ -19,7 +19,7 @@ use crate::types::{AccountId, FreePosition, InstrumentCode, PledgeId, Quantity};
 
 const ACCOUNT: &str = "account_id";
 
-/// Lists a command whose rule passes the gate with these purposes when it moves the asset.
+/// Declares that a command's own rule checks the gate with these purposes when it moves the asset.
 fn checked_by_rule(purposes: &[Purpose]) -> Result<(), Rejection> {
     let mut cells = purposes.iter().flat_map(|purpose| purpose.row());
     debug_assert!(cells.all(|cell| cell.stage == Stage::Execution), "{purposes:?}");
@@ -94,7 +94,7 @@ impl Ledger {
                 ControlsCommand::TakeSecurity { .. } | ControlsCommand::TakeLockedProceeds { .. },
             ) => checked_by_rule(&[Purpose::SecurityTaking]),
 
-            // The command inside these is checked when it is executed.
+            // These wrap another command, which is checked when it is executed.
             Command::Approve(_)
             | Command::Holder(HolderCommand::Order { .. })
             | Command::Controls(ControlsCommand::Order(_)) => Ok(()),
@@ -176,7 +176,8 @@ impl Ledger {
         self.check_at(Stage::Request, outflow, ACCOUNT)
     }
 
-    /// A caller who is not the pledgor is rejected by the rule, and learns nothing of the claims.
+    /// Checks the outflow of a pledge command. A caller other than the pledgor is left to the
+    /// command's own rule, so that it learns nothing about the pledgor's claims.
     fn check_pledge_request(&self, actor: &str, command: &PledgeCommand) -> Result<(), Rejection> {
         let own = |id: &PledgeId| self.pledge(*id).filter(|it| is_of_firm(actor, it.pledgor));
         let outflow = match command {
@@ -230,7 +231,8 @@ impl Ledger {
                         self.check_at(Stage::Request, sale, "repo_id")?;
                         self.request(purchase)
                     }
-                    // The buyer of an earlier repo learns nothing about the seller.
+                    // The repo is no longer on offer, so its buyer must learn nothing about the
+                    // seller.
                     Some(_) => self.request(Outflow::new(*account, Purpose::RepoPurchase)),
                     None => Ok(()),
                 }
@@ -276,7 +278,7 @@ impl Ledger {
 }
 
 impl Outflow {
-    /// A move between the two free positions of one account.
+    /// Creates the outflow of a move between the two free positions of one account.
     pub(crate) fn of_move(
         account: AccountId,
         instrument: InstrumentCode,
@@ -291,7 +293,7 @@ impl Outflow {
         }
     }
 
-    /// Allowances that are offered or added as collateral for a pledge.
+    /// Creates the outflow of allowances that are offered or added as collateral for a pledge.
     pub(crate) fn of_collateral(
         account: AccountId,
         instrument: InstrumentCode,
@@ -305,7 +307,7 @@ impl Outflow {
         }
     }
 
-    /// A transfer without a trade.
+    /// Creates the outflow of a transfer without a trade.
     pub(crate) fn of_transfer(account: AccountId, cause: TransferCause) -> Self {
         let is_court = cause == TransferCause::Court;
         Self::new(account, if is_court { Purpose::CourtOrder } else { Purpose::Reorganisation })

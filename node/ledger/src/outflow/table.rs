@@ -1,7 +1,8 @@
-//! Which claim on an account blocks which outflow, and since which version of the rules.
+//! The table of which claim on an account blocks which outflow, and from which version of the
+//! rules.
 //!
-//! The order of a row and the stage of a cell decide which rejection a command gets when several
-//! apply. Old log entries must get their old rejection, so a new cell needs a new version.
+//! The order within a row and the stage of a cell decide which rejection a command gets when
+//! several apply. Old log entries must get their old rejection, so a new cell needs a new version.
 //! `docs/market/outflows.md` is generated from this table.
 
 use self::Claim::{
@@ -14,7 +15,7 @@ use crate::rules::{
     TRADES_BIND_EVERY_PAYMENT, TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED,
 };
 
-/// Something about an account that can block an outflow.
+/// A condition of an account that can block an outflow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Claim {
     /// A court has frozen the whole account.
@@ -31,12 +32,12 @@ pub(super) enum Claim {
     ProvincialAccount,
 }
 
-/// When a claim is checked. Both stages belong to the same log entry.
+/// The point at which a claim is checked. Both stages belong to the same log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
     /// Before the daily limits and the command's own rule are checked.
     Request,
-    /// In the rule that moves the asset, also if no participant requested the movement.
+    /// In the rule that moves the asset, even if no participant requested the movement.
     Execution,
 }
 
@@ -59,7 +60,8 @@ const fn on_execution(claim: Claim, since: u32) -> Cell {
     Cell { claim, stage: Stage::Execution, since, only_strict: false }
 }
 
-/// Restrictions have blocked requests since they were introduced.
+/// Builds the cell for a restriction. Restrictions have blocked requests since they were
+/// introduced.
 const fn restriction(scopes: &'static [Restricted]) -> Cell {
     on_request(Restriction(scopes), ACCOUNTS_LIVE)
 }
@@ -77,7 +79,7 @@ const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION
 /// Defines each purpose together with its row, so that no purpose exists without a row.
 macro_rules! purposes {
     ($($(#[$doc:meta])* $purpose:ident: [$($cell:expr),* $(,)?];)+) => {
-        /// Why money or allowances leave an account, or are encumbered.
+        /// The reason why money or allowances leave an account or are encumbered.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub(crate) enum Purpose {
             $($(#[$doc])* $purpose,)+
@@ -87,7 +89,7 @@ macro_rules! purposes {
             #[cfg(test)]
             pub(super) const ALL: &[Self] = &[$(Self::$purpose),+];
 
-            /// The claims that block this purpose, in the order in which they are checked.
+            /// Returns the claims that block this purpose, in the order in which they are checked.
             #[inline]
             pub(super) fn row(self) -> &'static [Cell] {
                 match self {
@@ -100,13 +102,13 @@ macro_rules! purposes {
 
 purposes! {
     Withdrawal: [on_request(ReserveDebt, REAL_MARKET), TRADES, restriction(&[Cash]), FREEZE];
-    /// The bank has already paid, and the ledger must not differ from the bank's books.
+    /// Nothing blocks this: the bank has already paid, and the ledger must match the bank's books.
     WithdrawalConfirmation: [];
     Fee: [FREEZE, TRADES_ON_EXECUTION];
     MoveToTrading: [restriction(&[Trading, Units]), FREEZE, RECALL];
     MoveFromTrading: [TRADES, FREEZE];
-    /// Checked for both parties, but only if `Holders::bars` finds a restriction that is at least
-    /// as old as the trade.
+    /// The acceptance of a trade. Checked for both parties, but only if `Holders::bars` finds a
+    /// restriction that is at least as old as the trade.
     TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNTS_LIVE)];
     /// The seller's side of a trade, except in its own auction or in an enforcement.
     OrdinarySale: [on_execution(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION)];
@@ -114,7 +116,7 @@ purposes! {
         on_execution(Freeze, REAL_MARKET),
         on_execution(Restriction(&[Trading, Units]), REAL_MARKET),
     ];
-    /// Checked for both parties.
+    /// The delivery of a trade. Checked for both parties.
     Delivery: [FREEZE];
     /// A trade that settles on request, ahead of the accepted trades. Checked for the buyer's money,
     /// and for the seller's allowances unless they come from a pledge.
@@ -131,7 +133,8 @@ purposes! {
     CoverFromReserve: [on_execution(Freeze, REAL_MARKET), UNITS_ON_EXECUTION];
     ReserveRepayment: [FREEZE, TRADES_ON_EXECUTION];
     RepoOffer: [PROVINCE, restriction(&[Trading, Units]), DEBT, RECALL];
-    /// The return price is above the opening price, so the seller also promises money.
+    /// A repo offer whose return price is above the opening price, so that the seller also promises
+    /// money.
     RepoOfferWithInterest: [PROVINCE, restriction(&[Trading, Units, Cash]), DEBT, RECALL];
     RepoSale: [restriction(&[Trading, Units]), TRADES, PROVINCE, FREEZE, DEBT, RECALL];
     RepoSaleWithInterest: [
@@ -144,7 +147,7 @@ purposes! {
         RECALL,
     ];
     RepoPurchase: [TRADES, restriction(&[Trading, Cash]), FREEZE, DEBT];
-    /// Checked for both parties.
+    /// The return leg of a repo. Checked for both parties.
     RepoReturn: [FREEZE, TRADES_ON_EXECUTION];
     /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
     PledgeOffer: [TRADES, restriction(&[Units]), FREEZE, DEBT, RECALL];
@@ -153,7 +156,8 @@ purposes! {
     PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE, DEBT];
     LockOffer: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
-    /// The lock is the clearing house's security, so a later restriction does not block it.
+    /// The clearing house takes locked allowances. The lock is its security, so a later restriction
+    /// does not block this.
     LockTaking: [FREEZE];
     Surrender: [FREEZE];
     SurrenderApproval: [];
@@ -165,9 +169,10 @@ purposes! {
     /// A merger, a division or a succession.
     Reorganisation: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     SecurityTaking: [on_execution(Freeze, FINANCIAL_CONTROLS)];
-    /// Money that was never paid in must not pay for trades, so they do not block its reversal.
+    /// The reversal of a deposit or an issuance. Undelivered trades do not block it, because money
+    /// that was never paid in must not pay for trades.
     Reversal: [on_execution(Freeze, FINANCIAL_CONTROLS)];
-    /// Checked for the buyer's allowances and the seller's money.
+    /// The reversal of a trade. Checked for the buyer's allowances and the seller's money.
     TradeReversal: [
         on_execution(Freeze, TRADES_CAN_BE_REVERSED),
         on_execution(UndeliveredTrades, TRADES_CAN_BE_REVERSED),

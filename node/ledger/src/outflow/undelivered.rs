@@ -5,7 +5,8 @@ use crate::ledger::Ledger;
 use crate::types::{AccountId, DayState, Fen, Quantity, Trade, TradeStatus};
 
 impl Ledger {
-    /// Returns what the account's undelivered trades need, if the outflow would leave less.
+    /// Returns the amount that the account's undelivered trades need, if the outflow would leave
+    /// less.
     pub(super) fn needed_for_trades(&self, account: AccountId, asset: Asset) -> Option<Blocker> {
         let balances = self.balances_at(account)?;
         match asset {
@@ -30,9 +31,11 @@ impl Ledger {
         }
     }
 
-    /// Sums `need` over the account's undelivered trades, and returns the sum if it exceeds what
-    /// the outflow leaves. Proceeds of other trades do not count, because those trades may fail.
-    /// An outflow of nothing, or of more than the balance, is left to the command's own rule.
+    /// Sums `need` over the account's undelivered trades, and returns the sum if it exceeds the
+    /// balance left after the outflow.
+    ///
+    /// Proceeds of other trades do not count, because those trades may fail. An outflow that is not
+    /// positive, or exceeds the balance, is left to the command's own rule.
     fn owed_beyond_rest(
         &self,
         account: AccountId,
@@ -41,7 +44,7 @@ impl Ledger {
         need: impl Fn(&Trade) -> i64,
     ) -> Option<i64> {
         let rest = balance.checked_sub(outflow).filter(|rest| outflow > 0 && *rest >= 0)?;
-        // A final day has no undelivered trade, and may have to be read from disk.
+        // Skip a final day: it has no undelivered trade, and might have to be read from disk.
         let day = self.days.values().next_back().filter(|day| day.state != DayState::Final)?;
         if day.stream.count == 0 {
             return None;

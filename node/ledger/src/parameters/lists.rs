@@ -1,29 +1,30 @@
-//! Values that are short lists: where a default is covered from, and the index's weights.
+//! Parameter values that are short lists: the sources of cover for a default, and the index
+//! weights.
 
 use std::fmt;
 
 use super::value::{Percent, digits};
 use crate::compliance::ComplianceYear;
 
-/// What a list without anything is written as.
+/// The text form of an empty list.
 const NONE: &str = "none";
 
-/// Where something that a party lacks comes from.
+/// A source of cover for a party's shortfall.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// The seller's own registered tonnes.
+    /// The seller's own registered allowances.
     Registered,
-    /// The reserve's money at the buyer's bank, or the tonnes of its account.
+    /// The reserve's money at the buyer's bank, or the allowances in the reserve's account.
     Reserve,
-    /// The registry's own money.
+    /// The registry's own money, from fees.
     Fees,
 }
 
-/// Sources in the order in which they are drawn on, none twice.
+/// Sources in the order in which they are drawn on, without duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sources(pub(super) Vec<Source>);
 
-/// Vintages in order, with shares that come to the whole; or none.
+/// Vintages in ascending order, with shares that add up to 100 %. May be empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Weights(pub(super) Vec<(u16, Percent)>);
 

@@ -1,7 +1,8 @@
-//! Dated parameters: what authorities change from time to time, as rows that two officers enter.
+//! Dated parameters: values that the regulators change from time to time, stored as rows that two
+//! officers enter.
 //!
-//! A row is never edited, and none can begin on a day that was decided already: whoever applies
-//! the log again finds the row that was in force. `terms` has what the rules ask of them.
+//! A row is never edited, and cannot take effect on a day that was already decided. Replaying the
+//! log therefore finds the same row in force. `terms` has the lookups that the rules use.
 
 mod lists;
 mod plausible;
@@ -29,10 +30,10 @@ pub use terms::{CarryOverTerms, PriceLimits, SurrenderTerms};
 pub(crate) use terms::{CoverTerms, TradingTerms};
 pub use value::{Controls, Hours, Percent, Value, Vintages, YearDays};
 
-/// Rows of all parameters together, so that one answer can list them.
+/// Maximum number of rows of all parameters together, so that one response can list them.
 pub const PARAMETER_ROWS_LIMIT: usize = 2_000;
 
-/// A parameter's value for a scope, as officers ask for it.
+/// A parameter's value for a scope, as requested by officers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
     name: ParameterName,
@@ -40,32 +41,34 @@ pub struct Setting {
     value: Value,
 }
 
-/// A value, and the decision that it stands on.
+/// A parameter's value, with the decision on which it is based.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParameterRow {
-    /// Its number, from 1.
+    /// The row's number, starting at 1.
     pub number: u64,
     pub setting: Setting,
-    /// It holds until a row of the same name and scope begins.
+    /// The first day on which the row applies. It applies until a row of the same name and scope
+    /// takes effect.
     pub valid_from: Date,
-    /// Reference of the authority's notice.
+    /// Reference of the regulator's notice.
     pub document: String,
     pub decided_at: LedgerTime,
 }
 
-/// All rows.
+/// All parameter rows.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Parameters {
     rows: BTreeMap<u64, ParameterRow>,
-    /// Index: of rows that begin on one day, the latest.
+    /// Index of the latest row for each name, scope and first day.
     by_day: BTreeMap<(ParameterName, Scope, Date), u64>,
-    /// Index: whether `controls` has a row. Without one, no rule has to look it up.
+    /// Whether `controls` has a row. If it has no row, rules skip the lookup.
     has_controls: bool,
 }
 
 impl Setting {
     /// # Errors
-    /// `MALFORMED` for a scope that the parameter does not have, or a text that is no value of it.
+    /// Rejects with `MALFORMED` if the parameter does not support the scope, or the text is not a
+    /// valid value.
     pub fn parse(name: ParameterName, scope: Scope, text: &str) -> Result<Self, Rejection> {
         let refuse = |field: &str, message| Err(Rejection::new(Reason::Malformed, field, message));
         match (name.scoped(), scope) {
@@ -146,7 +149,8 @@ impl Ledger {
         Ok(Receipt::Parameter(Box::new(row)))
     }
 
-    /// The reserve lends what this account has, so it is no firm's and no authority's.
+    /// Checks that the reserve's account is an institution's. The reserve lends this account's
+    /// holdings, so it must not belong to an emitter or a province.
     fn check_reserve_account(&self, setting: &Setting) -> Result<(), Rejection> {
         let (ParameterName::ReserveAccount, Value::Whole(number @ 1..)) =
             (setting.name, &setting.value)
@@ -160,11 +164,13 @@ impl Ledger {
         Err(Rejection::new(Reason::AccountKind, "value", message))
     }
 
-    /// The day on which a new row begins: none that was decided by the rows before it.
+    /// Returns the first day of a new row, and rejects a day that earlier rows have already
+    /// decided.
     fn beginning(&self, setting: &Setting, asked: Option<Date>) -> Result<Date, Rejection> {
         let (name, today) = (setting.name, self.today());
-        // Two officers must not be able to switch the controls off, act, and switch them on again
-        // before anybody has read the day's exceptions report.
+        // Relaxing the controls takes effect tomorrow at the earliest. Otherwise two officers could
+        // switch them off, act, and switch them on again before anybody had read the day's
+        // exceptions report.
         let relaxes = setting.value == Value::Controls(Controls::Basic) && self.is_strict();
         let first_free = match name.dated() {
             Dated::ByTradeDate => self.days.last_key_value().map(|(last, _)| day_after(*last)),
@@ -183,19 +189,19 @@ impl Ledger {
         }
     }
 
-    /// The date in Beijing, by ledger time.
+    /// Returns the current date in Beijing, according to ledger time.
     #[must_use]
     pub fn today(&self) -> Date {
         beijing_date(self.now()).unwrap_or_else(|| Date::last_of_year(1990))
     }
 
-    /// Every row, in order of number.
+    /// Returns all rows, in order of number.
     pub fn parameter_rows(&self) -> impl Iterator<Item = &ParameterRow> {
         self.parameters.rows.values()
     }
 
-    /// The row in force on a day: the scope's own, or else the one for all. Without one the
-    /// default stands.
+    /// Returns the row in force on a day: the scope's own row, or else the row for all scopes. If
+    /// this is `None`, the default applies.
     #[must_use]
     pub fn parameter_row(
         &self,
@@ -211,7 +217,7 @@ impl Ledger {
         of(scope).or_else(|| of(Scope::All))
     }
 
-    /// The value in force on a day.
+    /// Returns the value in force on a day.
     #[must_use]
     pub fn parameter(&self, name: ParameterName, scope: Scope, on: Date) -> Value {
         match self.parameter_row(name, scope, on) {
@@ -251,7 +257,7 @@ impl Table<record::Parameter> for Parameters {
     }
 }
 
-/// As its event has it, and then the time.
+/// A row is stored with the same fields as its event, followed by the time of the decision.
 impl Stored for ParameterRow {
     fn write(&self, writer: &mut Writer) {
         let Setting { name, scope, value } = &self.setting;

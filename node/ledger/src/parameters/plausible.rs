@@ -1,4 +1,4 @@
-//! Rejects values that are well-formed but cannot be meant.
+//! Rejects values that are well-formed but contradict another parameter or the calendar.
 
 use super::{ParameterName as Name, Scope, Setting, Value, YearDays};
 use crate::calendar::{days_after, is_weekend};
@@ -59,7 +59,8 @@ impl Ledger {
         })
     }
 
-    /// A row decides only the days from its start on.
+    /// Describes a problem with a list of closed days. A row applies only from its first day, so an
+    /// earlier listed day would remain a trading day.
     fn closed_days_problem(
         &self,
         year: ComplianceYear,

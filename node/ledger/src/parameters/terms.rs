@@ -1,4 +1,4 @@
-//! What the rules ask of the parameters, each in its own type.
+//! Typed lookups of the parameters, for use by the rules.
 
 use super::ParameterName as Name;
 use super::{Controls, Hours, Percent, Scope, Source, Sources, Value, Vintages, Weights, YearDays};
@@ -10,14 +10,15 @@ use crate::rules::MARKET_RULES;
 use crate::settlement::price::limits;
 use crate::types::{AccountId, AccountKind, Date, Fen, InstrumentCode, Price, Quantity};
 
-/// Lowest and highest price of each method on a day; none where it is beyond what a price can be.
+/// The lowest and highest price for each kind of trade on a day. A band is `None` if it exceeds the
+/// range of a price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PriceLimits {
     pub listed: Option<(Price, Price)>,
     pub block: Option<(Price, Price)>,
 }
 
-/// What trades of one instrument keep to on a day.
+/// The limits on trades in one instrument on one day.
 pub(crate) struct TradingTerms {
     pub(crate) limits: PriceLimits,
     pub(crate) block_from: Quantity,
@@ -25,48 +26,49 @@ pub(crate) struct TradingTerms {
     pub(crate) block_hours: Hours,
 }
 
-/// How a year's obligation is met on a day.
+/// The terms for surrendering against a year's obligation, as in force on one day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SurrenderTerms {
-    /// The last day.
+    /// The last day to surrender.
     pub deadline: Date,
-    /// Whether that is over: what is still owed is arrears.
+    /// Whether the deadline has passed, so that any shortfall is in arrears.
     pub is_late: bool,
     pub vintages: Vintages,
-    /// Most that certified reductions meet.
+    /// Maximum share of the obligation that may be offset with CCER.
     pub ccer_share: Percent,
 }
 
-/// Which certified reductions a year takes, by the day of their registration.
+/// The registration dates that decide which CCER can be used for a year.
 pub(crate) struct OffsetTerms {
     pub(crate) registered_from: Date,
     pub(crate) old_before: Date,
     pub(crate) old_until: Date,
 }
 
-/// How a default of a settlement day is covered.
+/// The terms for covering defaults on a settlement day.
 pub(crate) struct CoverTerms {
     pub(crate) buyer_deadline_ms: i64,
     pub(crate) seller_deadline_ms: i64,
     pub(crate) buyer_cover: Vec<Source>,
     pub(crate) seller_cover: Vec<Source>,
-    /// One that is open.
+    /// The account that holds the reserve's allowances, if it is set and not closed.
     pub(crate) reserve_account: Option<AccountId>,
     pub(crate) must_cover: bool,
 }
 
-/// The days of a carry-over into a vintage.
+/// The dates that govern a carry-over into a vintage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CarryOverTerms {
     pub sold_from: Date,
     pub cut_off: Date,
     /// The last day to apply.
     pub deadline: Date,
-    /// Years whose deadlines a firm must have kept.
+    /// Years whose surrender deadlines a firm must have met.
     pub years: Vintages,
 }
 
-/// A parameter has values of one form only: `Setting::parse` and its default see to that.
+/// Defines a typed getter for each form of value. `Setting::parse` and the defaults ensure that a
+/// parameter has values of only one form.
 macro_rules! typed {
     ($($getter:ident: $form:ident -> $type:ty;)+) => {$(
         fn $getter(&self, name: Name, scope: Scope, on: Date) -> $type {
@@ -95,7 +97,7 @@ impl Ledger {
         if let Value::Day(date) = self.parameter(name, scope, on) { date } else { on }
     }
 
-    /// Of an instrument with this previous close.
+    /// Returns an instrument's price limits on `date`, given its previous close.
     #[must_use]
     pub fn price_limits(
         &self,
@@ -122,19 +124,19 @@ impl Ledger {
         }
     }
 
-    /// Whether the list of holidays has the day, or its year's closed days.
+    /// Returns whether the date is in the list of holidays or among its year's closed days.
     pub(crate) fn is_holiday(&self, date: Date) -> bool {
         let year = ComplianceYear::from_year(date.yyyymmdd() / 10_000);
         let closed = year.map(|year| self.year_days(Name::ClosedDays, Scope::Year(year), date));
         self.holidays.contains(&date) || closed.is_some_and(|closed| closed.contains(date))
     }
 
-    /// The dates that `SetHolidays` entered, in order.
+    /// Returns the dates that `SetHolidays` entered, in order.
     pub fn holidays(&self) -> impl Iterator<Item = Date> {
         self.holidays.iter().copied()
     }
 
-    /// Whether any holiday or any row of `closed-days` has been entered for a year.
+    /// Returns whether any holiday or any row of `closed-days` has been entered for a year.
     #[must_use]
     pub fn has_calendar(&self, year: u32) -> bool {
         let has_row = |of: ComplianceYear| {
@@ -149,7 +151,7 @@ impl Ledger {
         !is_weekend(date) && !self.is_holiday(date)
     }
 
-    /// Today, by ledger time.
+    /// Returns a year's surrender terms as in force today, by ledger time.
     #[must_use]
     pub fn surrender_terms(&self, year: ComplianceYear) -> SurrenderTerms {
         self.surrender_terms_on(year, self.today())
@@ -169,8 +171,10 @@ impl Ledger {
         SurrenderTerms { deadline, is_late, vintages, ccer_share }
     }
 
-    /// A firm's emissions are not recorded by sector, so a firm in several sectors has the highest
-    /// of their shares. A firm without recorded sectors has the share of the power sector.
+    /// Returns a firm's maximum pre-allocation share.
+    ///
+    /// Emissions are not recorded by sector, so a firm in several sectors gets the highest of their
+    /// shares. A firm without recorded sectors gets the share of the power sector.
     pub(crate) fn pre_allocation_share(
         &self,
         vintage: ComplianceYear,
@@ -188,8 +192,8 @@ impl Ledger {
         sectors.iter().map(share).max().unwrap_or_else(|| share(&Sector::Power))
     }
 
-    /// The most that a firm carries over into a vintage: the sum of its sectors' bases, plus a
-    /// share of its net sales, rounded down.
+    /// Returns the maximum that a firm may carry over into a vintage: the sum of its sectors'
+    /// bases, plus a share of its net sales, rounded down.
     pub(crate) fn carry_over_limit(
         &self,
         into: ComplianceYear,
@@ -207,7 +211,7 @@ impl Ledger {
         })
     }
 
-    /// Whether the stricter procedures apply today, by ledger time.
+    /// Returns whether the stricter procedures apply today, by ledger time.
     #[must_use]
     pub fn is_strict(&self) -> bool {
         self.parameters.has_controls && self.is_strict_on(self.today())
@@ -234,7 +238,7 @@ impl Ledger {
         self.whole(Name::GraceDays, Scope::All, on).into()
     }
 
-    /// The account that holds the reserve's allowances today.
+    /// Returns the account that holds the reserve's allowances today.
     pub(crate) fn open_reserve_account(&self) -> Result<AccountId, Rejection> {
         self.cover_terms(self.today()).reserve_account.ok_or_else(|| {
             let message = "the reserve has no open account; two officers set reserve-account";
@@ -262,7 +266,8 @@ impl Ledger {
         }
     }
 
-    /// Instructions are answered, and offsets given back, all the same.
+    /// Checks that the CCER bridge is switched on. Responses to instructions and releases of
+    /// offsets do not need this.
     pub(crate) fn require_bridge(&self) -> Result<(), Rejection> {
         if self.switch(Name::CcerBridge, Scope::All, self.today()) {
             return Ok(());
@@ -271,7 +276,8 @@ impl Ledger {
         Err(Rejection::new(Reason::SwitchedOff, "", message))
     }
 
-    /// Reductions come over the bridge or are issued here, never both.
+    /// Rejects the issuance of CCER while the bridge is on. CCER either come through the bridge or
+    /// are issued here, never both.
     pub(crate) fn require_issued_here(
         &self,
         instrument: InstrumentCode,
@@ -314,7 +320,8 @@ impl Ledger {
         self.switch(Name::SecondPerson, Scope::All, self.today())
     }
 
-    /// Persons who have an account keep it.
+    /// Checks that an account of this kind may be opened. Switching `persons` off does not affect
+    /// existing accounts.
     pub(crate) fn require_admitted(&self, kind: AccountKind) -> Result<(), Rejection> {
         if kind != AccountKind::Person || self.switch(Name::Persons, Scope::All, self.today()) {
             return Ok(());
@@ -323,7 +330,8 @@ impl Ledger {
         Err(Rejection::new(Reason::SwitchedOff, "kind", message))
     }
 
-    /// Repos that are open are returned all the same.
+    /// Checks that new repos are allowed. Switching them off does not affect the return of open
+    /// repos.
     pub(crate) fn require_repos_on(&self) -> Result<(), Rejection> {
         if self.switch(Name::Repos, Scope::All, self.today()) {
             return Ok(());

@@ -1,7 +1,7 @@
-//! What a parameter can be, and the one text that says it in requests, events and records.
+//! Parameter values, and their canonical text form in requests, events and records.
 //!
-//! Every node reads a proposed value with this, whatever version of the rules is in force: the
-//! forms that are read, and the words of a refusal, never change.
+//! Every node parses a proposed value with this code, regardless of the rules version in force. The
+//! accepted forms and the wording of rejections must therefore never change.
 
 use std::fmt;
 
@@ -13,31 +13,31 @@ use crate::compliance::ComplianceYear;
 use crate::stored::Stored;
 use crate::types::{Date, Quantity};
 
-/// Stretches in one value: of a day's hours, of a year's days.
+/// Maximum number of ranges in one value of hours or days.
 const SPANS_LIMIT: usize = 40;
 const MINUTES_PER_DAY: u16 = 24 * 60;
-/// A year in which every day of a month exists.
+/// A leap year, so that every month and day is valid in it.
 const LEAP_YEAR: u32 = 2020;
 
 type Spans = SmallVec<[(u16, u16); 2]>;
 
-/// Hundredths of a per cent.
+/// A percentage, in hundredths of a per cent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Percent(pub u32);
 
-/// The first and the last vintage of a run of them.
+/// An inclusive range of vintages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Vintages(pub u16, pub u16);
 
-/// Stretches of a day in Beijing, in minutes since midnight.
+/// Time ranges within a day in Beijing, in minutes since midnight.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hours(Spans);
 
-/// Stretches of a year, each day as 100 × month + day.
+/// Ranges of days within a year, each day as 100 × month + day.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct YearDays(Spans);
 
-/// Which procedures apply.
+/// The level of financial controls in force.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Controls {
     Basic,
@@ -69,21 +69,21 @@ pub enum Value {
     Controls(Controls),
 }
 
-/// Which values a parameter takes.
+/// The type and range of the values that a parameter accepts.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Form {
-    /// From and to so many hundredths of a per cent.
+    /// A percentage within an inclusive range, in hundredths of a per cent.
     Percent(u32, u32),
-    /// At least so many.
+    /// A quantity with this minimum.
     Tonnes(i64),
     Day,
     Vintages,
     Hours,
     Days,
     Switch,
-    /// From and to.
+    /// A whole number within an inclusive range.
     Whole(u32, u32),
-    /// Some of these two.
+    /// An ordered selection from these two sources.
     Sources([Source; 2]),
     Weights,
     Controls,
@@ -92,7 +92,7 @@ pub(super) enum Form {
 impl Percent {
     pub(crate) const WHOLE: Self = Self(10_000);
 
-    /// So much of a number that is not negative, rounded down.
+    /// Returns this share of a non-negative number, rounded down.
     #[must_use]
     pub fn of(self, whole: i128) -> i128 {
         whole.saturating_mul(self.0.into()) / 10_000
@@ -128,19 +128,20 @@ impl Hours {
         Self(Spans::from_slice(&[(0, MINUTES_PER_DAY)]))
     }
 
-    /// The second in which a stretch ends belongs to it.
+    /// Returns whether a time of day is within the hours. The second at which a range ends is
+    /// included.
     pub(crate) fn contains(&self, ms_of_day: i64) -> bool {
         let second = ms_of_day / 1_000;
         let at = |minute: u16| i64::from(minute).saturating_mul(60);
         self.0.iter().any(|(from, to)| (at(*from)..=at(*to)).contains(&second))
     }
 
-    /// Whether a second belongs to both.
+    /// Returns whether the two sets of hours share any second.
     pub(crate) fn overlap(&self, other: &Self) -> bool {
         self.0.iter().any(|own| other.0.iter().any(|its| own.0 <= its.1 && its.0 <= own.1))
     }
 
-    /// Reads `09:30-11:30,13:00-15:00`.
+    /// Parses hours such as `09:30-11:30,13:00-15:00`.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let minute = |text: &str| {
@@ -156,7 +157,7 @@ impl Hours {
     }
 }
 
-/// As its text.
+/// Hours are stored in their text form.
 impl Stored for Hours {
     fn write(&self, writer: &mut Writer) {
         self.to_string().write(writer);
@@ -168,12 +169,12 @@ impl Stored for Hours {
 }
 
 impl YearDays {
-    /// Whether a range begins or ends on 29 February.
+    /// Returns whether a range begins or ends on 29 February.
     pub(super) fn names_leap_day(&self) -> bool {
         self.0.iter().any(|(from, to)| [*from, *to].contains(&229))
     }
 
-    /// The days as dates of a year, in order.
+    /// Returns the days as dates of a year, in order.
     pub(super) fn dates(&self, year: ComplianceYear) -> impl Iterator<Item = Date> {
         let days = self.0.iter().flat_map(|(from, to)| u32::from(*from)..=u32::from(*to));
         days.filter_map(move |day| Date::from_ymd(year.year().into(), day / 100, day % 100))
@@ -224,7 +225,7 @@ impl Form {
         }
     }
 
-    /// What to do about a text that is none of these values.
+    /// Returns the rejection message that describes the valid values.
     pub(super) fn remedy(self, name: impl fmt::Display) -> String {
         match self {
             Self::Percent(least, most) => format!(
@@ -318,7 +319,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// A number without a sign.
+/// Parses a number that consists only of digits.
 pub(super) fn digits<N: std::str::FromStr>(text: &str) -> Option<N> {
     text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
 }
@@ -328,7 +329,7 @@ fn two_and_two(text: &str, between: char) -> Option<(u16, u16)> {
     digits(first).zip(digits(second)).filter(|_| first.len() == 2 && second.len() == 2)
 }
 
-/// Stretches with commas between them, each behind the one before.
+/// Parses comma-separated ranges, each of which must start after the previous range ends.
 fn spans(text: &str, span: impl Fn(&str) -> Option<(u16, u16)>) -> Option<Spans> {
     let all: Spans = text.split(',').map(span).collect::<Option<_>>()?;
     let ascend = all.iter().zip(all.iter().skip(1)).all(|(before, next)| before.1 < next.0);

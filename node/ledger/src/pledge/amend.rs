@@ -1,6 +1,7 @@
-//! Substitution: the pledgor offers other tonnes, which are held until the
-//! pledgee takes them for the first ones. An old vintage is carried into a new
-//! one the same way.
+//! Substitution of collateral. The pledgor offers substitute collateral, which is held until the
+//! pledgee accepts it in place of the original.
+//!
+//! This is also how a pledge moves from an old vintage to a new one.
 
 use crate::account::positive_quantity;
 use crate::amount::format_price;
@@ -18,7 +19,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::span;
 use crate::types::{LedgerTime, PledgeId};
 
-/// States whose tonnes may be exchanged for others.
+/// The states in which collateral may be substituted.
 const AMENDABLE: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];
 
 impl Ledger {
@@ -158,7 +159,8 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// The other tonnes go back to where they came from, if there are any.
+    /// Ends the offer of substitute collateral, if there is one, and returns its allowances to
+    /// their original position.
     pub(crate) fn end_substitution(&mut self, id: PledgeId) {
         let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         let Some(offer) = pledge.substitution else { return };

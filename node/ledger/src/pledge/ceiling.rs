@@ -1,4 +1,4 @@
-//! The maximum secured amount of a pledge, which bounds the pledgee's claim.
+//! The maximum secured amount of a pledge, which caps the pledgee's claim.
 
 use crate::amount::format_yuan;
 use crate::journal::EventKind;
@@ -18,7 +18,7 @@ const CEILING: &str = "max_secured_yuan";
 const STRICT_CURE_PERIOD_MS: i64 = 24 * 3_600 * 1_000;
 
 impl Ledger {
-    /// The maximum secured amount, if the pledge has one.
+    /// Returns the maximum secured amount, if the pledge has one.
     #[must_use]
     pub fn pledge_ceiling(&self, pledge: PledgeId) -> Option<Fen> {
         self.pledge_ceilings.get(&pledge).copied()
@@ -43,7 +43,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Without a stated maximum, `strict` bounds the claim by twice the principal.
+    /// Checks a claim against the maximum secured amount. If none is stated, `strict` caps the
+    /// claim at twice the principal.
     pub(super) fn check_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
         #[cfg(feature = "planted")]
         if crate::planted::is_disabled(crate::planted::Fix::ClaimHasCeiling) {

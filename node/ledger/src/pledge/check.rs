@@ -1,4 +1,4 @@
-//! What every command about a pledge looks at first.
+//! Checks shared by the commands about pledges.
 
 use crate::holder::{is_of_firm, is_officer};
 use crate::journal::Position;
@@ -8,10 +8,10 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::{ACCOUNTS_LIVE, OFFICERS_DECLINE_OFFERS};
 use crate::types::{AccountId, PledgeId};
 
-/// Where most commands about pledges are refused.
+/// The field named in most rejections of pledge commands.
 pub(super) const FIELD: &str = "pledge_id";
 
-/// Refuses anybody but the party that a command belongs to.
+/// Checks that the actor is the party with this role and id.
 fn require_party(actor: &str, role: &str, id: u32) -> Result<(), Rejection> {
     if actor.strip_prefix(role).and_then(|rest| rest.strip_prefix('/')) == Some(&*id.to_string()) {
         return Ok(());
@@ -44,7 +44,7 @@ impl Ledger {
         self.require_firm(actor, pledge.pledgor)
     }
 
-    /// Rejects a caller who may not decline an offer of collateral for this pledge.
+    /// Rejects a caller that may not decline an offer of collateral for this pledge.
     pub(super) fn require_decliner(&self, actor: &str, pledge: &Pledge) -> Result<(), Rejection> {
         if is_officer(actor) && self.rules_version() >= OFFICERS_DECLINE_OFFERS {
             return Ok(());
@@ -59,15 +59,15 @@ impl Ledger {
         require_party(actor, "firm", account.0)
     }
 
-    /// The pledge, or a rejection.
+    /// Returns the pledge, or rejects with `UNKNOWN_PLEDGE`.
     pub(crate) fn known_pledge(&self, id: PledgeId) -> Result<&Pledge, Rejection> {
         self.pledge(id).ok_or_else(|| {
             Rejection::new(Reason::UnknownPledge, FIELD, format!("no pledge {}", id.0))
         })
     }
 
-    /// A pledge in one of `states` that the caller has seen at some time: what others
-    /// changed since then does not matter.
+    /// Returns a pledge that is in one of `states`. Unlike `pledge_in`, it accepts an older
+    /// `version`, so later changes by others do not matter.
     pub(super) fn pledge_since(
         &self,
         id: PledgeId,
@@ -78,7 +78,8 @@ impl Ledger {
         self.pledge_in(id, if version < now { now } else { version }, states)
     }
 
-    /// The pledge in a state that a command needs, as the caller has seen it.
+    /// Returns a pledge, after checking that it has exactly this `version` and is in one of
+    /// `states`.
     pub(super) fn pledge_in(
         &self,
         id: PledgeId,

@@ -1,4 +1,4 @@
-//! What can be asked of pledges.
+//! Commands about pledges.
 
 use crate::entry::Entry;
 use crate::ledger::Ledger;
@@ -9,163 +9,165 @@ use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, PledgeId, Price, Quantity, Trade,
 };
 
-/// A command about pledges. Those that name a version are refused when the
-/// pledge has changed since.
+/// A command about pledges.
+///
+/// A command that names a version is rejected if the pledge has changed since. `ReleaseByCourt`,
+/// `Default` and `PayClaim` accept an older version, as does `Enforce` under newer rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PledgeCommand {
-    /// The pledgor offers tonnes, which are held from then on.
+    /// The pledgor offers allowances, which are held from then on.
     Propose(Box<PledgeOffer>),
-    /// The pledgee agrees.
+    /// The pledgee accepts the offer.
     Accept {
         pledge: PledgeId,
-        /// As the pledgee has seen it.
+        /// The pledge's version that the pledgee last saw.
         version: u32,
     },
     /// The pledgor, the pledgee or an officer ends the offer before the pledge is active.
     Decline {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
     },
-    /// The registry recognises it; needs a checker.
+    /// The registry activates the pledge. Needs a checker.
     Activate {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
         /// Reference in the movable-property registration (动产融资统一登记), 1 to 200 bytes.
         filing_reference: String,
     },
-    /// The pledgor pledges more.
+    /// The pledgor adds collateral.
     Add {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
-        /// Where the tonnes lie.
+        /// The position from which the allowances are taken.
         from: FreePosition,
-        /// How many more, > 0.
+        /// The quantity to add, which must be positive.
         quantity: Quantity,
     },
-    /// The pledgee gives tonnes back.
+    /// The pledgee releases collateral.
     Release {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
-        /// How many, > 0; all when there is none.
+        /// The positive quantity to release, or `None` for all of the collateral.
         quantity: Option<Quantity>,
     },
-    /// A court orders all tonnes to be given back; needs a checker.
+    /// Releases all collateral on a court's order. Needs a checker.
     ReleaseByCourt {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
         /// Reference of the order, 1 to 200 bytes.
         document: String,
     },
-    /// The pledgor offers other tonnes in place of those pledged.
+    /// The pledgor offers substitute collateral.
     Substitute {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
-        /// What comes in their place.
+        /// The substitute collateral and its terms.
         offer: Box<SubstitutionOffer>,
     },
-    /// The pledgee takes the other tonnes and gives the first ones back.
+    /// The pledgee accepts the substitute collateral, which releases the original collateral.
     AcceptSubstitution {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
     },
     /// The pledgor, the pledgee or an officer declines the substitute collateral.
     DeclineSubstitution {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
     },
-    /// The pledgee declares the default once the time to cure is over.
+    /// The pledgee declares a default after the cure period has ended.
     Default {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
-        /// What is owed, > 0.
+        /// The amount claimed, which must be positive.
         claim: Fen,
         /// SHA-256 of the pledgee's evidence.
         evidence_sha256: [u8; 32],
     },
-    /// The tonnes may be sold; needs a checker.
+    /// Allows the collateral to be sold. Needs a checker.
     Enforce {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
         /// Reference of the agreement or the judgment, 1 to 200 bytes.
         document: String,
     },
-    /// The exchange has sold pledged tonnes: one trade, delivered at once.
+    /// The exchange reports a sale of collateral as one trade, which is delivered immediately.
     Sell {
         pledge: PledgeId,
         /// The open settlement day.
         date: Date,
-        /// Sold by the pledgor and paid at the pledgee.
+        /// The trade. Its seller must be the pledgor, and its seller's bank must be the pledgee.
         trade: Trade,
     },
     /// The pledgor pays on the claim after a default.
     PayClaim {
         pledge: PledgeId,
-        /// As seen.
+        /// The pledge's version that the caller last saw.
         version: u32,
-        /// How much, > 0, at most what is still claimed.
+        /// The amount, which must be positive and at most the outstanding claim.
         amount: Fen,
     },
-    /// A pledgee takes what sales have brought it out of the market.
+    /// A pledgee withdraws its proceeds from the market.
     TakeProceeds {
-        /// Which pledgee.
+        /// The pledgee bank.
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, which must be positive.
         amount: Fen,
     },
 }
 
-/// What a pledgor offers.
+/// A pledgor's offer of a pledge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PledgeOffer {
-    /// Whose tonnes.
+    /// The account that owns the collateral.
     pub pledgor: AccountId,
-    /// To whom.
+    /// The lending bank.
     pub pledgee: BankId,
     pub instrument: InstrumentCode,
-    /// How much, > 0.
+    /// The quantity, which must be positive.
     pub quantity: Quantity,
-    /// Where the tonnes lie.
+    /// The position from which the allowances are taken.
     pub from: FreePosition,
-    /// The contract.
+    /// The terms of the loan contract.
     pub terms: PledgeTerms,
     /// The maximum secured amount, which is at least the principal.
     pub ceiling: Option<Fen>,
-    /// How long the pledgee may accept it, ms, 1 to 30 days.
+    /// Time during which the pledgee may accept, in milliseconds, from 1 ms to 30 days.
     pub time_to_live_ms: i64,
 }
 
-/// Other tonnes for a pledge, and the lines of the contract in their price.
+/// An offer of substitute collateral, with the contract's prices restated for its instrument.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubstitutionOffer {
     pub instrument: InstrumentCode,
-    /// How much, > 0.
+    /// The quantity, which must be positive.
     pub quantity: Quantity,
-    /// Where the tonnes lie.
+    /// The position from which the allowances are taken.
     pub from: FreePosition,
-    /// The settled close that the contract goes on at.
+    /// The settled close that becomes the contract's reference price.
     pub reference_price: Price,
-    /// Its day.
+    /// The date of that close.
     pub reference_date: Date,
-    /// As in [`PledgeTerms`].
+    /// The new warning price. See [`PledgeTerms`].
     pub warning_price: Price,
-    /// As in [`PledgeTerms`].
+    /// The new disposal price. See [`PledgeTerms`].
     pub disposal_price: Price,
-    /// How long the pledgee may accept it, ms, 1 to 30 days.
+    /// Time during which the pledgee may accept, in milliseconds, from 1 ms to 30 days.
     pub time_to_live_ms: i64,
 }
 
 impl PledgeCommand {
-    /// Whether it takes effect by an approval alone.
+    /// Returns whether the command takes effect only through a checker's approval.
     pub(crate) fn needs_checker(&self) -> bool {
         matches!(self, Self::Activate { .. } | Self::ReleaseByCourt { .. } | Self::Enforce { .. })
     }

@@ -1,4 +1,4 @@
-//! What a pledge is worth at the last settled price.
+//! The value of a pledge at the last settled price.
 
 use crate::calendar::{beijing_day_number, day_number};
 use crate::instrument::Instrument;
@@ -7,37 +7,37 @@ use crate::pledge::state::{Pledge, PledgeTerms};
 use crate::rules::DISPUTE_OUTLIVES_SUSPENSION;
 use crate::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
 
-/// A settled close counts for a contract for so many days.
+/// Number of days for which a settled close remains valid for a contract.
 pub(super) const PRICE_LIFE_DAYS: i64 = 10;
-/// Hundredths of a per cent in one.
+/// 100 per cent, in basis points.
 const WHOLE_BP: i128 = 10_000;
 
-/// A pledge with what it is worth.
+/// A pledge with its current valuation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PledgeView {
     /// The pledge.
     pub pledge: Pledge,
     /// Last settled close of its instrument.
     pub price: Price,
-    /// Its day; none before the first settled day.
+    /// The date of that close, or `None` before the first settled day.
     pub price_date: Option<Date>,
     /// Quantity times price.
     pub value: Fen,
-    /// Principal to value in hundredths of a per cent, rounded up; none without
-    /// a value, or when it is too large for a number.
+    /// The ratio of principal to value in basis points, rounded up. `None` if the value is zero or
+    /// the ratio does not fit in 32 bits.
     pub loan_to_value_bp: Option<u32>,
     /// The maximum secured amount, if the pledge has one.
     pub ceiling: Option<Fen>,
 }
 
 impl Ledger {
-    /// A pledge at the last settled price.
+    /// Returns a pledge valued at the last settled price.
     #[must_use]
     pub fn pledge_view(&self, id: PledgeId) -> Option<PledgeView> {
         self.pledge(id).and_then(|pledge| self.view_pledge(pledge))
     }
 
-    /// The same for one that was found.
+    /// Values a pledge that has already been looked up, at the last settled price.
     #[must_use]
     pub fn view_pledge(&self, pledge: &Pledge) -> Option<PledgeView> {
         let instrument = self.instruments.get(&pledge.instrument)?;
@@ -50,7 +50,7 @@ impl Ledger {
             pledge: pledge.clone(),
             price: instrument.last_close,
             price_date: instrument.last_close_date,
-            // Beyond the largest number it is shown as that.
+            // A value that does not fit is shown as `i64::MAX`.
             value: Fen(i64::try_from(value).unwrap_or(i64::MAX)),
             loan_to_value_bp,
             ceiling: self.pledge_ceiling(pledge.id),
@@ -58,26 +58,28 @@ impl Ledger {
     }
 }
 
-/// Exact in fen: two 64-bit numbers fit.
+/// Returns the exact value in fen. The product of two 64-bit numbers always fits.
 fn value(quantity: Quantity, price: Price) -> i128 {
     i128::from(quantity.0).saturating_mul(i128::from(price.0))
 }
 
-/// Whether the loan is within its share of the value.
+/// Returns whether the principal is within the contract's loan-to-value ratio at this quantity and
+/// price.
 pub(super) fn covers(terms: &PledgeTerms, quantity: Quantity, price: Price) -> bool {
     let lent = i128::from(terms.principal.0).saturating_mul(WHOLE_BP);
     let share = i128::from(terms.loan_to_value_bp);
-    // Too large to compute is more than anything lent.
+    // A value that overflows exceeds any principal.
     value(quantity, price).checked_mul(share).is_none_or(|allowed| lent <= allowed)
 }
 
-/// Whether the pledged tonnes are worth less than the contract's at the warning line.
+/// Returns whether the collateral is worth less than the contract's quantity at the warning price.
 pub(super) fn needs_more(pledge: &Pledge, price: Price) -> bool {
     value(pledge.quantity, price) < value(pledge.contract_quantity, pledge.terms.warning_price)
 }
 
 impl Ledger {
-    /// Whether a contract of now may be made at the instrument's last settled close.
+    /// Returns whether the instrument's last settled close is recent and undisputed, so that a
+    /// contract may be based on it.
     pub(super) fn has_fresh_close(&self, instrument: &Instrument) -> bool {
         instrument.last_close_date.is_some_and(|date| {
             let age_days = beijing_day_number(self.now()).saturating_sub(day_number(date));
@@ -85,14 +87,14 @@ impl Ledger {
         })
     }
 
-    /// Whether a day's closes can still be taken back, or the day stands still.
+    /// Returns whether a day's closes can still change, or the day is suspended.
     pub(super) fn is_unconfirmed(&self, date: Date) -> bool {
         self.days.get(&date).is_some_and(|day| {
             !matches!(day.state, DayState::Confirmed | DayState::Delivered | DayState::Final)
         })
     }
 
-    /// Whether the trades of a day, and so its closes, are in dispute.
+    /// Returns whether a day's trades, and therefore its closes, are in dispute.
     pub(super) fn is_disputed(&self, date: Date) -> bool {
         let outlives_suspension = self.rules_version() >= DISPUTE_OUTLIVES_SUSPENSION;
         self.days.get(&date).is_some_and(|day| {

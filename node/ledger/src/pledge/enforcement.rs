@@ -1,5 +1,5 @@
-//! Default and disposal: the sale's proceeds go to the pledgee up to its claim,
-//! the rest to the pledgor.
+//! Default and enforcement. The proceeds of a sale go to the pledgee up to its claim, and the
+//! remainder goes to the pledgor.
 
 use crate::account::overflow;
 use crate::amount::{format_price, format_yuan};
@@ -20,8 +20,8 @@ use crate::text;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 
 impl Ledger {
-    /// The pledgee declares the default, with a hash of its evidence, once the
-    /// time to cure is over.
+    /// Records the pledgee's declaration of a default, with a hash of its evidence. The cure period
+    /// must have ended.
     pub(super) fn default_pledge(
         &mut self,
         actor: &str,
@@ -32,7 +32,8 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, self.known_pledge(id)?)?;
         let needed = [PledgeState::Active, PledgeState::MarginCall];
-        // The pledgor could put it off for ever by changing the pledge.
+        // Accept an older version. Otherwise the pledgor could delay a default indefinitely by
+        // changing the pledge.
         let pledge = self.pledge_since(id, version, &needed)?;
         if claim.0 <= 0 {
             let message = format!("claim_yuan is {}, it must be at least 0.01", format_yuan(claim));
@@ -72,7 +73,7 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// Two officers let the tonnes be sold.
+    /// Allows the collateral to be sold, on the decision of two officers.
     pub(super) fn enforce_pledge(
         &mut self,
         id: PledgeId,
@@ -80,7 +81,8 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         let needed = [PledgeState::Defaulted];
-        // The pledgor could put it off for ever by paying a fen before each approval.
+        // Accept an older version. Otherwise the pledgor could delay enforcement indefinitely by
+        // paying one fen before each approval.
         let pledge = if self.rules_version() >= ENFORCEMENT_CAN_END {
             self.pledge_since(id, version, &needed)?
         } else {
@@ -95,8 +97,8 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// One trade of the open day takes its tonnes from the pledge, delivers at
-    /// once, and pays the pledgee first.
+    /// Sells collateral in one trade of the open day. The trade is delivered immediately, and the
+    /// pledgee is paid first.
     pub(super) fn sell_pledged(
         &mut self,
         id: PledgeId,
@@ -148,8 +150,10 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// An auction has no price band. Without a lowest price, a buyer could get the whole collateral
-    /// for almost nothing, and the pledgor would still owe the loan.
+    /// Under `strict`, checks the minimum price of a sale of collateral.
+    ///
+    /// An auction has no price band. Without a minimum, a buyer could get the whole collateral for
+    /// almost nothing, and the pledgor would still owe the loan.
     fn check_lowest_price(&self, date: Date, trade: &Trade) -> Result<(), Rejection> {
         if !self.is_strict_since(ENFORCEMENT_HAS_LOWEST_PRICE) {
             return Ok(());
@@ -165,7 +169,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PriceLimit, "trade.price_yuan", message))
     }
 
-    /// From the seller's money at the pledgee to the pledgee itself.
+    /// Moves the pledgee's share from the seller's money at the pledgee bank into that bank's
+    /// proceeds.
     fn pay_pledgee(
         &mut self,
         trade: &Trade,
@@ -174,7 +179,7 @@ impl Ledger {
     ) -> Vec<crate::journal::Posting> {
         let (seller, bank) = (trade.seller, trade.seller_bank);
         let held = self.balances_at(seller).map(|holder| holder.cash(bank)).unwrap_or_default();
-        // The sale has just brought it.
+        // This cannot underflow, because the sale has just credited at least this amount.
         let available = held.available.checked_sub(share).unwrap_or_default();
         self.set_cash(seller, bank, CashBalance { available, ..held });
         self.set_proceeds(bank, at_bank);
@@ -223,7 +228,8 @@ impl Ledger {
     }
 }
 
-/// The trade sells what is pledged, pays at the pledgee, and no more than needed.
+/// Checks that the trade sells the pledged allowances, pays at the pledgee bank, and sells no more
+/// than the claim needs.
 fn check_sale(pledge: &Pledge, trade: &Trade) -> Result<(), Rejection> {
     let refuse =
         |reason, name: &str, message| Err(Rejection::new(reason, format!("trade.{name}"), message));
@@ -258,8 +264,8 @@ fn check_sale(pledge: &Pledge, trade: &Trade) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// When the pledgee may declare a default: after the margin call's time, or the
-/// same time after the day on which the loan is due.
+/// Returns the time from which the pledgee may declare a default: the margin call's deadline, or
+/// one cure period after the maturity date, whichever is earlier.
 fn cure_over(pledge: &Pledge) -> LedgerTime {
     let overdue = overdue(pledge);
     pledge.cure_deadline.map_or(overdue, |deadline| deadline.min(overdue))

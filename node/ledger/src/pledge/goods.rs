@@ -1,4 +1,4 @@
-//! Tonnes on their way into and out of pledges, inside one account.
+//! Moves allowances into and out of the `pledged` position within one account.
 
 use crate::account::short_of;
 use crate::journal::{Position, Posting};
@@ -7,7 +7,7 @@ use crate::receipt::Holding;
 use crate::rejection::Rejection;
 use crate::types::{AccountId, FreePosition, InstrumentCode, Quantity};
 
-/// Tonnes of one account and instrument.
+/// A quantity of one instrument in one account.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Goods {
     pub(super) account: AccountId,
@@ -16,7 +16,8 @@ pub(super) struct Goods {
 }
 
 impl Ledger {
-    /// That the account has so many free tonnes; the holding once they are pledged.
+    /// Checks that the account has enough free allowances, and returns its holding as it will be
+    /// once they are pledged.
     pub(super) fn pledgeable(
         &self,
         goods: Goods,
@@ -29,7 +30,7 @@ impl Ledger {
         })
     }
 
-    /// Writes a holding that [`Ledger::pledgeable`] has found; says what was posted.
+    /// Stores a holding computed by [`Ledger::pledgeable`], and returns the postings.
     pub(super) fn put_pledged(
         &mut self,
         goods: Goods,
@@ -40,7 +41,8 @@ impl Ledger {
         postings(goods, from.into(), Position::Pledged)
     }
 
-    /// Moves tonnes out of a pledge; they are there, as the invariants say.
+    /// Moves allowances out of the `pledged` position. The invariants guarantee that they are
+    /// there.
     pub(super) fn unpledge(&mut self, goods: Goods, to: Position) -> Vec<Posting> {
         if goods.quantity <= Quantity(0) {
             return Vec::new();

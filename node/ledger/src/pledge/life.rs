@@ -1,4 +1,4 @@
-//! A pledge that both agreed on: recognised, added to, given back.
+//! The life of a pledge that both parties have agreed on: activation, added collateral and release.
 
 use crate::account::{overflow, positive_quantity};
 use crate::amount::format_price;
@@ -15,7 +15,7 @@ use crate::text;
 use crate::types::{FreePosition, PledgeId, Quantity};
 
 impl Ledger {
-    /// The registry's part, under maker-checker: from then on it is recognised.
+    /// Activates an accepted pledge. This is the registry's step, under maker-checker.
     pub(super) fn activate_pledge(
         &mut self,
         id: PledgeId,
@@ -47,7 +47,7 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// The pledgor pledges more, which may cure a margin call.
+    /// Adds collateral to a pledge, which may cure a margin call.
     pub(super) fn add_to_pledge(
         &mut self,
         actor: &str,
@@ -76,7 +76,8 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// The pledgee gives back some, or all, which ends the pledge.
+    /// Releases part or all of the collateral at the pledgee's request. Releasing all of it ends
+    /// the pledge.
     pub(super) fn release_pledge(
         &mut self,
         actor: &str,
@@ -105,14 +106,15 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// Two officers, for a court: all of it goes back.
+    /// Releases all collateral on a court's order, which two officers have approved.
     pub(super) fn release_by_court(
         &mut self,
         id: PledgeId,
         version: u32,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        // What the parties changed since the order does not undo it.
+        // Accept an older version, because later changes by the parties do not undo the court's
+        // order.
         let pledge = self.pledge_since(id, version, self.releasable())?;
         refuse_stay(pledge)?;
         text::check_line(document, "document")?;
@@ -122,7 +124,7 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// States that end by giving back.
+    /// Returns the states in which collateral can be released.
     fn releasable(&self) -> &'static [PledgeState] {
         use PledgeState::{Active, Defaulted, Enforcing, MarginCall};
         match self.rules_version() >= ENFORCEMENT_CAN_END {
@@ -131,7 +133,7 @@ impl Ledger {
         }
     }
 
-    /// What is left still covers the loan at a settled close of these days.
+    /// Checks that the remaining collateral still covers the loan at a recent settled close.
     fn check_cover(&self, pledge: &Pledge, left: Quantity) -> Result<(), Rejection> {
         let known = self.known_instrument(pledge.instrument, FIELD)?;
         if !self.has_fresh_close(known) {
@@ -167,7 +169,8 @@ impl Ledger {
         }
         self.change_pledge(id, |pledge| {
             pledge.quantity = left;
-            // The warning line is per tonne that the contract still wants.
+            // The warning price applies per tonne of the contract's quantity, so a release lowers
+            // that quantity too.
             pledge.contract_quantity = pledge.contract_quantity.min(left);
             if left == Quantity(0) {
                 pledge.state = PledgeState::Released;

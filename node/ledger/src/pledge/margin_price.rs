@@ -1,5 +1,5 @@
-//! Under `strict`, margin calls use the average price of the listed trades that were delivered, and
-//! only if their volume reaches `margin-volume`. The published close also counts failed trades.
+//! Under `strict`, margin calls use the average price of the delivered listed trades, and only if
+//! their volume reaches `margin-volume`. The published close also counts failed trades.
 
 use std::collections::BTreeMap;
 
@@ -32,9 +32,9 @@ impl Ledger {
         self.watch_pledges(date, &prices);
     }
 
-    /// The price against which a pledge is checked when it changes, with the price's day.
+    /// Returns the price against which a pledge is checked when it changes, with the price's date.
     ///
-    /// A cure needs no recent margin price. Otherwise a pledgor who adds enough collateral would
+    /// A cure needs no recent margin price. Otherwise a pledgor that adds enough collateral would
     /// still default, for example after a margin call that was made under `basic`.
     pub(super) fn watched_price(&self, pledge: &Pledge) -> Option<(Date, Price)> {
         let known = self.instruments.get(&pledge.instrument)?;
@@ -50,7 +50,7 @@ impl Ledger {
     }
 }
 
-/// Tonnes and fen of each instrument's listed trades, without the failed ones.
+/// Returns the tonnes and fen of each instrument's listed trades, excluding failed trades.
 fn delivered_volumes(day: &Day) -> BTreeMap<InstrumentCode, (i64, i64)> {
     let lines = day.prices.iter();
     let mut volumes: BTreeMap<_, _> =

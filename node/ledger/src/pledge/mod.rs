@@ -1,7 +1,7 @@
-//! Pledges (质押), recognised in both cities: one record, one price.
+//! Pledges (质押). A pledge has one record and one price, which are valid in both cities.
 //!
-//! Pledged tonnes stay in the pledgor's account, in its position `pledged`;
-//! what lies there is the sum of the pledges that hold it.
+//! Collateral stays in the pledgor's account, in the position `pledged`. That position equals the
+//! sum of the pledges and other securities that hold it.
 
 mod amend;
 mod ceiling;

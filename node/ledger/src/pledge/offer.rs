@@ -1,4 +1,4 @@
-//! A pledge is offered by the pledgor, and accepted or declined.
+//! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
 use crate::account::{overflow, positive_quantity};
 use crate::amount::{format_price, format_yuan};
@@ -19,12 +19,12 @@ use crate::span;
 use crate::text;
 use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
 
-/// Longest time that an offer stands: 30 days.
+/// Maximum validity of an offer: 30 days.
 pub const OFFER_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Longest time to cure: 90 days.
+/// Maximum cure period: 90 days.
 pub const CURE_PERIOD_LIMIT_MS: i64 = 90 * 24 * 3_600 * 1_000;
 
-/// The lines of a contract in the price of its instrument.
+/// A contract's reference, warning and disposal prices.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lines {
     pub(super) reference_price: Price,
@@ -156,7 +156,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// The lines are in order, and drawn from the last settled close.
+    /// Checks that the prices are in order, and that the reference price is the last settled close.
     pub(super) fn check_lines(
         &self,
         lines: Lines,
@@ -195,8 +195,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PriceStale, "reference_price_yuan", message))
     }
 
-    /// The instrument can be used for an obligation until the loan is due, and
-    /// today when it is due already.
+    /// Checks that the instrument is usable for compliance until the loan's maturity, or until
+    /// today if the loan is overdue.
     pub(super) fn check_usable(
         &self,
         instrument: InstrumentCode,
@@ -215,7 +215,7 @@ impl Ledger {
         }
     }
 
-    /// Refuses a pledge that is not recognised yet when its loan's day of maturity is over.
+    /// Rejects a pledge that is not yet active if its loan's maturity date has passed.
     pub(super) fn refuse_overdue(&self, pledge: &Pledge) -> Result<(), Rejection> {
         let maturity = pledge.terms.maturity;
         let overdue = day_number(maturity) < beijing_day_number(self.now());
@@ -229,8 +229,8 @@ impl Ledger {
         Err(Rejection::new(Reason::OutOfRange, "maturity_date", message))
     }
 
-    /// Refuses a pledge that is not recognised yet while its close is in dispute, or when its
-    /// vintage has got a last day before the loan is due.
+    /// Rejects a pledge that is not yet active if its instrument's close is in dispute, or if its
+    /// last usable day is before the loan's maturity.
     pub(super) fn refuse_unsound(&self, pledge: &Pledge) -> Result<(), Rejection> {
         if self.rules_version() < REAL_MARKET {
             return Ok(());
@@ -278,7 +278,7 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// Ends what nobody accepted in time: pledges, and other tonnes for them.
+    /// Ends at most `most` expired offers of pledges and of substitute collateral.
     pub(crate) fn expire_offers(&mut self, most: usize) {
         for id in self.pledges.ended_by(self.now(), most) {
             match self.pledge(id).map(|pledge| pledge.state) {
@@ -288,7 +288,7 @@ impl Ledger {
         }
     }
 
-    /// The tonnes of an offer go back to where they came from.
+    /// Ends a pledge offer, and returns its allowances to their original position.
     pub(crate) fn end_offer(&mut self, id: PledgeId, state: PledgeState) {
         let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         let (of, from) = (pledge.to_ref(), pledge.from);
@@ -314,7 +314,7 @@ impl Ledger {
 }
 
 impl Pledge {
-    /// So many tonnes of what is pledged.
+    /// Returns `quantity` of the pledged instrument in the pledgor's account.
     pub(super) fn goods(&self, quantity: Quantity) -> Goods {
         Goods { account: self.pledgor, instrument: self.instrument, quantity }
     }

@@ -1,4 +1,4 @@
-//! The pledgor pays what the pledgee claims, and so ends a default without a sale.
+//! Payment of the pledgee's claim by the pledgor, which ends a default without a sale.
 
 use crate::amount::format_yuan;
 use crate::cash::{into_control_account, less_in, minus, plus};
@@ -13,7 +13,8 @@ use crate::rules::ENFORCEMENT_CAN_END;
 use crate::types::{Fen, PledgeId, Quantity};
 
 impl Ledger {
-    /// From the pledgor's money at the pledgee. The last fen of the claim gives all tonnes back.
+    /// Pays part or all of the claim from the pledgor's money at the pledgee bank. Full payment
+    /// releases all collateral.
     pub(super) fn pay_claim(
         &mut self,
         actor: &str,
@@ -23,7 +24,8 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         self.require_rules(ENFORCEMENT_CAN_END)?;
         self.require_pledgor(actor, self.known_pledge(id)?)?;
-        // A sale in between lowers what is due, and must not keep the pledgor from paying.
+        // Accept an older version: a sale in the meantime lowers the amount due, and must not
+        // prevent the pledgor from paying.
         let needed = [PledgeState::Defaulted, PledgeState::Enforcing];
         let pledge = self.pledge_since(id, version, &needed)?;
         refuse_stay(pledge)?;

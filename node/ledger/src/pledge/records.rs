@@ -1,4 +1,4 @@
-//! Records of pledges and of the last numbers given.
+//! The stored form of pledges, and of the last pledge and freeze numbers assigned.
 
 use super::state::{Pledge, PledgeNumbers, PledgeRef, PledgeTerms, Substitution};
 use crate::stored::stored_struct;

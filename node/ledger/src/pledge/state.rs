@@ -1,4 +1,4 @@
-//! What the ledger knows of a pledge.
+//! The ledger's state of pledges.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
@@ -13,28 +13,29 @@ use crate::types::{
     Quantity,
 };
 
-/// Where a pledge stands.
+/// The state of a pledge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PledgeState {
-    /// The pledgor offers it; the tonnes are held already.
+    /// Offered by the pledgor. The allowances are already held.
     Proposed,
-    /// The pledgee has agreed; the registry has to activate it.
+    /// Accepted by the pledgee, and awaiting activation by the registry.
     Accepted,
-    /// Recognised in both cities.
+    /// Active, and valid in both cities.
     Active,
-    /// The settled price is below the contract's warning line.
+    /// Active, but the collateral is worth less than the contract's warning line at the settled
+    /// price.
     MarginCall,
-    /// The pledgee has declared the default.
+    /// The pledgee has declared a default.
     Defaulted,
-    /// Two officers let the tonnes be sold.
+    /// Two officers have allowed the collateral to be sold.
     Enforcing,
-    /// Sold, as far as the claim went.
+    /// The collateral was sold until the claim was paid or nothing was left.
     Disposed,
-    /// Given back.
+    /// All collateral was returned to the pledgor.
     Released,
-    /// Said no to before it was active.
+    /// Declined before it became active.
     Declined,
-    /// Nobody accepted it in time.
+    /// The offer was not accepted in time.
     Expired,
 }
 
@@ -43,7 +44,7 @@ stored_numbers!(PledgeState, "pledge state":
     Disposed = 7, Released = 8, Declined = 9, Expired = 10);
 
 impl PledgeState {
-    /// As clients know it.
+    /// Returns the state's name on the wire.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -60,57 +61,58 @@ impl PledgeState {
         }
     }
 
-    /// Whether the pledge holds tonnes.
+    /// Returns whether the pledge still holds allowances.
     #[must_use]
     pub fn is_open(self) -> bool {
         !matches!(self, Self::Disposed | Self::Released | Self::Declined | Self::Expired)
     }
 
-    /// Whether it is only offered, or agreed but not recognised.
+    /// Returns whether the pledge is proposed or accepted, but not yet active.
     pub(crate) fn is_offer(self) -> bool {
         matches!(self, Self::Proposed | Self::Accepted)
     }
 }
 
-/// The contract behind a pledge: data, not constants.
+/// The terms of the loan contract that a pledge secures. The parties agree on them for each pledge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PledgeTerms {
     /// Reference of the loan contract, 1 to 200 bytes.
     pub contract: String,
-    /// What was lent, > 0.
+    /// The amount lent, which must be positive.
     pub principal: Fen,
-    /// When it is due.
+    /// The date on which the loan is due.
     pub maturity: Date,
-    /// The settled close that the contract was made at.
+    /// The settled close on which the contract is based.
     pub reference_price: Price,
-    /// Its day.
+    /// The date of that close.
     pub reference_date: Date,
-    /// Most that may be lent on the value, in hundredths of a per cent, 1 to 10,000.
+    /// Maximum ratio of principal to collateral value, in basis points, 1 to 10,000.
     pub loan_to_value_bp: u32,
-    /// Below this settled close the pledgee may call for more.
+    /// The settled close below which a margin call is made, at the contract's quantity.
     pub warning_price: Price,
-    /// Below this settled close the contract lets the pledgee dispose.
+    /// The settled close below which the contract allows the pledgee to enforce.
     pub disposal_price: Price,
-    /// Time to cure a margin call, or to pay after maturity, ms.
+    /// Time to cure a margin call, or to pay after maturity, in milliseconds.
     pub cure_period_ms: i64,
 }
 
-/// Other tonnes that the pledgor offers; they are held until it is decided.
+/// Substitute collateral that the pledgor has offered. It is held until the offer is accepted or
+/// ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Substitution {
     pub instrument: InstrumentCode,
     pub quantity: Quantity,
-    /// Where they came from.
+    /// The position from which the allowances were taken.
     pub from: FreePosition,
-    /// The contract's lines in their price, from then on.
+    /// The settled close that becomes the contract's reference price on acceptance.
     pub reference_price: Price,
-    /// Its day.
+    /// The date of that close.
     pub reference_date: Date,
-    /// As in [`PledgeTerms`].
+    /// The new warning price. See [`PledgeTerms`].
     pub warning_price: Price,
-    /// As in [`PledgeTerms`].
+    /// The new disposal price. See [`PledgeTerms`].
     pub disposal_price: Price,
-    /// Until when it can be accepted.
+    /// The time at which the offer expires.
     pub expires_at: LedgerTime,
 }
 
@@ -118,38 +120,40 @@ pub struct Substitution {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pledge {
     pub id: PledgeId,
-    /// Whose tonnes.
+    /// The account that owns the collateral.
     pub pledgor: AccountId,
-    /// To whom.
+    /// The lending bank.
     pub pledgee: BankId,
     pub instrument: InstrumentCode,
-    /// Pledged now.
+    /// The quantity currently pledged.
     pub quantity: Quantity,
-    /// Pledged when the contract was made: the warning line is per tonne of these.
+    /// The quantity that the contract requires, to which the warning price applies. Added
+    /// collateral does not raise it.
     pub contract_quantity: Quantity,
-    /// Where the tonnes came from, and go back to when it is declined or expires.
+    /// The position from which the allowances were taken, and to which they return if the offer is
+    /// declined or expires.
     pub from: FreePosition,
-    /// The contract.
+    /// The terms of the loan contract.
     pub terms: PledgeTerms,
     pub state: PledgeState,
-    /// From 1; grows with every change, and a command on another version is refused.
+    /// The version, which starts at 1 and increases with every change. Most commands are rejected
+    /// if they name another version.
     pub version: u32,
-    /// Until when it can be accepted.
+    /// The time at which the offer expires.
     pub expires_at: LedgerTime,
-    /// Reference in the movable-property registration (动产融资统一登记); empty
-    /// before the activation.
+    /// Reference in the movable-property registration (动产融资统一登记). Empty before activation.
     pub filing_reference: String,
-    /// Log index of the activation; 0 before.
+    /// Log index of the activation, or 0 before activation.
     pub activated_log_index: u64,
-    /// While a margin call runs: when it ends.
+    /// The deadline of the current margin call, if any.
     pub cure_deadline: Option<LedgerTime>,
-    /// Freezes by courts that keep it from being released and disposed of.
+    /// Number of court freezes that prevent the pledge's release and enforcement.
     pub stays: u32,
-    /// What the pledgee claims, from the default on.
+    /// The amount that the pledgee claims, once a default is declared.
     pub claim: Fen,
-    /// What sales have brought the pledgee.
+    /// The amount that the pledgee has received from sales and payments.
     pub proceeds: Fen,
-    /// Other tonnes that wait for the pledgee's yes.
+    /// Substitute collateral that awaits the pledgee's acceptance.
     pub substitution: Option<Substitution>,
 }
 
@@ -157,24 +161,24 @@ pub struct Pledge {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PledgeRef {
     pub id: PledgeId,
-    /// Whose tonnes.
+    /// The account that owns the collateral.
     pub pledgor: AccountId,
-    /// To whom.
+    /// The lending bank.
     pub pledgee: BankId,
 }
 
-/// Which pledges to list.
+/// A filter for listing pledges.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PledgeFilter {
-    /// Only of this account.
+    /// If set, only this account's pledges match.
     pub pledgor: Option<AccountId>,
-    /// Only to this bank.
+    /// If set, only pledges to this bank match.
     pub pledgee: Option<BankId>,
-    /// Only those that hold tonnes.
+    /// Whether only pledges that still hold allowances match.
     pub open_only: bool,
 }
 
-/// Last numbers given.
+/// The last pledge number and the last freeze number assigned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PledgeNumbers {
     pub(crate) pledges: u64,
@@ -185,32 +189,33 @@ pub(crate) struct PledgeNumbers {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pledges {
     by_id: BTreeMap<PledgeId, Pledge>,
-    /// Index: what ends when nobody accepts it.
+    /// Index of open offers by expiry time, including offers of substitute collateral.
     offered: BTreeSet<(LedgerTime, PledgeId)>,
-    /// Index.
+    /// Index of all pledges by pledgor.
     by_pledgor: BTreeSet<(AccountId, PledgeId)>,
-    /// Index: those that hold tonnes.
+    /// Index of the pledges that still hold allowances, by pledgor.
     open_by_pledgor: BTreeSet<(AccountId, PledgeId)>,
-    /// Index.
+    /// Index of all pledges by pledgee.
     by_pledgee: BTreeSet<(BankId, PledgeId)>,
-    /// Index: by the reference in the movable-property registration, which never changes.
+    /// Index by the reference in the movable-property registration, which never changes.
     by_filing: BTreeMap<SearchText, BTreeSet<PledgeId>>,
 }
 
 impl Pledge {
-    /// Number and parties.
+    /// Returns the pledge's number and parties.
     #[must_use]
     pub fn to_ref(&self) -> PledgeRef {
         PledgeRef { id: self.id, pledgor: self.pledgor, pledgee: self.pledgee }
     }
 
-    /// Tonnes that it holds, with those offered in their place.
+    /// Returns the allowances that the pledge holds, including substitute collateral on offer.
     pub(crate) fn held(&self) -> impl Iterator<Item = (InstrumentCode, Quantity)> {
         let offered = self.substitution.map(|offer| (offer.instrument, offer.quantity));
         [(self.instrument, self.quantity)].into_iter().chain(offered)
     }
 
-    /// When what it offers ends.
+    /// Returns the expiry time of the pledge's own offer or of its offer of substitute collateral,
+    /// if any.
     fn offer_ends(&self) -> Option<LedgerTime> {
         match self.state {
             PledgeState::Proposed => Some(self.expires_at),
@@ -240,7 +245,7 @@ impl Pledges {
         self.by_id.values()
     }
 
-    /// What ends next because nobody accepted it.
+    /// Returns the time at which the next offer expires.
     pub(crate) fn next_end(&self) -> Option<LedgerTime> {
         self.offered.first().map(|(ends, _)| *ends)
     }
@@ -250,8 +255,8 @@ impl Pledges {
         ended.map(|(_, id)| *id).take(most).collect()
     }
 
-    /// An account's, in order; those that hold tonnes are found whatever there was
-    /// before.
+    /// Returns a pledgor's pledges after `after`, in order. With `open_only`, a separate index
+    /// avoids scanning ended pledges.
     pub(crate) fn of_pledgor(
         &self,
         pledgor: AccountId,
@@ -306,14 +311,14 @@ impl Table<record::Pledge> for Pledges {
 }
 
 impl Ledger {
-    /// A pledge, whatever became of it.
+    /// Returns a pledge in any state.
     #[must_use]
     pub fn pledge(&self, id: PledgeId) -> Option<&Pledge> {
         self.pledges.get(record::Pledge(id))
     }
 
-    /// Pledges in order of number, from the one after `after`; a party's own are
-    /// found without a search.
+    /// Returns a page of matching pledges with numbers greater than `after`. A filter by party uses
+    /// an index.
     #[must_use]
     pub fn pledges_after(
         &self,
@@ -340,7 +345,8 @@ impl Ledger {
         }
     }
 
-    /// Pledges with a filing reference, however wide its letters are typed, in order of number.
+    /// Returns the pledges with this filing reference, in order of number. Full-width and
+    /// half-width characters match each other.
     pub fn pledges_filed_as(
         &self,
         reference: &SearchText,
@@ -351,7 +357,7 @@ impl Ledger {
         behind.filter_map(|id| self.pledge(*id))
     }
 
-    /// Changes a pledge that was looked up; its version grows.
+    /// Changes an existing pledge and increments its version.
     pub(super) fn change_pledge(&mut self, id: PledgeId, change: impl FnOnce(&mut Pledge)) {
         self.change(record::Pledge(id), |pledge| {
             change(pledge);
@@ -359,7 +365,7 @@ impl Ledger {
         });
     }
 
-    /// A court's freeze begins or ends to keep a pledge where it is.
+    /// Sets the number of court freezes that stay a pledge.
     pub(crate) fn set_stays(&mut self, id: PledgeId, stays: u32) {
         self.change_pledge(id, |pledge| pledge.stays = stays);
     }

@@ -1,4 +1,4 @@
-//! Every settled close is held against the contracts' warning lines.
+//! Margin monitoring: compares every settled close with the contracts' warning prices.
 
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -7,7 +7,7 @@ use crate::pledge::state::PledgeState;
 use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 
 impl Ledger {
-    /// Looks at all pledges when a day's closes are settled.
+    /// Checks all pledges against a day's settled prices, and makes or cures margin calls.
     pub(crate) fn watch_pledges(&mut self, date: Date, closes: &[(InstrumentCode, Price)]) {
         let moved = |pledge: &&crate::pledge::Pledge| {
             let close = closes.iter().find(|(code, _)| *code == pledge.instrument);
@@ -33,7 +33,7 @@ impl Ledger {
         }
     }
 
-    /// Looks at one pledge that has changed, at the last settled close.
+    /// Checks one pledge that has just changed against the latest price.
     pub(super) fn watch_pledge_now(&mut self, id: PledgeId) {
         let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         if let Some((date, price)) = self.watched_price(pledge) {

@@ -1,4 +1,4 @@
-//! From the proposal to the opening: the seller offers, the buyer answers.
+//! A repo from its proposal to its opening: the seller offers, and the buyer accepts or declines.
 
 use super::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
@@ -90,8 +90,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Under `strict`, both prices keep to the block band around the last close. Otherwise a repo
-    /// that is never returned would be a gift outside the exchange.
+    /// Under `strict`, checks that both prices are within the block band around the last close.
+    /// Otherwise a repo that is never returned would be a gift outside the exchange.
     fn check_repo_prices(&self, terms: &RepoTerms) -> Result<(), Rejection> {
         if !self.is_strict() {
             return Ok(());
@@ -117,8 +117,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PriceLimit, field, message))
     }
 
-    /// The return date is today or later, its time is not over, and what comes back can still
-    /// be used.
+    /// Checks that the return date is today or later, that its grace period has not ended, and that
+    /// the instrument is still usable on that date.
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Rejection> {
         let until = self.usable_until.get(&terms.instrument);
         if let Some(until) = until.filter(|until| **until < terms.return_date)
@@ -139,8 +139,8 @@ impl Ledger {
         Err(Rejection::new(Reason::ReturnDatePassed, "return_date", message))
     }
 
-    /// The return did not fall due while the offer waited. Both may have agreed on one that
-    /// was due already.
+    /// Checks that the return did not fall due while the repo was on offer. A return that was
+    /// already due at the proposal is allowed, because both parties agreed to it.
     fn check_return_ahead(&self, repo: &Repo) -> Result<(), Rejection> {
         let due_at = repo.terms.due_at();
         let fell_due = repo.proposed_at < due_at && due_at <= self.now();
@@ -154,7 +154,7 @@ impl Ledger {
         Err(Rejection::new(Reason::ReturnDatePassed, "return_date", message))
     }
 
-    /// The buyer's yes: the opening leg is delivered at once, or nothing is.
+    /// Accepts a repo as its buyer. The opening leg is delivered immediately and atomically.
     pub(super) fn accept_repo(
         &mut self,
         id: RepoId,
@@ -181,8 +181,7 @@ impl Ledger {
         Ok(Receipt::Repo(Box::new(opened)))
     }
 
-    /// Either party's no before the opening: the buyer declines, the seller
-    /// takes the offer back.
+    /// Ends a repo before its opening: the buyer declines the offer, or the seller withdraws it.
     pub(super) fn decline_repo(
         &mut self,
         id: RepoId,
@@ -203,7 +202,7 @@ impl Ledger {
         closed
     }
 
-    /// A repo and that this account is a party of it.
+    /// Returns a repo, after checking that the account is one of its parties.
     pub(super) fn repo_of(&self, id: RepoId, account: AccountId) -> Result<Repo, Rejection> {
         let repo = self.known_repo(id)?;
         if repo.terms.is_party(account) {
@@ -213,7 +212,7 @@ impl Ledger {
         Err(Rejection::new(Reason::NotRepoParty, "account_id", message))
     }
 
-    /// That the buyer can still answer.
+    /// Checks that the repo is still on offer.
     fn proposed_repo(&self, repo: Repo) -> Result<Repo, Rejection> {
         if repo.state != RepoState::Proposed {
             return Err(wrong_state(&repo, "PROPOSED"));
@@ -225,7 +224,7 @@ impl Ledger {
         Ok(repo)
     }
 
-    /// Why a leg cannot be delivered, in a sentence.
+    /// Builds the rejection for a leg that cannot be delivered.
     pub(super) fn repo_shortage(
         &self,
         repo: &Repo,
@@ -234,7 +233,7 @@ impl Ledger {
     ) -> Rejection {
         let terms = &repo.terms;
         let leg = if opening { terms.opening_leg() } else { terms.return_leg() };
-        // The caller may be the other party.
+        // Newer rules leave balances out of the message, because the caller may be the other party.
         let is_discreet = self.rules_version() >= REPO_REJECTIONS_ARE_DISCREET;
         match short {
             RepoShortage::Frozen => {
@@ -289,10 +288,10 @@ impl Ledger {
         }
     }
 
-    /// The repo, if there is one.
+    /// Returns the repo with this number.
     ///
     /// # Errors
-    /// `UNKNOWN_REPO`.
+    /// Rejects with `UNKNOWN_REPO` if it does not exist.
     pub fn known_repo(&self, id: RepoId) -> Result<&Repo, Rejection> {
         self.repos.get(id).ok_or_else(|| {
             Rejection::new(Reason::UnknownRepo, "repo_id", format!("no repo {}", id.0))
@@ -300,8 +299,8 @@ impl Ledger {
     }
 }
 
-/// Rejects a leg whose asset is there, but is needed for trades. The message has no figures,
-/// because the caller may be the other party.
+/// Builds the rejection for a leg whose asset is present but needed for undelivered trades. The
+/// message has no figures, because the caller may be the other party.
 fn needed_for_trades(AccountId(account): AccountId, RepoId(repo): RepoId) -> Rejection {
     let message = format!(
         "the return of repo {repo} would take what account {account} needs for undelivered \

@@ -1,5 +1,5 @@
-//! A leg of a repo, delivered versus payment: tonnes one way, money the other,
-//! both or neither.
+//! A repo's legs. Each is an atomic delivery versus payment: allowances move one way and money the
+//! other.
 
 use super::{RepoPayment, RepoShortage, RepoTerms};
 use crate::journal::{CashControl, CashPosition, Position, Posting};
@@ -9,7 +9,7 @@ use crate::receipt::{CashBalance, Holding};
 use crate::records::record;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
-/// Tonnes from one to the other for so much money.
+/// One leg: the giver delivers allowances to the taker, which pays `amount`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Leg {
     pub(super) giver: AccountId,
@@ -23,29 +23,29 @@ pub(super) struct Leg {
     taker_purpose: Purpose,
 }
 
-/// What a leg leads to, computed before anything moves.
+/// The balances after a leg, computed before anything moves.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Moved {
     giver_holding: Holding,
     taker_holding: Holding,
     giver_cash: CashBalance,
     taker_cash: CashBalance,
-    /// New interbank positions of the paying and the receiving bank, if they differ.
+    /// New interbank positions of the paying and the receiving bank, if they are different banks.
     interbank: Option<(Fen, Fen)>,
 }
 
 impl RepoTerms {
-    /// Whether the seller pays more for the return than it receives at the opening.
+    /// Returns whether the seller pays more in the return leg than it receives in the opening leg.
     pub(crate) fn has_interest(&self) -> bool {
         self.return_price > self.opening_price
     }
 
-    /// The seller's allowances and the buyer's money in the opening leg.
+    /// Returns the outflows of the opening leg: the seller's allowances and the buyer's money.
     pub(crate) fn opening_outflows(&self) -> [Outflow; 2] {
         self.opening_leg().outflows()
     }
 
-    /// The terms were checked: amounts fit.
+    /// Returns the opening leg. Its amount cannot overflow, because the terms were checked.
     pub(super) fn opening_leg(&self) -> Leg {
         Leg {
             giver: self.seller,
@@ -78,7 +78,7 @@ impl RepoTerms {
 }
 
 impl Leg {
-    /// The giver's allowances and the taker's money.
+    /// Returns the leg's outflows: the giver's allowances and the taker's money.
     fn outflows(&self) -> [Outflow; 2] {
         [
             Outflow::new(self.giver, self.giver_purpose).of_trading(self.instrument, self.quantity),
@@ -117,7 +117,8 @@ impl Leg {
 }
 
 impl Ledger {
-    /// What the leg leads to, or what is short; reads only.
+    /// Computes the balances after a leg, or returns the shortage that prevents it. Changes
+    /// nothing.
     pub(super) fn repo_leg(&self, leg: &Leg) -> Result<Moved, RepoShortage> {
         let (goods, cash) = (RepoShortage::Goods, RepoShortage::Cash);
         let blockers @ [goods_blocker, cash_blocker] = leg.outflows().map(|it| self.blocker(it));
@@ -136,8 +137,8 @@ impl Ledger {
         if taker_cash.available < leg.amount || cash_blocker.is_some() {
             return Err(cash);
         }
-        // From here on nothing can overflow: all positions together are what was
-        // issued, all money together is what was deposited.
+        // Nothing below can overflow: all positions add up to the quantity issued, and all money
+        // adds up to the amount deposited.
         let sub = |from: Fen| from.checked_sub(leg.amount).ok_or(cash);
         let add = |to: Fen| to.checked_add(leg.amount).ok_or(cash);
         giver_holding.trading = giver_holding.trading.checked_sub(leg.quantity).ok_or(goods)?;
@@ -154,7 +155,7 @@ impl Ledger {
         Ok(Moved { giver_holding, taker_holding, giver_cash, taker_cash, interbank })
     }
 
-    /// Writes both sides; cannot fail.
+    /// Stores the new balances of both parties. This cannot fail.
     pub(super) fn post_repo_leg(&mut self, leg: &Leg, moved: &Moved) {
         let sides = [
             (leg.giver, leg.giver_bank, moved.giver_holding, moved.giver_cash),

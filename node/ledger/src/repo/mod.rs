@@ -1,5 +1,5 @@
-//! Repo (碳回购): a title transfer with a dated return leg in one contract. The
-//! buyer owns the tonnes in between and may dispose of them; nothing is locked.
+//! Repos (碳回购): one contract for a transfer of title and a dated return leg. Between the legs, the
+//! buyer owns the allowances and may dispose of them. Nothing is locked.
 
 mod contract;
 mod legs;
@@ -19,50 +19,52 @@ pub(crate) use payments::RepoPayment;
 pub(crate) use state::Repos;
 pub use types::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
 
-/// Repos of one seller that wait for their buyers.
+/// Maximum number of one seller's repos that may await their buyers.
 pub const REPOS_PROPOSED_LIMIT: usize = 100;
-/// Longest time that the buyer may take: 30 days.
+/// Maximum time that the buyer has to accept: 30 days.
 pub const REPO_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Longest grace of a return: 30 days.
+/// Maximum grace period of the return leg: 30 days.
 pub const REPO_GRACE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Longest time from the proposal to the return.
+/// Maximum number of days from the proposal to the return date.
 pub const REPO_TENOR_LIMIT_DAYS: i64 = 366;
 
-/// What parties, exchange and registry ask.
+/// A command about repos, from a party, the exchange or the registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RepoCommand {
-    /// The seller offers.
+    /// The seller offers a repo.
     Propose {
-        /// The contract.
+        /// The terms of the contract.
         terms: Box<RepoTerms>,
-        /// How long the buyer may accept, ms, 1 to 30 days.
+        /// Time during which the buyer may accept, in milliseconds, from 1 ms to 30 days.
         time_to_live_ms: i64,
     },
-    /// The buyer accepts: the opening leg is delivered at once.
+    /// The buyer accepts, and the opening leg is delivered immediately.
     Accept {
         repo: RepoId,
-        /// Who, the buyer.
+        /// The accepting account, which must be the buyer.
         account: AccountId,
     },
-    /// A party does not want it, or not any more.
+    /// The buyer declines the offer, or the seller withdraws it.
     Decline {
         repo: RepoId,
-        /// Who, a party.
+        /// The declining account, which must be a party.
         account: AccountId,
-        /// 1 to 200 bytes.
+        /// The reason, 1 to 200 bytes.
         reason: String,
     },
     /// Delivers the return leg, once it is due.
     Return {
         repo: RepoId,
-        /// Who, a party; none for the exchange and the registry.
+        /// The requesting party, or `None` for the exchange and the registry.
         account: Option<AccountId>,
     },
 }
 
 impl Ledger {
-    /// Under `strict`, the tonnes of vintages before `vintage` that an account received by repo and
-    /// had not returned at the end of `to`. A failed repo counts only if it opened from `from` on.
+    /// Under `strict`, returns the tonnes of vintages earlier than `vintage` that an account
+    /// received by repo and had not returned at the end of `to`.
+    ///
+    /// A failed repo counts only if it opened on or after `from`.
     pub(crate) fn bought_by_repo(
         &self,
         account: AccountId,

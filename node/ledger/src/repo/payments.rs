@@ -10,7 +10,7 @@ use crate::rules::REPOS_ARE_INSTRUCTED;
 use crate::stored::stored_struct;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 
-/// The money of one leg.
+/// The payment of one leg.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RepoPayment {
     pub(crate) payer: (AccountId, BankId),
@@ -34,7 +34,8 @@ impl Ledger {
         self.put(record::RepoPayment(day, number), payment);
     }
 
-    /// What accounts receive at a bank for the repo legs of a settlement day. Payments are negative.
+    /// Returns the amounts that accounts receive at a bank for the repo legs of a settlement day.
+    /// Payments are negative.
     #[must_use]
     pub fn repo_sides(&self, date: Date, bank: BankId) -> Vec<(AccountId, Fen)> {
         let day = u32::try_from(self.days.range(..=date).count()).unwrap_or(u32::MAX);

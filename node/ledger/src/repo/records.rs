@@ -1,4 +1,4 @@
-//! A repo's record, what must hold, and reads.
+//! The stored form, the invariants and the queries of repos.
 
 use super::{Repo, RepoId, RepoState, RepoTerms};
 use crate::codec::{Problem, Reader, Writer};
@@ -26,7 +26,7 @@ impl Stored for RepoId {
 }
 
 impl Ledger {
-    /// Times and indexes of every repo fit its state.
+    /// Checks that the timestamps and indexes of every repo match its state.
     pub(crate) fn check_repos(&self) -> Result<(), BrokenInvariant> {
         let mut due: usize = 0;
         for repo in self.repos.iter() {
@@ -60,14 +60,15 @@ impl Ledger {
         Err(BrokenInvariant(format!("{due} repos wait, {listed} are listed as due")))
     }
 
-    /// An account's repos that are offered or open, in order.
+    /// Returns up to `limit` of an account's offered or open repos, in order.
     #[must_use]
     pub fn repos_waiting(&self, account: AccountId, limit: usize) -> Vec<Repo> {
         let found = self.repos.waiting(account).filter_map(|id| self.repos.get(id));
         found.take(limit).copied().collect()
     }
 
-    /// Repos in order of number, from the one after `after`; of one account, or of all.
+    /// Returns a page of repos with numbers greater than `after`, optionally filtered by account
+    /// and state.
     #[must_use]
     pub fn repos_after(
         &self,

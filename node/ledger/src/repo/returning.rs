@@ -1,5 +1,5 @@
-//! The return: on request once it is due, by itself when it falls due, and at
-//! the end of its grace for the last time.
+//! The return leg. It is attempted automatically when it falls due, on request after that, and
+//! automatically a last time at the end of the grace period.
 
 use super::contract::wrong_state;
 use super::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
@@ -10,11 +10,12 @@ use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, LedgerTime};
 
-/// Repos that one entry sees to, so that an entry's work stays small.
+/// Maximum number of due repos that one log entry processes, which bounds the entry's work.
 const DUE_PER_ENTRY: usize = 1_000;
 
 impl Ledger {
-    /// `account` is a party, or none for the exchange and the registry.
+    /// Delivers a return leg on request. `account` is a party, or `None` for the exchange and the
+    /// registry.
     pub(super) fn return_repo(
         &mut self,
         id: RepoId,
@@ -37,7 +38,7 @@ impl Ledger {
         Ok(Receipt::Repo(Box::new(returned)))
     }
 
-    /// Delivers the return leg, or says what is short and moves nothing.
+    /// Delivers the return leg, or returns the shortage and moves nothing.
     fn deliver_return(&mut self, repo: Repo) -> Result<Repo, RepoShortage> {
         let leg = repo.terms.return_leg();
         let moved = self.repo_leg(&leg)?;
@@ -48,7 +49,8 @@ impl Ledger {
         Ok(returned)
     }
 
-    /// Does what time does with repos.
+    /// Processes the repos that are due: expires offers, attempts return legs, and fails repos
+    /// whose grace period has ended.
     pub(crate) fn repos_due(&mut self) {
         let now = self.now();
         let due = self.repos.due().iter().take_while(|(at, _)| *at <= now);
@@ -76,7 +78,7 @@ impl Ledger {
         }
     }
 
-    /// When time does something with a repo next.
+    /// Returns the next time at which a repo is due for automatic processing.
     pub(crate) fn next_repo_due(&self) -> Option<LedgerTime> {
         self.repos.due().first().map(|(at, _)| *at)
     }

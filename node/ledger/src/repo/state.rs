@@ -1,4 +1,4 @@
-//! Every repo there ever was, and what time will do with them.
+//! All repos, including ended ones, and the schedule of their deadlines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,17 +8,17 @@ use crate::records::{Table, record};
 use crate::segmented::Segmented;
 use crate::types::{AccountId, LedgerTime};
 
-/// A repo's place is its number less one.
+/// All repos. Repo `n` is at index `n - 1`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Repos {
     all: Segmented<Repo>,
-    /// Index: when time does something with which.
+    /// Index of repos by the time of their next automatic processing.
     due: BTreeSet<(LedgerTime, RepoId)>,
-    /// Index: what waits for a party or for its return, by party.
+    /// Index of offered and open repos, by party.
     waiting: BTreeSet<(AccountId, RepoId)>,
-    /// Index: an account's repos, ascending.
+    /// Index of each account's repos, in ascending order.
     of_account: BTreeMap<AccountId, Vec<RepoId>>,
-    /// Index: how many of a seller's wait for their buyers.
+    /// Index of the number of each seller's repos that await their buyers.
     proposed: BTreeMap<AccountId, usize>,
 }
 
@@ -27,7 +27,7 @@ fn place_of(id: RepoId) -> Option<usize> {
 }
 
 impl Repos {
-    /// How many there are, which is the last number given.
+    /// Returns the number of repos, which is also the last number assigned.
     pub(crate) fn count(&self) -> u64 {
         u64::try_from(self.all.len()).unwrap_or(u64::MAX)
     }
@@ -48,7 +48,7 @@ impl Repos {
         self.of_account.get(&account).map(Vec::as_slice).unwrap_or_default()
     }
 
-    /// Those that are offered or open, ascending.
+    /// Returns an account's offered and open repos, in ascending order.
     pub(crate) fn waiting(&self, account: AccountId) -> impl Iterator<Item = RepoId> + '_ {
         let all = (account, RepoId(0))..=(account, RepoId(u64::MAX));
         self.waiting.range(all).map(|(_, id)| *id)
@@ -95,7 +95,7 @@ impl Table<record::Repo> for Repos {
         self.get(id)
     }
 
-    /// Adds the repo with the next number, or says what became of one.
+    /// Adds the repo with the next number, or updates an existing repo.
     fn put(&mut self, record::Repo(id): record::Repo, repo: Repo) {
         match place_of(id).and_then(|place| self.all.get_mut(place)) {
             Some(place) => {

@@ -1,68 +1,69 @@
-//! What a repo is made of.
+//! Types of repos.
 
 use crate::calendar::beijing_midnight;
 use crate::rejection::Reason;
 use crate::stored::stored_numbers;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity};
 
-/// Number of a repo, given in order from 1.
+/// Number of a repo, assigned in order from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RepoId(pub u64);
 
-/// The contract: both legs and the day between which they lie.
+/// The terms of a repo: its parties, both legs and the return date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RepoTerms {
-    /// Sells now and buys back.
+    /// The account that sells in the opening leg and buys back in the return leg.
     pub seller: AccountId,
-    /// Buys now and gives back.
+    /// The account that buys in the opening leg and sells back in the return leg.
     pub buyer: AccountId,
-    /// Where the seller is paid, and pays for the return.
+    /// The seller's settlement bank for both legs.
     pub seller_bank: BankId,
-    /// Where the buyer pays, and is paid for the return.
+    /// The buyer's settlement bank for both legs.
     pub buyer_bank: BankId,
     pub instrument: InstrumentCode,
-    /// How much, the same both ways.
+    /// The quantity of each leg.
     pub quantity: Quantity,
-    /// Of the opening leg.
+    /// The price of the opening leg.
     pub opening_price: Price,
-    /// Of the return leg.
+    /// The price of the return leg.
     pub return_price: Price,
-    /// From its beginning in Beijing on the return is due.
+    /// The return date. The return leg is due from the start of this day in Beijing.
     pub return_date: Date,
-    /// How long after that beginning it may still succeed, ms.
+    /// Grace period after the start of the return date during which the return leg can still
+    /// settle, in milliseconds.
     pub grace_ms: i64,
 }
 
-/// Where a repo stands.
+/// The state of a repo.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RepoState {
-    /// Waits for the buyer.
+    /// Awaiting the buyer's acceptance.
     Proposed,
-    /// The tonnes are the buyer's, the return is to come.
+    /// The buyer owns the allowances, and the return leg has not yet settled.
     Open,
-    /// The tonnes are the seller's again.
+    /// The return leg has settled.
     Returned,
-    /// The return could not be delivered in time; the title stays where it is.
+    /// The return leg could not be delivered in time. The buyer keeps the title.
     Failed,
-    /// A party said no before it opened.
+    /// A party declined or withdrew the offer before it opened.
     Declined,
-    /// The buyer did not answer in time.
+    /// The buyer did not respond in time.
     Expired,
 }
 
-/// Why a leg could not be delivered.
+/// The reason why a leg could not be delivered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RepoShortage {
-    /// The giver has too few tonnes to trade.
+    /// The delivering party has too few tradable allowances.
     Goods,
-    /// The taker has too little money available.
+    /// The paying party has too little available money.
     Cash,
     /// A court froze one of the two accounts.
     Frozen,
 }
 
 impl RepoShortage {
-    /// The reason of a refusal for it.
+    /// Returns the reason code of the corresponding rejection.
     #[must_use]
     pub fn reason(self) -> Reason {
         match self {
@@ -81,41 +82,41 @@ stored_numbers!(RepoShortage, "shortage": Goods = 1, Cash = 2, Frozen = 3);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Repo {
     pub id: RepoId,
-    /// The contract.
+    /// The terms of the contract.
     pub terms: RepoTerms,
     pub state: RepoState,
     /// Ledger time of the proposal.
     pub proposed_at: LedgerTime,
-    /// From then on the buyer can no longer accept.
+    /// Ledger time from which the buyer cannot accept.
     pub expires_at: LedgerTime,
-    /// Ledger time when the opening leg was delivered.
+    /// Ledger time at which the opening leg was delivered.
     pub opened_at: Option<LedgerTime>,
-    /// Why the return could not be delivered when it fell due, or at last.
+    /// The reason why the latest automatic attempt of the return leg failed, if any.
     pub shortage: Option<RepoShortage>,
-    /// Ledger time when it came to its end.
+    /// Ledger time at which the repo ended.
     pub closed_at: Option<LedgerTime>,
 }
 
 impl RepoTerms {
-    /// What the opening leg costs, unless it overflows.
+    /// Returns the amount of the opening leg, or `None` on overflow.
     #[must_use]
     pub fn opening_amount(&self) -> Option<Fen> {
         self.opening_price.0.checked_mul(self.quantity.0).map(Fen)
     }
 
-    /// What the return leg costs, unless it overflows.
+    /// Returns the amount of the return leg, or `None` on overflow.
     #[must_use]
     pub fn return_amount(&self) -> Option<Fen> {
         self.return_price.0.checked_mul(self.quantity.0).map(Fen)
     }
 
-    /// From then on the return is due.
+    /// Returns the time from which the return leg is due.
     #[must_use]
     pub fn due_at(&self) -> LedgerTime {
         beijing_midnight(self.return_date)
     }
 
-    /// When the return fails if it was not delivered.
+    /// Returns the time at which the repo fails if its return leg has not been delivered.
     #[must_use]
     pub fn deadline(&self) -> LedgerTime {
         LedgerTime(self.due_at().0.saturating_add(self.grace_ms))
@@ -127,7 +128,7 @@ impl RepoTerms {
 }
 
 impl Repo {
-    /// When time alone does something with it.
+    /// Returns the next time at which the repo is due for automatic processing, if any.
     pub(crate) fn due(&self) -> Option<LedgerTime> {
         match self.state {
             RepoState::Proposed => Some(self.expires_at),
@@ -141,7 +142,7 @@ impl Repo {
 }
 
 impl RepoState {
-    /// The word on the wire.
+    /// Returns the state's name on the wire.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
