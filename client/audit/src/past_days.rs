@@ -91,7 +91,7 @@ impl Auditor {
                 return Err(Wrong::new("objection", "of an account that traded", account));
             }
             if !past.unanswered.insert(account) {
-                return Err(Wrong::new(what, "one without an answer at most", "two"));
+                return Err(Wrong::new(what, "at most one unresolved", "two"));
             }
         } else if is_raised {
             self.day(date)?.object(account)?;

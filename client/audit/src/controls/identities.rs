@@ -10,7 +10,7 @@ const MAX_IDENTITIES: usize = 20;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Identities {
-    /// The person who holds each identity.
+    /// The holder of each identity.
     holders: BTreeMap<String, String>,
     /// A registration whose approval is the next event.
     announced: Option<(String, Vec<String>)>,
