@@ -1,11 +1,11 @@
-//! Compiles the protos without protoc and keeps their descriptors for reflection.
+//! Compiles the protos without protoc, and saves their descriptors for reflection.
 
 use std::path::PathBuf;
 use std::{env, fs};
 
 use prost::Message as _;
 
-/// No node serves it, so reflection does not tell of it.
+/// The interface of the CCER registry. No node serves it, so reflection omits it.
 const OF_THE_OTHER_REGISTRY: &str = "ccer/v1/reductions.proto";
 
 const PROTOS: &[&str] = &[
@@ -55,12 +55,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     fs::write(out.join("descriptors.bin"), served.encode_to_vec())?;
     let mut names = tonic_prost_build::Config::new();
-    // What shows messages finds their descriptors by these.
+    // Code that displays messages looks up their descriptors by type name.
     names.enable_type_names();
     tonic_prost_build::configure()
         // Payload bytes stay slices of the buffer they arrived in.
         .bytes(".")
-        // Few commands have one, and every command is moved about.
+        // Boxed, because few commands have a signature and every command is moved often.
         .boxed(".storage.v1.LogCommand.signature")
         .compile_fds_with_config(descriptors, names)?;
     Ok(())

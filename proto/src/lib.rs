@@ -1,8 +1,9 @@
 //! The registry's wire and log formats, generated from the `.proto` files.
 //!
-//! `registry.v1` is what clients speak, `peer.v1` what nodes speak to each
-//! other, `storage.v1` what the replicated log holds, `ccer.v1` what the bridge asks of the
-//! registry of certified reductions.
+//! - `registry.v1`: the client API.
+//! - `peer.v1`: the protocol between nodes.
+//! - `storage.v1`: the content of the replicated log and of stored metadata.
+//! - `ccer.v1`: the bridge's calls to the registry of certified reductions.
 
 #[allow(
     missing_docs,
@@ -39,13 +40,15 @@ pub use generated::peer::v1 as peer;
 pub use generated::registry::v1 as registry;
 pub use generated::storage::v1 as storage;
 
-/// Where a log ends: term and node id of the leader that wrote its last entry, and the
-/// entry's index. A term may have two leaders, of which the one with the greater id came
-/// later; so the greatest position of a majority's logs has all that was acknowledged.
+/// The end of a log: the term and node id of the leader that wrote its last entry, and that entry's
+/// index.
+///
+/// A term may have two leaders, of which the one with the greater id is later. Among the logs of a
+/// majority, the one with the greatest position therefore has every acknowledged entry.
 pub type LogPosition = (u64, u64, u64);
 
 impl registry::Survivor {
-    /// Where its log ends.
+    /// Returns the position at which the survivor's log ends.
     #[must_use]
     pub fn position(&self) -> LogPosition {
         (self.last_term, self.last_leader_node_id, self.last_log_index)
@@ -53,8 +56,10 @@ impl registry::Survivor {
 }
 
 impl registry::RecoveryPlan {
-    /// Where the newest of the survivors' logs ends, which the others get. Another one may
-    /// have more entries, of a leader before, that were never acknowledged.
+    /// Returns the last index of the newest survivor's log, which the other survivors will receive.
+    ///
+    /// Another survivor may have more entries, from an earlier leader, that were never
+    /// acknowledged.
     #[must_use]
     pub fn last_log_index(&self) -> u64 {
         let newest = self.survivors.iter().max_by_key(|survivor| survivor.position());
@@ -63,7 +68,7 @@ impl registry::RecoveryPlan {
 }
 
 impl registry::InspectReply {
-    /// Where the node's log ends.
+    /// Returns the position at which the node's log ends.
     #[must_use]
     pub fn position(&self) -> LogPosition {
         (self.last_term, self.last_leader_node_id, self.last_log_index)

@@ -85,8 +85,8 @@ macro_rules! operations {
             }
         }
 
-        /// Returns whether the command can take so much time that it must not block other tasks on
-        /// this thread.
+        /// Returns whether the command is slow enough that it must not block other tasks on this
+        /// thread.
         pub(crate) fn takes_long(wire: &Wire) -> bool {
             $($(if let Wire::$own_name(_) = wire {
                 return stringify!($own_long) == "long";

@@ -53,7 +53,7 @@ events! {
             let proposed = encode_pledge::proposed(&pledge, *instrument, *quantity, terms, *expires_at);
             What::PledgeProposed(proposed)
         };
-        // One party must not learn who else has a held trade.
+        // One party must not learn which other accounts have held trades.
         Ledger::TopupsShortened { date, deadline, document, parties: _ } => {
             let (date, document) = (date.on_wire(), document.clone());
             What::TopupsShortened(proto::TopupsShortened { date, deadline_ms: deadline.0, document })

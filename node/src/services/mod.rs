@@ -137,8 +137,9 @@ const SERVICES: &[&str] = &[
 /// trades and more can be in flight while the log is busy, so that the latency between the
 /// cities does not limit the exchange.
 const INSTITUTION_WINDOWS: (u32, u32) = (2 << 20, 8 << 20);
-/// The windows for participants. A window is also what a caller can make the node buffer before
-/// a handler reads it. At 30 ms round-trip time, one stream still carries 8 MB a second.
+/// HTTP/2 windows for participants. A window also bounds the bytes that a caller can make the node
+/// buffer before a handler reads them. At 30 ms round-trip time, one stream still carries 8 MB a
+/// second.
 const PARTICIPANT_WINDOWS: (u32, u32) = (256 << 10, 512 << 10);
 /// Extra size allowed for a proposal's envelope, because its content alone may reach the message
 /// size limit.

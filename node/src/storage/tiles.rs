@@ -1,7 +1,8 @@
-//! The tree over the journal's events, in tiles.
+//! Serves the Merkle tree of the journal's events as tiles.
 //!
-//! The root of each full tile is kept beside the events: 32 bytes for 256 of them. It follows from
-//! them, and is computed when it is missing, so no folder, backup or snapshot needs it.
+//! The root of each full tile is cached in the journal's column family, at 32 bytes per 256 events.
+//! A missing root is recomputed from the events, so no data folder, backup or snapshot needs to
+//! contain it.
 
 use std::collections::BTreeMap;
 
@@ -15,14 +16,16 @@ use super::journal::{Journal, has_event};
 
 /// Key prefix of a full tile's root; its level and index follow.
 const ROOT: u8 = b't';
-/// Tiles in memory: those of the right edge are wanted again and again, a little wider.
+/// Number of tiles cached in memory. The tiles on the tree's right edge are requested repeatedly as
+/// they grow.
 const RECENT_TILES: usize = 64;
 
-/// By level and index, as wide as they were wanted.
+/// Cached tiles by level and index, each at the greatest width requested so far.
 #[derive(Default)]
 pub(super) struct RecentTiles(Mutex<BTreeMap<(u8, u64), Vec<Hash>>>);
 
-/// Only for tiles of a tree that this node holds. The first one of a long journal reads all of it.
+/// The tile must be within this node's tree. The first request on a long journal reads the whole
+/// journal.
 impl Tiles for Journal {
     type Error = StorageError;
 
@@ -65,7 +68,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Of a full tile.
+    /// Returns the root hash of a full tile, computing and caching it if needed.
     fn root(&self, tile: Tile) -> Result<Hash, StorageError> {
         let key = [&[ROOT, tile.level][..], &tile.index.to_be_bytes()].concat();
         let kept = self.with_db(|db, family| {
@@ -77,11 +80,12 @@ impl Journal {
         let root = root_of(&self.hashes(tile)?);
         let last_event = (tile.index + 1) * u64::from(TILE_WIDTH).pow(u32::from(tile.level) + 1);
         self.with_db(|db, family| {
-            // Not before its events: a backup may be restored to a place before them.
+            // Never store a root before its events, because a backup may be restored to an earlier
+            // position.
             if has_event(db, last_event)? {
                 let mut lightly = WriteOptions::new();
                 lightly.disable_wal(true);
-                // A copy that is served takes nothing, and computes it again.
+                // On a read-only copy the write fails, and the root is recomputed next time.
                 let _ = db.put_cf_opt(family, &key, root, &lightly);
             }
             Ok(root)

@@ -1,6 +1,6 @@
-//! What each member is known to hold of the log, written down beside it.
+//! Persists the watermarks: the log position that each member is known to have reached.
 //!
-//! It lies among the log's notes, so that one write batch and one fsync take it along.
+//! They are a note in the log database, so they share the log's write batch and fsync.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,33 +18,33 @@ use crate::consensus_types::LogId;
 use crate::consensus_types::wire;
 
 const FORMAT: u32 = 1;
-const WHAT: &str = "the watermarks beside the log";
+const WHAT: &str = "the note of watermarks in the log database";
 
-/// By member: the last committed entry that it is known to have had on its disk.
+/// For each member, the last committed entry that it is known to have had on disk.
 pub(crate) type Watermarks = BTreeMap<u64, LogId>;
 
 impl LogStore {
-    /// Where the log ends: with an entry, or with what a snapshot stands for.
+    /// Returns the log's last position: its last entry, or the last entry that a snapshot covers.
     pub(crate) fn end(&self) -> Option<LogId> {
         let last = *self.shared.last_log_id.lock();
         last.max(*self.shared.purged.lock())
     }
 
-    /// The last entry that lies on the disk and is known to be committed. None for a
-    /// moment where the others were quicker than this disk.
+    /// Returns the last committed entry, if it is durable on this node. The result is briefly
+    /// `None` when the other nodes commit faster than this disk syncs.
     pub(crate) fn held(&self) -> Option<LogId> {
         let next_index = self.shared.durable_next_index.load(Ordering::Acquire);
         self.shared.committed.lock().filter(|committed| committed.index < next_index)
     }
 
-    /// As they were written down; none of another recovery epoch, which began every count
-    /// anew.
+    /// Reads the stored watermarks. Those of another recovery epoch are ignored, because a recovery
+    /// resets them.
     pub(crate) fn watermarks(&self, epoch: EpochId) -> Result<Watermarks, StorageError> {
         let stored = self.shared.disk.note(Note::Watermarks)?;
         stored.map_or_else(|| Ok(Watermarks::new()), |bytes| decode(&bytes, epoch))
     }
 
-    /// Writes them down; they are on the disk when the call returns.
+    /// Stores the watermarks. They are durable when the call returns.
     pub(crate) async fn write_watermarks(
         &self,
         epoch: EpochId,
@@ -116,7 +116,7 @@ mod tests {
         assert_eq!(log.held(), Some(log_id(3, 4)));
         log.save_committed(Some(log_id(3, 6))).await.expect("noted");
         assert_eq!(log.held(), None, "the others have it, this disk has not");
-        // A snapshot that reaches further stands for the log.
+        // A snapshot that extends beyond the log determines its end.
         log.purge(log_id(4, 9)).await.expect("purged");
         assert_eq!(log.end(), Some(log_id(4, 9)));
     }

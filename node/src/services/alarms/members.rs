@@ -74,8 +74,8 @@ pub(super) fn of_commits(
 ) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     let stands = raft.quorum_age.is_some_and(|age| age < QUORUM_STANDS);
-    // An isolated node cannot know whether the other nodes commit. It reports only what it
-    // observes, which is the missing quorum below.
+    // An isolated node cannot know whether the other nodes commit. It reports only the missing
+    // quorum, below.
     let is_isolated = !stands && is_isolated(own, &raft.voter_sets, &raft.long_unreachable);
     if raft.commits_stall.is_some() && !is_isolated {
         let text = "nothing has been committed in the last few seconds: the cluster is not accepting \
