@@ -46,7 +46,7 @@ pub(super) fn of_epochs(directory: &Directory) -> Vec<Alarm> {
         let text = format!(
             "the recovery of epoch {} was started on this node and is not finished: run the \
              same `registryctl failover recover --lost {}` again; if the other nodes have \
-             continued without this node, replace it instead (`registryctl runbook \
+             continued without it, replace this node instead (`registryctl runbook \
              node-replaced`)",
             begun.id.number, begun.plan.lost_city
         );
