@@ -1,4 +1,5 @@
-//! What the rules cost without network, log or disk, by number of accounts.
+//! Benchmarks the ledger's rules alone, without network, Raft log or disk, for different numbers of
+//! accounts.
 
 #![allow(clippy::disallowed_types, reason = "a measurement takes time")]
 
@@ -16,11 +17,11 @@ use registry_ledger::{
 const CHUNK_TRADES: u64 = 4_096;
 const STEP_TRADES: u32 = 2_048;
 const BANKS: [u16; 8] = [102, 103, 104, 105, 301, 303, 308, 403];
-/// Chunks of a day.
+/// Number of trade chunks in one settlement day.
 const CHUNKS: u64 = 32;
 const ACCOUNTS: [u32; 2] = [4_000, 4_000_000];
 
-/// A ledger with a market of equal firms and an open day.
+/// A ledger with identical firms and an open settlement day.
 #[derive(Clone)]
 struct Market {
     ledger: Ledger,
@@ -155,7 +156,8 @@ impl Market {
         self.entry(Command::SubmitTrades(Chunk { date: date(), number: self.chunks, trades }))
     }
 
-    /// Takes chunks and brings the day to where delivery may run.
+    /// Submits `chunks` chunks of trades, then clears and confirms the day so that delivery can
+    /// run.
     fn confirmed(mut self, chunks: u32) -> Self {
         for _ in 0..chunks {
             let chunk = self.chunk();
@@ -177,8 +179,8 @@ impl Market {
     }
 }
 
-/// Times entries on copies of one market, so that every measurement finds the
-/// same state; making them is not timed.
+/// Times entries on fresh copies of one market, so that every measurement starts from the same
+/// state. Building the entries is not timed.
 fn time_entries(
     rounds: u64,
     per_copy: u64,
@@ -192,7 +194,7 @@ fn time_entries(
         let mut copy = market.clone();
         let entries = make(&mut copy, count + 1);
         let Some((first, rest)) = entries.split_first() else { break };
-        // The first one makes room for all.
+        // The first entry is not timed, because it allocates the memory that the later entries use.
         copy.ledger.apply(first);
         copy.ledger.seal();
         let started = Instant::now();
@@ -206,7 +208,7 @@ fn time_entries(
     taken
 }
 
-/// One entry with its digest, as a node applies it.
+/// Measures applying one entry and updating the digest, as a node does.
 fn apply(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("apply");
     group.sample_size(10);
@@ -255,7 +257,7 @@ fn apply(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// All records: their digest from scratch, their bytes, and reading them back.
+/// Measures recomputing the digests of all records, encoding the records and loading them.
 fn records(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("records");
     group.sample_size(10);

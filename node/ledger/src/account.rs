@@ -22,14 +22,14 @@ pub(crate) struct Account {
 }
 
 impl Account {
-    /// The credit code as text.
+    /// Returns the unified social credit code as text.
     pub(crate) fn uscc_text(&self) -> String {
         self.uscc.iter().copied().map(char::from).collect()
     }
 }
 
 impl Holding {
-    /// Sum of all positions; `None` if it overflows.
+    /// Returns the sum of all positions, or `None` on overflow.
     #[must_use]
     pub fn total(&self) -> Option<Quantity> {
         [self.trading, self.pending_in, self.pledged, self.frozen, self.pending_out]
@@ -43,7 +43,7 @@ impl Ledger {
         self.accounts.get(place(id)?)
     }
 
-    /// Writes what an account holds of an instrument.
+    /// Stores an account's holding of an instrument.
     pub(crate) fn set_holding(
         &mut self,
         account: AccountId,
@@ -63,13 +63,13 @@ impl Ledger {
         }
     }
 
-    /// Moves the tonnes of accounts as postings that were checked say, and writes their event.
+    /// Applies validated allowance postings to their accounts and records them as one event.
     pub(crate) fn post_and_record(&mut self, what: EventKind, postings: Vec<Posting>) {
         for posting in &postings {
             if let Posting::Goods { account, instrument, position, quantity } = *posting {
                 let mut held = self.holding_of(account, instrument);
                 let part = held.position_mut(position);
-                // All positions together are what was issued.
+                // Cannot overflow: all positions add up to the issued quantity.
                 *part = part.checked_add(quantity).unwrap_or_default();
                 self.set_holding(account, instrument, held);
             }
@@ -77,13 +77,14 @@ impl Ledger {
         self.record(what, postings);
     }
 
-    /// An account's holding of an instrument. It is empty if the account does not exist.
+    /// Returns an account's holding of an instrument. The holding is empty if the account does not
+    /// exist.
     pub(crate) fn holding_of(&self, account: AccountId, instrument: InstrumentCode) -> Holding {
         self.balances_at(account).map(|holder| holder.holding(instrument)).unwrap_or_default()
     }
 
-    /// What an open account holds, or a rejection that names the field. Every rule comes
-    /// through here, so none books to a closed one.
+    /// Returns the balances of an open account, or a rejection that names `field`. Every rule calls
+    /// this, so no rule can book to a closed account.
     pub(crate) fn known_balances(&self, id: AccountId, field: &str) -> Result<Held<'_>, Rejection> {
         self.require_open(id, field)?;
         self.balances_at(id).ok_or_else(|| unknown_account(id, field))
@@ -145,14 +146,14 @@ impl Ledger {
             *holder = account;
         }
         if code_changes {
-            // Under the old one nothing is found any more.
+            // After this, the old credit code does not find the account.
             self.by_uscc.insert(id, &self.accounts);
         }
         self.record(changed, Vec::new());
         Ok(Receipt::Account(id))
     }
 
-    /// Refuses a credit code that another account has.
+    /// Rejects a credit code that belongs to an account other than `own`.
     pub(crate) fn check_code_is_free(
         &self,
         code: &[u8; uscc::LENGTH],
@@ -168,7 +169,7 @@ impl Ledger {
         }
     }
 
-    /// Number of the first of `count` new accounts.
+    /// Returns the id of the first of `count` new accounts.
     pub(crate) fn next_account(&self, count: usize) -> Result<AccountId, Rejection> {
         let last = self.accounts.len().checked_add(count);
         match last.and_then(|last| u32::try_from(last).ok()) {
@@ -177,13 +178,13 @@ impl Ledger {
         }
     }
 
-    /// Adds an account under the next number, which is `id`.
+    /// Adds an account. `id` must be the next free account number.
     pub(crate) fn add_account(&mut self, id: AccountId, account: Account, balances: Balances) {
         let marked = (self.mark(record::Account(id)), self.mark(record::Balances(id)));
         self.push_account(&marked, id, account, balances);
     }
 
-    /// The same for whoever has marked its records.
+    /// Like `add_account`, for a caller that has already marked the account's records as changed.
     pub(crate) fn push_account(
         &mut self,
         marked: &(Marked<impl Opens<Segmented<Account>>>, Marked<impl Opens<Segmented<Balances>>>),
@@ -230,7 +231,7 @@ impl Ledger {
             account,
             instrument,
             position,
-            // Neither is negative.
+            // Cannot overflow: neither quantity is negative.
             quantity: after.checked_sub(before).unwrap_or_default(),
         };
         self.record(EventKind::HoldingMoved {}, changed.map(line).to_vec());
@@ -239,7 +240,7 @@ impl Ledger {
 }
 
 impl Holding {
-    /// What lies in a free position.
+    /// Returns the quantity in a free position.
     pub(crate) fn free(&self, position: FreePosition) -> Quantity {
         match position {
             FreePosition::Registered => self.registered,
@@ -247,7 +248,8 @@ impl Holding {
         }
     }
 
-    /// After tonnes went from one position to another; none when there are too few.
+    /// Returns the holding after moving `quantity` between two positions, or `None` if `from` holds
+    /// too little.
     pub(crate) fn moved(self, from: Position, to: Position, quantity: Quantity) -> Option<Self> {
         let mut after = self;
         let less = after.position_mut(from);
@@ -257,7 +259,7 @@ impl Holding {
         Some(after)
     }
 
-    /// One of its parts.
+    /// Returns a mutable reference to the quantity in `position`.
     pub(crate) fn position_mut(&mut self, position: Position) -> &mut Quantity {
         match position {
             Position::Registered => &mut self.registered,
@@ -279,7 +281,7 @@ impl From<FreePosition> for Position {
     }
 }
 
-/// A free position with too few tonnes.
+/// Builds the rejection for a free position that holds too few allowances.
 pub(crate) fn short_of(
     account: AccountId,
     instrument: InstrumentCode,
@@ -300,7 +302,7 @@ fn unknown_account(id: AccountId, field: &str) -> Rejection {
     Rejection::new(Reason::UnknownAccount, field, format!("no account {}", id.0))
 }
 
-/// Place of an account in the dense lists.
+/// Returns the index of an account in the per-account lists.
 pub(crate) fn place(id: AccountId) -> Option<usize> {
     usize::try_from(id.0.checked_sub(1)?).ok()
 }

@@ -1,8 +1,8 @@
-//! Yuan as text at the border, fen inside.
+//! Converts between yuan as text, which the API uses, and fen, which the ledger uses.
 //!
-//! Only plain decimals are read: ASCII digits, at most one point with digits
-//! on both sides. A leading minus is read too, so that the rules can say that
-//! the amount is not positive instead of that it is no number.
+//! Only plain decimals are accepted: ASCII digits with at most one point, which needs digits on
+//! both sides. A leading minus is accepted too, so that the rules can reject the amount as not
+//! positive instead of as not a number.
 
 use rust_decimal::Decimal;
 use rust_decimal::prelude::ToPrimitive;
@@ -10,12 +10,13 @@ use rust_decimal::prelude::ToPrimitive;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{Fen, Price};
 
-/// Decimals of a yuan; the tick of a price is one fen as well.
+/// Number of decimals in an amount of yuan. The price tick is also one fen.
 const DECIMALS: u32 = 2;
-/// Longer texts cannot be an amount that fits; they are not parsed.
+/// Maximum length of an amount's text. A longer text is rejected as out of range without being
+/// parsed.
 const TEXT_LIMIT: usize = 40;
 
-/// Reads an amount of yuan with at most two decimals.
+/// Parses an amount of yuan with at most two decimals.
 ///
 /// # Errors
 /// `FIELD_MISSING`, `NOT_A_DECIMAL`, `TOO_MANY_DECIMALS` or `OUT_OF_RANGE`.
@@ -23,7 +24,7 @@ pub fn parse_yuan(text: &str, field: &str) -> Result<Fen, Rejection> {
     parse_fen(text, field, Reason::TooManyDecimals).map(Fen)
 }
 
-/// Reads a price in yuan per tonne; its tick is 0.01 yuan.
+/// Parses a price in yuan per tonne. The tick is 0.01 yuan.
 ///
 /// # Errors
 /// `FIELD_MISSING`, `NOT_A_DECIMAL`, `TICK` or `OUT_OF_RANGE`.
@@ -31,13 +32,13 @@ pub fn parse_price(text: &str, field: &str) -> Result<Price, Rejection> {
     parse_fen(text, field, Reason::Tick).map(Price)
 }
 
-/// Writes yuan with exactly two decimals.
+/// Formats an amount in yuan with exactly two decimals.
 #[must_use]
 pub fn format_yuan(amount: Fen) -> String {
     Decimal::new(amount.0, DECIMALS).to_string()
 }
 
-/// Writes a price in yuan per tonne with exactly two decimals.
+/// Formats a price in yuan per tonne with exactly two decimals.
 #[must_use]
 pub fn format_price(price: Price) -> String {
     Decimal::new(price.0, DECIMALS).to_string()
@@ -87,7 +88,8 @@ fn parse_fen(text: &str, field: &str, too_fine: Reason) -> Result<i64, Rejection
         .ok_or_else(out_of_range)
 }
 
-/// Fen of a few digits, as nearly every amount has; the rest is for `Decimal`.
+/// Converts an amount with at most 15 integer digits to fen. This is the fast path for nearly every
+/// amount. Longer amounts return `None` and are parsed with `Decimal`.
 fn short_fen(whole: &str, fraction: &str) -> Option<i64> {
     const DIGITS: usize = 15;
     if whole.len() > DIGITS {

@@ -11,37 +11,37 @@ use crate::rejection::{Reason, Rejection};
 use crate::text;
 use crate::types::{AccountId, BankId, Fen};
 
-/// One settlement bank (结算银行): it must hold [`Bank::balance`].
+/// One settlement bank (结算银行). The money that it must hold is [`Bank::balance`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Bank {
     pub(crate) books: BankBooks,
     pub(crate) own: OwnMoney,
-    /// What sales of pledged tonnes have brought it as their pledgee.
+    /// The proceeds that the bank has received as pledgee from sales of collateral.
     pub(crate) proceeds: Fen,
 }
 
-/// What a bank is called, and what came to it.
+/// A bank's name and the money that it has received.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct BankBooks {
     pub(crate) name: String,
-    /// From outside the market.
+    /// Total deposits from outside the market.
     pub(crate) deposited: Fen,
-    /// Net received from the other settlement banks; sums to 0 over all banks.
+    /// Net amount received from the other settlement banks. The sum over all banks is 0.
     pub(crate) interbank: Fen,
 }
 
 impl Bank {
-    /// What it must hold.
+    /// Returns the amount that the bank must hold.
     pub(crate) fn balance(&self) -> Fen {
-        // Deposits and what came from other banks are what is there and what has
-        // left, which all deposits together bound.
+        // Cannot overflow: deposits plus interbank receipts equal the balance plus withdrawals,
+        // which is at most the market's total deposits.
         let came = self.books.deposited.checked_add(self.books.interbank);
         came.and_then(|came| came.checked_sub(self.own.control_accounts.withdrawn))
             .unwrap_or_default()
     }
 }
 
-/// Every settlement bank, found by its code without a search.
+/// All settlement banks, indexed by bank code.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Banks {
     by_code: Vec<Option<Bank>>,
@@ -56,7 +56,7 @@ impl Banks {
         self.by_code.get_mut(usize::from(id.0))?.as_mut()
     }
 
-    /// In order of code.
+    /// Iterates over the banks in order of code.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (BankId, &Bank)> {
         (0..).zip(&self.by_code).filter_map(|(id, bank)| Some((BankId(id), bank.as_ref()?)))
     }
@@ -91,7 +91,7 @@ impl Table<record::Bank> for Banks {
     }
 }
 
-/// A part of a bank that has a record of its own.
+/// Implements `Table` for the fields of `Bank` that are stored as separate records.
 macro_rules! parts {
     ($($record:ident: $part:ident, $type:ty;)+) => {$(
         impl Table<record::$record> for Banks {
@@ -129,7 +129,7 @@ parts! {
 }
 
 impl Ledger {
-    /// The bank, or a rejection that names the field.
+    /// Returns the bank, or a rejection that names `field`.
     pub(crate) fn known_bank(&self, bank: BankId, field: &str) -> Result<&Bank, Rejection> {
         self.banks.get(bank).ok_or_else(|| {
             Rejection::new(Reason::UnknownBank, field, format!("no settlement bank {}", bank.0))
@@ -185,8 +185,8 @@ impl Ledger {
 }
 
 impl Ledger {
-    /// All money of the market fits one number, so no move between accounts,
-    /// control accounts or banks can overflow later.
+    /// Checks that the market's total deposits plus `amount` fit in a `Fen`. This ensures that no
+    /// later transfer between accounts, control accounts or banks can overflow.
     pub(crate) fn room_for_deposit(&self, amount: Fen) -> Result<(), Rejection> {
         let sum = self
             .banks
@@ -196,7 +196,7 @@ impl Ledger {
     }
 }
 
-/// The other side of money that comes into the market.
+/// Returns the balancing posting for money that enters the market.
 pub(crate) fn from_outside(bank: BankId, amount: Fen) -> Posting {
     let amount = Fen(amount.0.saturating_neg());
     Posting::CashControl { bank, control: CashControl::Deposited, amount }

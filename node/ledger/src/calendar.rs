@@ -1,4 +1,4 @@
-//! Weekdays, and the date in Beijing of a ledger time.
+//! Calendar arithmetic: weekends, and conversion between ledger time and dates in Beijing.
 
 use time::Weekday::{Saturday, Sunday};
 
@@ -10,10 +10,10 @@ const DAY_MS: i64 = 24 * 3_600 * 1_000;
 /// Julian day of 1970-01-01.
 const EPOCH_JULIAN_DAY: i64 = 2_440_588;
 
-/// Days since 1970-01-01.
+/// Returns the number of days since 1970-01-01.
 #[must_use]
 pub fn day_number(date: Date) -> i64 {
-    // Every `Date` is in the calendar.
+    // The conversion cannot fail, because every `Date` is a valid calendar date.
     let julian_day = in_calendar(date).map_or(0, time::Date::to_julian_day);
     i64::from(julian_day).saturating_sub(EPOCH_JULIAN_DAY)
 }
@@ -25,24 +25,24 @@ fn in_calendar(date: Date) -> Option<time::Date> {
     time::Date::from_calendar_date(year, month, u8::try_from(number % 100).ok()?).ok()
 }
 
-/// Whether the day is a Saturday or a Sunday.
+/// Returns whether the date is a Saturday or a Sunday.
 #[must_use]
 pub fn is_weekend(date: Date) -> bool {
     in_calendar(date).is_some_and(|date| matches!(date.weekday(), Saturday | Sunday))
 }
 
-/// Day number of the date in Beijing at that time.
+/// Returns the day number of the date in Beijing at `time`.
 #[must_use]
 pub fn beijing_day_number(time: LedgerTime) -> i64 {
     time.0.saturating_add(BEIJING_OFFSET_MS).div_euclid(DAY_MS)
 }
 
-/// Time since midnight in Beijing.
+/// Returns the milliseconds since midnight in Beijing.
 pub(crate) fn beijing_ms_of_day(time: LedgerTime) -> i64 {
     time.0.saturating_add(BEIJING_OFFSET_MS).rem_euclid(DAY_MS)
 }
 
-/// The date in Beijing at that time; none beyond the years that dates have.
+/// Returns the date in Beijing at `time`, or `None` outside the range of `Date` (1990 to 2199).
 #[must_use]
 pub fn beijing_date(time: LedgerTime) -> Option<Date> {
     let julian_day =
@@ -51,24 +51,24 @@ pub fn beijing_date(time: LedgerTime) -> Option<Date> {
     Date::from_ymd(u32::try_from(year).ok()?, u8::from(month).into(), day.into())
 }
 
-/// The next date; of the last that there is, that one.
+/// Returns the next date, or `date` itself if it is the last supported date.
 pub(crate) fn day_after(date: Date) -> Date {
     beijing_date(beijing_day_end(date)).unwrap_or(date)
 }
 
-/// The date `days` later. Beyond the last date that exists, it is that last date.
+/// Returns the date `days` after `date`, capped at the last supported date.
 pub(crate) fn days_after(date: Date, days: i64) -> Date {
     let later = beijing_midnight(date).0.saturating_add(days.saturating_mul(DAY_MS));
     beijing_date(LedgerTime(later)).unwrap_or_else(|| Date::last_of_year(2199))
 }
 
-/// First millisecond of a date in Beijing.
+/// Returns the first millisecond of a date in Beijing.
 #[must_use]
 pub fn beijing_midnight(date: Date) -> LedgerTime {
     LedgerTime(day_number(date).saturating_mul(DAY_MS).saturating_sub(BEIJING_OFFSET_MS))
 }
 
-/// When the day is over in Beijing.
+/// Returns the midnight in Beijing at which `date` ends.
 #[must_use]
 pub fn beijing_day_end(date: Date) -> LedgerTime {
     LedgerTime(beijing_midnight(date).0.saturating_add(DAY_MS))

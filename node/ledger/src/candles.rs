@@ -1,4 +1,4 @@
-//! Daily candles: what an instrument did on each settled day.
+//! Daily candles: the prices and volume of an instrument on each settled day.
 
 use std::ops::Bound;
 
@@ -12,16 +12,18 @@ use crate::views::DailyPrice;
 pub struct Candle {
     /// Open, high, low and close of the listed trades.
     pub price: DailyPrice,
-    /// Tonnes of all trades.
+    /// Total quantity of all trades, in tonnes.
     pub volume: Quantity,
-    /// Fen of all trades.
+    /// Total amount of all trades, in fen.
     pub amount: Fen,
-    /// Average price of all trades, rounded half up to 0.01; `None` without one.
+    /// Volume-weighted average price of all trades, rounded half up to 0.01 yuan. `None` if there
+    /// were no trades.
     pub vwap: Option<Price>,
 }
 
 impl Ledger {
-    /// Candles of settled days in order of date, both ends included.
+    /// Returns up to `limit` candles of the settled days from `from` to `to` inclusive, in order of
+    /// date.
     #[must_use]
     pub fn candles(
         &self,
@@ -42,7 +44,7 @@ impl Ledger {
 }
 
 fn candle(price: DailyPrice) -> Candle {
-    // At most the day's sums, which were checked.
+    // Cannot overflow: these sums are at most the day's totals, which were checked.
     let volume = price.listed_quantity.0.saturating_add(price.block_quantity.0);
     let volume = volume.saturating_add(price.auction.quantity.0);
     let amount = price.listed_amount.0.saturating_add(price.block_amount.0);

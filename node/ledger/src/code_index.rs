@@ -1,4 +1,4 @@
-//! Finds the account of a legal entity.
+//! The index from a legal entity's credit code to its account.
 
 use std::hash::{DefaultHasher, Hasher as _};
 
@@ -11,8 +11,8 @@ use crate::uscc;
 
 type Code = [u8; uscc::LENGTH];
 
-/// Account numbers by credit code. The codes themselves are read from the
-/// accounts, so that an entry costs a few bytes. Its order is never looked at.
+/// Account numbers by credit code. The codes are read from the accounts, so an entry costs only a
+/// few bytes. The hash table is never iterated, so its order cannot affect the ledger.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CodeIndex {
     numbers: HashTable<u32>,
@@ -24,7 +24,7 @@ impl CodeIndex {
         self.numbers.find(hash(code), is_it).copied().map(AccountId)
     }
 
-    /// Adds an account that is in the list already.
+    /// Indexes an account that is already in `accounts`.
     pub(crate) fn insert(&mut self, id: AccountId, accounts: &Segmented<Account>) {
         let Some(code) = code_of(id.0, accounts) else { return };
         let rehash = |number: &u32| code_of(*number, accounts).map_or(0, hash);
@@ -37,7 +37,7 @@ fn code_of(number: u32, accounts: &Segmented<Account>) -> Option<&Code> {
     accounts.get(place).map(|account| &account.uscc)
 }
 
-/// The same on every node: the standard hasher with its fixed keys.
+/// Hashes a code with the standard hasher's fixed keys, so the result is the same on every node.
 fn hash(code: &Code) -> u64 {
     let mut hasher = DefaultHasher::new();
     hasher.write(code);

@@ -1,20 +1,20 @@
-//! Canonical bytes: big-endian integers, text and lists with their length in
-//! front. One value has exactly one encoding.
+//! The canonical binary encoding: integers are big-endian, and texts and lists have a length
+//! prefix. Each value has exactly one encoding.
 
-/// Stored bytes that are not what this version writes.
+/// A stored record that this release cannot decode.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("corrupt record {key}: {problem}")]
 pub struct CorruptRecord {
     /// The record's key in hexadecimal.
     pub key: String,
-    /// What does not fit.
+    /// A description of the decoding error.
     pub problem: String,
 }
 
-/// What a reader found wrong; the caller knows which record it read.
+/// A decoding error. The caller adds the key of the record.
 pub(crate) type Problem = String;
 
-/// Appends to a byte string.
+/// Encodes values by appending them to a byte buffer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Writer(Vec<u8>);
 
@@ -23,12 +23,12 @@ impl Writer {
         Self(Vec::with_capacity(128))
     }
 
-    /// What was written since the last [`Writer::clear`].
+    /// Returns the bytes written since the last [`Writer::clear`].
     pub(crate) fn as_slice(&self) -> &[u8] {
         &self.0
     }
 
-    /// Starts anew in the same room.
+    /// Empties the buffer and keeps its capacity.
     pub(crate) fn clear(&mut self) {
         self.0.clear();
     }
@@ -65,8 +65,8 @@ impl Writer {
         self.raw(&value.to_be_bytes());
     }
 
-    /// Numbers that are small as a rule: seven bits a byte, the least significant
-    /// first, the high bit set in all bytes of a number but the last.
+    /// Writes numbers as varints (LEB128): seven bits per byte, least significant first, with the
+    /// high bit set in every byte of a number except the last.
     pub(crate) fn shorts<const N: usize>(&mut self, values: [i64; N]) {
         const MOST_BYTES: usize = 10;
         let mut bytes = [[0; MOST_BYTES]; N];
@@ -89,7 +89,7 @@ impl Writer {
         self.raw(bytes.as_flattened().get(..used).unwrap_or_default());
     }
 
-    /// Number of items that follow, as a short number.
+    /// Writes the number of items that follow, as a varint.
     pub(crate) fn short_count(&mut self, items: usize) {
         match u8::try_from(items) {
             Ok(few) if few < 0x80 => self.u8(few),
@@ -97,12 +97,12 @@ impl Writer {
         }
     }
 
-    /// Bytes whose number is fixed by the format.
+    /// Writes bytes without a length prefix. The format fixes their length.
     pub(crate) fn raw(&mut self, bytes: &[u8]) {
         self.0.extend_from_slice(bytes);
     }
 
-    /// Number of items that follow. Lists are bounded far below u32.
+    /// Writes the number of items that follow. Every list is far shorter than `u32::MAX`.
     pub(crate) fn count(&mut self, items: usize) {
         self.u32(u32::try_from(items).unwrap_or(u32::MAX));
     }
@@ -112,7 +112,7 @@ impl Writer {
         self.raw(text.as_bytes());
     }
 
-    /// A presence byte, then the value.
+    /// Writes a presence byte, followed by the value if there is one.
     pub(crate) fn option<T>(&mut self, value: Option<T>, write: impl FnOnce(&mut Self, T)) {
         self.flag(value.is_some());
         if let Some(value) = value {
@@ -121,7 +121,7 @@ impl Writer {
     }
 }
 
-/// Takes values from the front of a byte string.
+/// Decodes values from the front of a byte slice.
 pub(crate) struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
@@ -129,7 +129,7 @@ impl<'a> Reader<'a> {
         Self(bytes)
     }
 
-    /// A record value of the given format.
+    /// Starts reading a record's value, and checks that its first byte is `format`.
     pub(crate) fn record(bytes: &'a [u8], format: u8) -> Result<Self, Problem> {
         let mut reader = Self(bytes);
         match reader.u8()? {
@@ -142,7 +142,7 @@ impl<'a> Reader<'a> {
         self.0.is_empty()
     }
 
-    /// Nothing may be left over.
+    /// Checks that no bytes are left.
     pub(crate) fn finish(self) -> Result<(), Problem> {
         if self.0.is_empty() { Ok(()) } else { Err(format!("{} bytes too many", self.0.len())) }
     }
@@ -190,7 +190,8 @@ impl<'a> Reader<'a> {
         Ok(i64::from_be_bytes(self.array()?))
     }
 
-    /// A number as [`Writer::shorts`] writes it, and not any longer.
+    /// Reads a varint as [`Writer::shorts`] writes it. Rejects an encoding that is longer than
+    /// necessary.
     pub(crate) fn short(&mut self) -> Result<i64, Problem> {
         let mut value = 0_u64;
         for shift in (0..u64::BITS).step_by(7) {
@@ -218,13 +219,13 @@ impl<'a> Reader<'a> {
         if self.flag()? { read(self).map(Some) } else { Ok(None) }
     }
 
-    /// A counted list.
+    /// Reads a list with a length prefix.
     pub(crate) fn list<T>(
         &mut self,
         mut read: impl FnMut(&mut Self) -> Result<T, Problem>,
     ) -> Result<Vec<T>, Problem> {
         let count = self.u32()?;
-        // Grown as items appear: a corrupt count must not reserve memory.
+        // Do not preallocate: a corrupt count must not reserve memory.
         let mut items = Vec::new();
         for _ in 0..count {
             items.push(read(self)?);
@@ -233,7 +234,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Reads an enum stored as its small number.
+/// Unwraps an enum value that was decoded from its number, or reports the number as unknown.
 pub(crate) fn known<T>(value: Option<T>, what: &str) -> Result<T, Problem> {
     value.ok_or_else(|| format!("unknown {what}"))
 }

@@ -1,5 +1,4 @@
-//! Everything that can be asked of the ledger, what carries it out, and what needs a
-//! checker.
+//! The ledger's commands, their dispatch, and the list of commands that need a checker.
 
 use crate::cash::BankReference;
 use crate::cluster::ClusterCommand;
@@ -25,10 +24,10 @@ use crate::types::{
     Quantity, Trade, TradeNumber,
 };
 
-/// Everything a client or a leader can ask of the ledger.
+/// A command that a client or the leader submits to the ledger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// First command of a cluster's life; everything else is refused before it.
+    /// Bootstraps the cluster. Every other command is rejected until this one is applied.
     Genesis(Genesis),
     /// Opens the account of a legal entity.
     OpenAccount {
@@ -38,20 +37,20 @@ pub enum Command {
         name: String,
         kind: AccountKind,
     },
-    /// Another name or credit code of an account's holder; needs a checker.
+    /// Changes the name or credit code of an account's holder. Needs a checker.
     ChangeAccount {
         account: AccountId,
-        /// 1 to 200 bytes; none when it stays.
+        /// The new name, 1 to 200 bytes, or `None` to keep the current name.
         name: Option<String>,
-        /// As sent; none when it stays.
+        /// The new credit code as sent, or `None` to keep the current code.
         uscc: Option<String>,
         /// Reference of the new licence, 1 to 200 bytes.
         document: String,
     },
-    /// Opens many accounts with what each holds, all or none; needs a checker,
-    /// as do issuance, suspension and resumption: see [`Command::Propose`].
+    /// Atomically opens many accounts with their opening balances. Needs a checker: see
+    /// [`Command::Propose`].
     LoadAccounts {
-        /// 1 to 8,192 accounts, in the order of their numbers.
+        /// 1 to 8,192 accounts. They are numbered in this order.
         books: Vec<OpeningBooks>,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
@@ -60,46 +59,47 @@ pub enum Command {
     MoveHolding {
         account: AccountId,
         instrument: InstrumentCode,
-        /// The other position receives.
+        /// The source position. The other free position is the destination.
         from: FreePosition,
-        /// How much, > 0.
+        /// The quantity, greater than 0.
         quantity: Quantity,
     },
     /// Admits a settlement bank.
     OpenBank {
-        /// Its interbank category code.
+        /// The bank's interbank category code.
         bank: BankId,
-        /// 1 to 200 bytes.
+        /// The bank's name, 1 to 200 bytes.
         name: String,
     },
     /// Credits money that arrived at a bank for an account.
     Deposit {
         account: AccountId,
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
     },
-    /// Books a payment, or moves what it brought, under the reference of its bank: see
-    /// [`Command::Deposit`], [`Command::DepositToSuspense`], [`Command::FundReserve`],
-    /// [`Command::AllocateSuspense`] and [`Command::ReturnSuspense`].
+    /// Books or moves a payment under its bank's reference.
+    ///
+    /// It wraps [`Command::Deposit`], [`Command::DepositToSuspense`], [`Command::FundReserve`],
+    /// [`Command::AllocateSuspense`] or [`Command::ReturnSuspense`].
     Payment {
-        /// One reference is booked once at one bank.
+        /// The bank's reference. Each reference can be booked only once per bank.
         reference: BankReference,
-        /// What is done with the money.
+        /// The command that books or moves the money.
         booking: Box<Command>,
     },
-    /// Makes an instrument known.
+    /// Registers an instrument.
     RegisterInstrument {
         instrument: InstrumentCode,
-        /// Base of the first day's price limits, > 0.
+        /// The base for the first day's price limits, greater than 0.
         reference_price: Price,
     },
-    /// Creates units in an account's registered position.
+    /// Issues allowances into an account's registered position.
     Issue {
-        /// Who receives.
+        /// The receiving account.
         account: AccountId,
         instrument: InstrumentCode,
-        /// How much, > 0.
+        /// The quantity, greater than 0.
         quantity: Quantity,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
@@ -109,246 +109,251 @@ pub enum Command {
     /// Opens a settlement day.
     OpenDay {
         date: Date,
-        /// Time for top-ups after delivery, ms, > 0.
+        /// The time allowed for top-ups after delivery, in milliseconds, greater than 0.
         topup_window_ms: i64,
     },
-    /// Takes the next chunk of the day's trades, all or none.
+    /// Atomically accepts the next chunk of the day's trades.
     SubmitTrades(Chunk),
-    /// Closes the day's stream.
+    /// Closes the day's stream of trades.
     SubmitManifest {
         date: Date,
-        /// What the exchange sent.
+        /// The exchange's summary of the trades that it sent.
         manifest: Manifest,
     },
-    /// Computes what every entity and bank owes.
+    /// Computes the net obligations of every account and bank.
     ClearDay(Date),
-    /// The exchange's view of the clearing.
+    /// Compares the exchange's clearing result with the registry's.
     ConfirmClearing {
         date: Date,
-        /// Its own hash of the clearing.
+        /// The hash of the clearing as the exchange computed it.
         clearing_sha256: [u8; 32],
     },
-    /// While disputed: replaces or voids one trade.
+    /// Replaces or voids one trade of a disputed day.
     AmendTrade {
         date: Date,
         number: TradeNumber,
-        /// `None` voids it; otherwise the same number with other content.
+        /// The new content, which must have the same trade number. `None` voids the trade.
         replacement: Option<Trade>,
-        /// 1 to 200 bytes.
+        /// The reason, 1 to 200 bytes.
         reason: String,
     },
     /// Delivers the next trades in the order of acceptance.
     DeliverTrades {
         date: Date,
-        /// First trade, from 1; never beyond the day's cursor.
+        /// The sequence number of the first trade, counted from 1. It must not be beyond the day's
+        /// delivery cursor.
         from_sequence: u64,
-        /// At most so many.
+        /// The maximum number of trades to deliver.
         max_trades: u32,
     },
-    /// Tries held trades again.
+    /// Retries the delivery of held trades.
     RetryHeld {
         date: Date,
-        /// Which trades, 1 to 1,000.
+        /// The numbers of 1 to 1,000 trades.
         numbers: Vec<TradeNumber>,
     },
-    /// Ends held trades after the deadline.
+    /// Marks held trades as failed after the top-up deadline.
     FailHeld {
         date: Date,
-        /// Which trades, 1 to 1,000.
+        /// The numbers of 1 to 1,000 trades.
         numbers: Vec<TradeNumber>,
     },
-    /// Statements were sent to the day's entities.
+    /// Records that the day's statements were sent to its participants.
     IssueStatements(Date),
-    /// An entity objects to its statement in writing.
+    /// Records an account holder's written objection to its statement.
     RaiseObjection {
         date: Date,
         account: AccountId,
-        /// 1 to 1,000 bytes.
+        /// The objection, 1 to 1,000 bytes.
         text: String,
     },
-    /// The registry answers an objection.
+    /// Records the registry's resolution of an objection.
     ResolveObjection {
         date: Date,
         account: AccountId,
-        /// 1 to 1,000 bytes.
+        /// The resolution, 1 to 1,000 bytes.
         resolution: String,
     },
     /// Makes the day final.
     FinalizeDay(Date),
-    /// Stops a day.
+    /// Suspends a settlement day.
     SuspendDay(Date),
-    /// Ends a suspension.
+    /// Resumes a suspended settlement day.
     ResumeDay(Date),
-    /// One trade of an open day, delivered at once or refused.
+    /// Settles one trade of an open day immediately, or rejects it.
     SettleTrade { date: Date, trade: Trade },
-    /// Asks for a command that needs a checker.
+    /// Proposes a command that needs a checker.
     Propose {
-        /// The command in the bytes of the wire, 1 byte to 1 MiB.
+        /// The command in its wire encoding, 1 byte to 1 MiB.
         content: Vec<u8>,
-        /// How long it may be approved, ms, 1 to 30 days.
+        /// How long the proposal can be approved, in milliseconds. From 1 ms to 30 days.
         time_to_live_ms: i64,
     },
-    /// The checker's yes: carries out what was proposed.
+    /// The checker approves a proposal, which executes its command.
     Approve(Approval),
-    /// The checker's no.
+    /// The checker declines a proposal.
     Decline {
         proposal: ProposalId,
-        /// 1 to 200 bytes.
+        /// The reason, 1 to 200 bytes.
         reason: String,
     },
-    /// The maker takes a proposal back.
+    /// The maker withdraws a proposal.
     WithdrawProposal(ProposalId),
-    /// Ends what has had its time; proposed by a leader itself.
+    /// Processes deadlines that have passed, such as those of proposals and offers. The leader
+    /// proposes it automatically.
     ExpireDue,
-    /// Sets money of an account aside until the bank has paid it out.
+    /// Requests a withdrawal, and reserves the money until the bank has paid it out.
     RequestWithdrawal {
         account: AccountId,
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
     },
-    /// The bank has paid a withdrawal out.
+    /// The bank confirms that it has paid out a withdrawal.
     ConfirmWithdrawal {
-        /// The bank that was asked.
+        /// The bank at which the withdrawal was requested.
         bank: BankId,
         withdrawal: u64,
     },
-    /// The bank does not pay a withdrawal out.
+    /// The bank refuses to pay out a withdrawal.
     RejectWithdrawal {
-        /// The bank that was asked.
+        /// The bank at which the withdrawal was requested.
         bank: BankId,
         withdrawal: u64,
-        /// 1 to 200 bytes.
+        /// The reason, 1 to 200 bytes.
         reason: String,
     },
-    /// Takes a fee from an account.
+    /// Charges an account a fee.
     ChargeFee {
         account: AccountId,
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
         /// Reference of the tariff or the bill, 1 to 200 bytes.
         document: String,
     },
-    /// Takes in money whose owner is not known.
+    /// Books money whose owner is unknown into suspense.
     DepositToSuspense {
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
-        /// What the bank says of the payment, 1 to 200 bytes.
+        /// The bank's description of the payment, 1 to 200 bytes.
         reference: String,
     },
-    /// Gives money in suspense to its owner.
+    /// Allocates money in suspense to its owner.
     AllocateSuspense {
         bank: BankId,
         account: AccountId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
         /// Reference of the finding, 1 to 200 bytes.
         document: String,
     },
-    /// Sends money in suspense back where it came from.
+    /// Returns money in suspense to its sender.
     ReturnSuspense {
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Fills the settlement risk reserve of a bank up.
+    /// Adds money to the settlement risk reserve at a bank.
     FundReserve {
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Delivers a trade that is held for cash with the reserve's money.
+    /// Uses the reserve's money to deliver a trade that is held because the buyer is short of cash.
     UseReserve {
         date: Date,
         number: TradeNumber,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// An account pays back what the reserve paid for it.
+    /// An account repays money that the reserve paid on its behalf.
     RepayReserve {
         account: AccountId,
         bank: BankId,
-        /// How much, > 0.
+        /// The amount, greater than 0.
         amount: Fen,
     },
-    /// About pledges.
+    /// A pledge command.
     Pledge(PledgeCommand),
-    /// About the cluster that keeps this ledger.
+    /// A command that changes the cluster topology.
     Cluster(ClusterCommand),
-    /// About freezes by courts; needs a checker.
+    /// A court freeze command. Needs a checker.
     Freeze(FreezeCommand),
-    /// Until when an instrument can meet obligations; `None` when that is open.
+    /// Sets the last day on which an instrument can be used for compliance obligations.
     SetUsableUntil {
         instrument: InstrumentCode,
-        /// The last day.
+        /// The last usable day, or `None` for no limit.
         usable_until: Option<Date>,
     },
-    /// A bank says what it holds.
+    /// A bank reports the balance that it holds.
     ReportBalance {
         bank: BankId,
-        /// At the end of which day.
+        /// The date to whose end the balance refers.
         as_of: Date,
-        /// How much, >= 0.
+        /// The balance, 0 or more.
         balance: Fen,
     },
-    /// What is asked for around a year's obligations.
+    /// A command about a compliance year's obligations.
     Compliance(ComplianceCommand),
-    /// About the inclusive-platform instrument.
+    /// A command about the instrument of the carbon inclusion platform.
     Inclusive(InclusiveCommand),
-    /// Gives a parameter a value from a day on; needs a checker.
+    /// Sets a parameter's value from a given day. Needs a checker.
     SetParameter {
         setting: Setting,
-        /// `None` for today, or the first later day that is not decided yet.
+        /// The first day on which the value applies. `None` means today, or the first later day
+        /// that is not yet decided.
         valid_from: Option<Date>,
         /// Reference of the authority's notice, 1 to 200 bytes.
         document: String,
     },
-    /// About repos.
+    /// A repo command.
     Repo(RepoCommand),
-    /// About an account's life; needs a checker.
+    /// A command about an account's lifecycle. Needs a checker.
     Holder(HolderCommand),
-    /// About certified reductions that another registry keeps.
+    /// A command about offsets (certified reductions) that are held in another registry.
     Offset(OffsetCommand),
-    /// About a carry-over by application.
+    /// A command about a carry-over application.
     CarryOver(CarryOverCommand),
-    /// About tonnes locked for a clearing house.
+    /// A command about allowances that are locked for a clearing house.
     Lock(LockCommand),
-    /// Enters an auction's notice; an authority's needs a checker.
+    /// Records the notice of an auction. A provincial authority's auction needs a checker.
     AnnounceAuction {
         notice: Box<AuctionNotice>,
-        /// The authority that sells, if one does.
+        /// The selling province, if the seller is a provincial authority.
         province: Option<ProvinceCode>,
     },
-    /// Gives an instrument that returns after a gap the base of its limits; needs a checker.
+    /// Sets the base of the price limits for an instrument that trades again after a gap. Needs a
+    /// checker.
     SetPreviousClose { date: Date, instrument: InstrumentCode, price: Price, document: String },
-    /// Enters what was traded before the first day; needs a checker.
+    /// Records the trading totals from before the first settlement day. Needs a checker.
     SetEarlierTotals(Box<EarlierTotals>),
-    /// A firm lets a bank see its emissions until a day, or no longer.
+    /// A firm allows a bank to see its emissions until a date, or withdraws that consent.
     SetConsent { account: AccountId, bank: BankId, until: Option<Date> },
-    /// A seller gives back what the reserve delivered for it.
+    /// A seller returns allowances that the reserve delivered on its behalf.
     ReturnTonnes { account: AccountId, instrument: InstrumentCode, quantity: Quantity },
-    /// Takes the fees for an account's trades up to a final day.
+    /// Charges the fees for an account's trades up to and including a final day.
     ChargeTradingFees { account: AccountId, bank: BankId, through: Date },
-    /// Pays fees, or money of the reserve, out of the market; needs a checker.
+    /// Pays fees or the reserve's money out of the market. Needs a checker.
     PayOut { bank: BankId, from_reserve: bool, amount: Fen, document: String },
-    /// About checkpoints, certificates and participants' signatures.
+    /// A command about log checkpoints, proof certificates or participants' signatures.
     Proof(ProofCommand),
-    /// A correction, or an order of two officers; needs a checker.
+    /// A correction or an order by two officers. Needs a checker.
     Controls(ControlsCommand),
 }
 
 impl Command {
-    /// Whether it takes effect by an approval alone. Nothing on the wire leads to
-    /// such a command but [`Command::Propose`], and an approval carries out no other.
+    /// Returns whether the command can take effect only through an approved proposal.
     ///
-    /// The node's table of operations says it too, but the ledger cannot know that table and
-    /// must refuse by itself. A test of the node holds the two against each other.
+    /// On the wire, such a command can arrive only inside [`Command::Propose`], and an approval
+    /// executes no other kind of command. The node's table of operations has the same information,
+    /// but the ledger cannot depend on that table and must enforce the rule itself. A test in the
+    /// node checks that the two agree.
     #[must_use]
     pub fn needs_checker(&self) -> bool {
         if let Self::Pledge(command) = self {
@@ -383,7 +388,7 @@ impl Command {
 }
 
 impl Ledger {
-    /// Carries out the entry's command, or the one that it approves.
+    /// Executes the entry's own command, or the command that the entry approves.
     pub(crate) fn carry_out(
         &mut self,
         entry: &Entry,
@@ -403,7 +408,7 @@ impl Ledger {
         self.carry_out_within_limits(entry, command)
     }
 
-    /// Hands a command to its rule.
+    /// Calls the handler of a command.
     pub(crate) fn dispatch(
         &mut self,
         entry: &Entry,

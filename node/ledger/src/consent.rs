@@ -1,4 +1,4 @@
-//! A firm's consent that a bank sees its verified emissions and its shortfall, for a time.
+//! A firm's time-limited consent for a bank to see its verified emissions and its shortfall.
 
 use std::ops::Bound::{Excluded, Unbounded};
 
@@ -13,7 +13,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::REAL_MARKET;
 use crate::types::{AccountId, BankId, Date};
 
-/// Three years.
+/// Maximum duration of a consent: three years.
 pub const CONSENT_LIMIT_DAYS: i64 = 1_096;
 
 impl Ledger {
@@ -42,7 +42,8 @@ impl Ledger {
         Ok(MarketReceipt::Consent { account, bank, until }.into())
     }
 
-    /// Consents that were not ended, in order of account and bank, behind an account.
+    /// Iterates over the consents that were not withdrawn, in order of account and bank, starting
+    /// after the account `after`.
     pub fn consents_after(
         &self,
         after: AccountId,
@@ -51,10 +52,11 @@ impl Ledger {
         behind.map(|((account, bank), until)| (*account, *bank, *until))
     }
 
-    /// The last day of a bank's consent, and what it lets the bank see.
+    /// Returns the last day of a bank's consent, and the account's obligations that the bank may
+    /// see.
     ///
     /// # Errors
-    /// `NO_CONSENT`, also of an account that does not exist or is closed.
+    /// `NO_CONSENT`, even if the account does not exist or is closed.
     pub fn consented_obligations(
         &self,
         account: AccountId,

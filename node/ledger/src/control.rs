@@ -1,8 +1,8 @@
-//! Maker-checker: what one officer proposes takes effect when another approves the
-//! very same content.
+//! Maker-checker: a command that one officer proposes takes effect when another officer approves
+//! exactly the same content.
 //!
-//! The content is a command in the bytes of the wire. The ledger keeps and
-//! compares the bytes; the command they decode to comes with the approval.
+//! The content is a command in its wire encoding. The ledger stores and compares the bytes. The
+//! decoded command arrives with the approval.
 
 use sha2::{Digest as _, Sha256};
 
@@ -22,47 +22,47 @@ use crate::span;
 use crate::text;
 use crate::types::{LedgerTime, ProposalId};
 
-/// Longest content, in bytes.
+/// Maximum size of a proposal's content, in bytes.
 pub const PROPOSAL_BYTES_LIMIT: usize = 1 << 20;
-/// Bytes of all open proposals.
+/// Maximum total size of all open proposals, in bytes.
 pub const OPEN_PROPOSALS_BYTES_LIMIT: usize = 256 << 20;
-/// Bytes of one maker's open proposals.
+/// Maximum total size of one maker's open proposals, in bytes.
 pub const MAKERS_PROPOSALS_BYTES_LIMIT: usize = 64 << 20;
-/// Number of one maker's open proposals.
+/// Maximum number of one maker's open proposals.
 pub const MAKERS_PROPOSALS_LIMIT: usize = 1_000;
-/// Longest time that a proposal stays open: 30 days.
+/// Maximum lifetime of a proposal: 30 days.
 pub const PROPOSAL_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Items that one entry lets expire, so that an entry's work stays small.
+/// Maximum number of items of each kind that one entry expires. It bounds the work per entry.
 const EXPIRED_PER_ENTRY: usize = 1_000;
 
-/// A command that waits for a checker.
+/// A command that is waiting for a checker's approval.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
     pub id: ProposalId,
-    /// Who proposed it.
+    /// The actor that submitted the proposal.
     pub maker: String,
     pub proposed_at: LedgerTime,
-    /// From then on it can no longer be approved.
+    /// The time from which the proposal cannot be approved.
     pub expires_at: LedgerTime,
-    /// The command, byte for byte.
+    /// The command in its wire encoding.
     pub content: Vec<u8>,
     /// SHA-256 of the content.
     pub content_sha256: [u8; 32],
 }
 
-/// An approval as it is asked for.
+/// A checker's request to approve a proposal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Approval {
-    /// What is approved.
+    /// The proposal to approve.
     pub proposal: ProposalId,
     /// SHA-256 of the content that the checker has seen.
     pub content_sha256: [u8; 32],
-    /// The content once more, and the command that it decodes to; none when the
-    /// proposal is not open any more.
+    /// A copy of the proposal's content, and the command that it decodes to. `None` if the proposal
+    /// is not open.
     pub content: Option<(Vec<u8>, Box<Command>)>,
 }
 
-/// Numbers given out so far.
+/// The last ids that were assigned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counters {
     pub(crate) proposals: u64,
@@ -129,8 +129,8 @@ impl Ledger {
         Err(Rejection::new(Reason::TooManyProposals, field, message))
     }
 
-    /// Carries out the proposed command in the checker's name. When its rules
-    /// refuse it, the proposal stays open.
+    /// Executes the proposed command in the checker's name. If the command is rejected, the
+    /// proposal stays open.
     pub(crate) fn approve(
         &mut self,
         entry: &Entry,
@@ -144,7 +144,7 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// The open proposal and the command that an approval would carry out.
+    /// Validates an approval, and returns the open proposal and the command to execute.
     fn approvable<'a>(
         &self,
         entry: &Entry,
@@ -187,7 +187,8 @@ impl Ledger {
         Ok((proposal, command))
     }
 
-    /// A checker says no. The maker withdraws instead.
+    /// Declines a proposal. The maker cannot decline their own proposal, and must withdraw it
+    /// instead.
     pub(crate) fn decline(
         &mut self,
         actor: &str,
@@ -214,7 +215,8 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let proposal = self.open_proposal(id)?;
         if proposal.maker != actor {
-            // A firm can ask about any number, and must not learn who is about to act.
+            // A firm can try any proposal id, so the rejection must not reveal which other firm is
+            // about to act.
             let is_hidden =
                 self.rules_version() >= ACCOUNTS_LIVE && is_of_another_firm(actor, &proposal.maker);
             let message = if is_hidden {
@@ -248,7 +250,8 @@ impl Ledger {
         self.record(what, Vec::new());
     }
 
-    /// Ends what has had its time. A leader proposes this when something is due.
+    /// Processes the deadlines that have passed. The leader proposes this command when a deadline
+    /// is due.
     pub(crate) fn expire_due(&mut self) -> Result<Receipt, Rejection> {
         for id in self.proposals.ended_by(self.now(), EXPIRED_PER_ENTRY) {
             self.close_proposal(id, EventKind::ProposalExpired { proposal: id });
@@ -260,7 +263,7 @@ impl Ledger {
         Ok(Receipt::Done)
     }
 
-    /// When [`Command::ExpireDue`] has something to do next.
+    /// Returns the next time at which [`Command::ExpireDue`] has work to do.
     #[must_use]
     pub fn next_due(&self) -> Option<LedgerTime> {
         let (proposals, pledges) = (self.proposals.next_end(), self.pledges.next_end());
@@ -268,18 +271,18 @@ impl Ledger {
         ends.into_iter().flatten().chain(self.next_freeze_due()).min()
     }
 
-    /// Open proposals in order, from the one after `after`.
+    /// Iterates over the open proposals with ids above `after`, in order.
     pub fn proposals_after(&self, after: ProposalId) -> impl Iterator<Item = &Proposal> {
         self.proposals.after(after)
     }
 
-    /// Whether a proposal ever had this number.
+    /// Returns whether this id was ever assigned to a proposal.
     #[must_use]
     pub fn was_proposed(&self, id: ProposalId) -> bool {
         (1..=self.counters.proposals).contains(&id.0)
     }
 
-    /// A proposal that is open.
+    /// Returns the proposal with this id, if it is open.
     #[must_use]
     pub fn proposal(&self, id: ProposalId) -> Option<&Proposal> {
         self.proposals.get(record::Proposal(id))

@@ -1,4 +1,4 @@
-//! Finished days that the ledger has put away, read back from where its records are kept.
+//! Evicts the trades of finished days from memory, and loads them from the store on demand.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -12,23 +12,22 @@ use crate::settlement::day::Day;
 use crate::settlement::trades::Kept;
 use crate::types::{Date, DayState};
 
-/// Days read back stay at hand while they have no more trades than this together. A trade
-/// takes some 70 bytes.
+/// Maximum total number of trades in the cache of loaded days. A trade takes about 70 bytes.
 const AT_HAND: u64 = 1 << 17;
-/// So many stay however large they are: whoever reads on from one day into the next asks
-/// for both in turns.
+/// Number of days that stay cached regardless of their size. A reader that crosses from one day
+/// into the next requests both alternately.
 const AT_HAND_DAYS: usize = 2;
 
-/// Where the records are that a ledger gave with [`Ledger::take_changes`].
+/// The store that holds the records which a ledger returned from [`Ledger::take_changes`].
 pub trait StoredRecords: fmt::Debug + Send + Sync {
-    /// Reads the records whose keys begin with these bytes, in order.
+    /// Passes each record whose key starts with `prefix` to `take`, in order of key.
     ///
     /// # Errors
-    /// When they cannot be read.
+    /// Fails if the records cannot be read.
     fn read(&self, prefix: &[u8], take: &mut dyn FnMut(&[u8], &[u8])) -> Result<(), String>;
 }
 
-/// Records in memory.
+/// An in-memory store.
 impl StoredRecords for BTreeMap<Vec<u8>, Vec<u8>> {
     fn read(&self, prefix: &[u8], take: &mut dyn FnMut(&[u8], &[u8])) -> Result<(), String> {
         let from_first = self.range(prefix.to_vec()..);
@@ -38,28 +37,29 @@ impl StoredRecords for BTreeMap<Vec<u8>, Vec<u8>> {
     }
 }
 
-/// Brings back what a ledger has put away. Cheap to clone.
+/// Loads and caches the days that a ledger has evicted. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct DayStore(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
     records: Box<dyn StoredRecords>,
-    /// Held while a day is read, which many may ask for at once.
+    /// Held while a day is loaded, so that concurrent requests load it only once.
     reading: Mutex<()>,
-    /// The one that was asked for last is the last.
+    /// The cached days, with the most recently used day last.
     at_hand: Mutex<VecDeque<Arc<Day>>>,
 }
 
 impl DayStore {
-    /// Reads from these records.
+    /// Creates a store that loads days from `records`.
     #[must_use]
     pub fn new(records: impl StoredRecords + 'static) -> Self {
         let (reading, at_hand) = (Mutex::default(), Mutex::default());
         Self(Arc::new(Inner { records: Box::new(records), reading, at_hand }))
     }
 
-    /// A day that was put away, with its trades. Nothing of it changes any more.
+    /// Returns an evicted day with its trades, from the cache or the store. An evicted day never
+    /// changes.
     pub(crate) fn day(&self, away: &Day) -> Result<Arc<Day>, CorruptRecord> {
         if let Some(day) = self.at_hand(away) {
             return Ok(day);
@@ -115,7 +115,7 @@ impl DayStore {
     }
 }
 
-/// A day whose trades are put away, to have them read back with no ledger in hand.
+/// A handle to an evicted day. It allows loading the day's trades without access to the ledger.
 #[derive(Clone, Debug)]
 pub struct PutAway {
     day: Day,
@@ -123,30 +123,32 @@ pub struct PutAway {
 }
 
 impl PutAway {
-    /// Has the trades at hand for whoever looks at the day next.
+    /// Loads the day's trades into the cache, so that the next reader need not wait for the disk.
     ///
     /// # Errors
-    /// When they cannot be read as they were.
+    /// Fails if the trades cannot be read, or differ from those that were evicted.
     pub fn fetch(&self) -> Result<(), CorruptRecord> {
         self.store.day(&self.day).map(drop)
     }
 }
 
 impl Ledger {
-    /// Days that nothing can change any more and nobody works on, whose trades are still
-    /// here: they are final, and a later one is open.
+    /// Returns the days whose trades can be evicted but are still in memory. Such a day is final,
+    /// and a later day has been opened.
     #[must_use]
     pub fn finished_days(&self) -> Vec<Date> {
         let finished =
             |(_, day): &(&Date, &Day)| day.state == DayState::Final && !day.is_put_away();
-        // They were put away from the first on: what is still here is among the last.
+        // Days are evicted oldest first, so the days that are still in memory are the most recent.
         let days = self.days.iter().rev().skip(1).take_while(finished);
         days.map(|(date, _)| *date).collect()
     }
 
-    /// Lets go of a finished day's trades, which the store can bring back: it must have
-    /// what [`Ledger::take_changes`] gave since the day was final. Whoever asks this ledger
-    /// and whatever it decides cannot tell.
+    /// Evicts a finished day's trades from memory. Eviction affects no query result and no
+    /// decision.
+    ///
+    /// `store` must already contain all changes from [`Ledger::take_changes`] up to the day's
+    /// finalization.
     pub fn put_away(&mut self, date: Date, store: &DayStore) {
         let is_last = self.days.last_key_value().is_none_or(|(last, _)| *last == date);
         let days = self.days.open(&Marked::NOTHING);
@@ -155,7 +157,7 @@ impl Ledger {
         }
     }
 
-    /// The day, if its trades are put away.
+    /// Returns a handle to the day if its trades are evicted.
     #[must_use]
     pub fn put_away_day(&self, date: Date) -> Option<PutAway> {
         let day = self.days.get(&date)?;

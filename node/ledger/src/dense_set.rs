@@ -1,6 +1,6 @@
-//! Sets of numbers that count up from nought or one.
+//! A bit set for numbers that are assigned consecutively from 0 or 1.
 
-/// A set of small numbers that is emptied in the time of its members.
+/// A set of small numbers. Emptying it takes time proportional to the number of members.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DenseSet {
     /// One bit per number.
@@ -9,7 +9,7 @@ pub(crate) struct DenseSet {
 }
 
 impl DenseSet {
-    /// Adds a number; says whether it is new.
+    /// Adds a number, and returns whether it was absent.
     pub(crate) fn insert(&mut self, number: u32) -> bool {
         let (word, bit) = place(number);
         if self.words.len() <= word {
@@ -34,9 +34,9 @@ impl DenseSet {
         self.members.len()
     }
 
-    /// Brings the members in order.
+    /// Sorts the members.
     pub(crate) fn sort(&mut self) {
-        // Looking through all words is the cheaper way unless they are mostly empty.
+        // Scanning the bitmap is cheaper than sorting, unless the bitmap is sparse.
         if self.members.len() < self.words.len() / 8 {
             self.members.sort_unstable();
             return;
@@ -51,7 +51,8 @@ impl DenseSet {
         }
     }
 
-    /// Empties the set; its members in the order they came, or sorted.
+    /// Empties the set and returns its members. They are in insertion order, unless `sort` was
+    /// called.
     pub(crate) fn take(&mut self) -> Vec<u32> {
         for number in &self.members {
             let (word, _) = place(*number);
@@ -73,7 +74,7 @@ impl FromIterator<u32> for DenseSet {
     }
 }
 
-/// The word that holds a number's bit, and the bit.
+/// Returns the index of the word that holds a number's bit, and the mask of that bit.
 fn place(number: u32) -> (usize, u64) {
     (usize::try_from(number / 64).unwrap_or(usize::MAX), 1 << (number % 64))
 }

@@ -1,4 +1,4 @@
-//! Digests of sets of records that are kept up to date record by record.
+//! Incrementally maintained digests of sets of records.
 //!
 //! A digest is the sum modulo 2^256 of SHA-256(len(key) as u32 || key || value)
 //! over all records. Replacing a record subtracts its old hash and adds the
@@ -19,7 +19,7 @@ impl fmt::Display for Digest {
     }
 }
 
-/// Bytes as lower-case hexadecimal digits.
+/// Displays bytes as lower-case hexadecimal digits.
 pub(crate) struct Hex<'a>(pub(crate) &'a [u8]);
 
 impl fmt::Display for Hex<'_> {
@@ -34,8 +34,8 @@ impl fmt::Debug for Digest {
     }
 }
 
-/// SHA-256 of one record, with the key's length so that key and value cannot
-/// shift. A digest is the sum of these.
+/// Returns the SHA-256 of one record. The key's length is included, so that the boundary between
+/// key and value is unambiguous. A digest is the sum of these hashes.
 #[must_use]
 pub fn record_hash(key: &[u8], value: &[u8]) -> [u8; 32] {
     let mut hasher = Sha256::new();
@@ -45,7 +45,7 @@ pub fn record_hash(key: &[u8], value: &[u8]) -> [u8; 32] {
     hasher.finalize().into()
 }
 
-/// The same of a record that lies in one piece, its key's length in front.
+/// Like `record_hash`, for a record that is already laid out as key length, key and value.
 pub(crate) fn hash_of(record: &[u8]) -> [u8; 32] {
     Sha256::digest(record).into()
 }
@@ -53,7 +53,7 @@ pub(crate) fn hash_of(record: &[u8]) -> [u8; 32] {
 /// A sum modulo 2^256 of hashes read as big-endian numbers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct HashSum {
-    /// Least significant first.
+    /// The 64-bit limbs, least significant first.
     limbs: [u64; 4],
 }
 
@@ -108,7 +108,7 @@ mod tests {
         one.add(&a);
         one.add(&b);
         let mut other = HashSum::default();
-        other.subtract(&[0xff; 32]); // as if 1 were added
+        other.subtract(&[0xff; 32]); // equivalent to adding 1
         other.add(&b);
         other.add(&a);
         other.add(&[0xff; 32]);

@@ -1,74 +1,76 @@
-//! What the log replicates: who asked for what, and when the leader stamped it; and what
-//! large commands are made of.
+//! Log entries: a command with its actor, request id and the leader's timestamp. Also defines the
+//! payloads of large commands.
 
 use crate::command::Command;
 use crate::types::{AccountKind, BankId, Date, Fen, InstrumentCode, LedgerTime, Quantity, Trade};
 
-/// One command with its place in the log.
+/// One command with its position in the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// Raft term of the log entry.
     pub term: u64,
     /// Index of the log entry; several commands may share it.
     pub log_index: u64,
-    /// The leader's clock when it proposed; ledger time is the greatest seen.
+    /// The leader's clock when it proposed the entry. Ledger time is the greatest such value so
+    /// far.
     pub proposed_at: LedgerTime,
-    /// Random bytes of the leader's; zeros in the log of earlier programs.
+    /// Random bytes chosen by the leader. All zeros in logs written by older releases.
     pub salt: [u8; 32],
-    /// Who asked, from the certificate, e.g. `exchange/sh`.
+    /// The caller's identity from its TLS certificate, e.g. `exchange/sh`.
     pub actor: String,
-    /// The client's request id and content; `None` for commands a leader
-    /// proposes itself, which are idempotent by their own content.
+    /// The client's request id and fingerprint. `None` for commands that the leader proposes
+    /// automatically, which are idempotent by design.
     pub request: Option<Request>,
-    /// What to do.
+    /// The command to execute.
     pub command: Command,
 }
 
-/// Identifies a client's request: same actor and id, same answer for ever.
+/// Identifies a client's request. A retry with the same actor and id gets the same response for 30
+/// days of ledger time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// 1 to 64 characters of `[A-Za-z0-9._:-]`.
+    /// The request id: 1 to 64 characters of `[A-Za-z0-9._:-]`.
     pub id: String,
-    /// SHA-256 of the request as it was written; other content under the same id is refused.
+    /// SHA-256 of the request as it was sent. Different content under the same id is rejected.
     pub fingerprint: [u8; 32],
-    /// The same of its canonical form, when it was written otherwise: requests that say the
-    /// same have this in common.
-    /// Few have one, and every command is moved about: so it lies elsewhere.
+    /// SHA-256 of the request's canonical form, if it was sent in another form. Requests with equal
+    /// values have the same canonical form. It is boxed, because it is rare and entries are moved
+    /// often.
     pub canonical: Option<Box<[u8; 32]>>,
-    /// The participant's signature, if one came with it.
+    /// The participant's signature, if the request was signed.
     pub signed: Option<Box<crate::proof::Signed>>,
 }
 
 impl Request {
-    /// A request that is written in its canonical form.
+    /// Creates an unsigned request that was sent in its canonical form.
     #[must_use]
     pub fn new(id: impl Into<String>, fingerprint: [u8; 32]) -> Self {
         Self { id: id.into(), fingerprint, canonical: None, signed: None }
     }
 }
 
-/// What a cluster is, fixed for its life.
+/// A cluster's identity and initial members. The genesis never changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Genesis {
-    /// Name that every peer call carries.
+    /// The cluster id, which every peer call carries.
     pub cluster_id: String,
-    /// `dual-city` or `single-city`.
+    /// The layout's name: `dual-city`, `witnessed` or `single-city`.
     pub layout: String,
     /// Name and members of each city.
     pub cities: Vec<(String, Vec<Member>)>,
 }
 
-/// A node as the cluster was formed with it.
+/// An initial member of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Member {
     /// Raft id, never reused.
     pub node_id: u64,
-    /// Random id of the node's data folder: an id that comes back with another
-    /// one has forgotten what it acknowledged, and is refused by its peers.
+    /// Random id of the node's data folder. A node that returns with a different storage id has
+    /// lost the entries that it acknowledged, so its peers refuse it.
     pub storage_id: [u8; 16],
 }
 
-/// An account as it is taken over from books kept elsewhere.
+/// An account and its opening balances, imported from another system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpeningBooks {
     /// Unified social credit code, as sent.
@@ -76,19 +78,20 @@ pub struct OpeningBooks {
     /// Legal name, 1 to 200 bytes.
     pub name: String,
     pub kind: AccountKind,
-    /// At most one per instrument.
+    /// The opening holdings, at most one per instrument.
     pub holdings: Vec<OpeningHolding>,
-    /// Bank and money there, > 0; at most one per bank.
+    /// The opening cash balances, at most one per bank. Each must be greater than 0.
     pub cash: Vec<(BankId, Fen)>,
 }
 
-/// What a taken-over account holds of one instrument.
+/// An imported account's opening holding of one instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OpeningHolding {
     pub instrument: InstrumentCode,
-    /// In the registered position, >= 0.
+    /// The quantity in the registered position, 0 or more.
     pub registered: Quantity,
-    /// In the trading position, >= 0; both together > 0.
+    /// The quantity in the trading position, 0 or more. The sum of both positions must be greater
+    /// than 0.
     pub trading: Quantity,
 }
 
@@ -96,21 +99,21 @@ pub struct OpeningHolding {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chunk {
     pub date: Date,
-    /// From 1, without gaps.
+    /// The chunk's number. Chunks are numbered from 1 without gaps.
     pub number: u32,
     /// 1 to 8,192 trades.
     pub trades: Vec<Trade>,
 }
 
-/// What the exchange says it sent.
+/// The exchange's summary of the trades that it sent for a day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Manifest {
-    /// Trades in the stream.
+    /// Number of trades in the stream.
     pub trade_count: u64,
-    /// Sum of their tonnes.
+    /// Total quantity of the trades.
     pub quantity: Quantity,
-    /// Sum of price x quantity.
+    /// Sum of price times quantity over all trades.
     pub amount: Fen,
-    /// Over all trades in order: `docs/formats.md`.
+    /// SHA-256 of all trades in order, as specified in `docs/formats.md`.
     pub trades_sha256: [u8; 32],
 }

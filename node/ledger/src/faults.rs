@@ -1,11 +1,12 @@
-//! States that the rules exclude. No request can cause one, so each comes from a fault in the
-//! program or in a node's memory. `docs/runbooks/ledger-fault.md` says what operators do.
+//! Faults: states that the rules exclude. No request can cause one, so each comes from a bug or
+//! from corruption of a node's memory.
 //!
 //! - A command that finds a fault before it changes anything is rejected, and an alarm is raised.
 //! - A fault that is found in the middle of a change leaves the state corrupt. The caller of
 //!   [`Ledger::apply`] must check [`Ledger::corruption`] before it stores or shows the state.
 //!
-//! Before version 12 of the rules, a command goes on as it always did and only raises the alarm.
+//! Before version 12 of the rules, the command continues and only the alarm is raised. The
+//! operators' runbook is `docs/runbooks/ledger-fault.md`.
 
 use std::fmt;
 
@@ -25,7 +26,7 @@ pub(crate) struct Faults {
 }
 
 impl Ledger {
-    /// Describes the first fault after which the ledger could go on.
+    /// Describes the first fault after which the ledger could continue.
     #[must_use]
     pub fn inconsistency(&self) -> Option<&str> {
         self.faults.inconsistency.as_deref()
@@ -47,7 +48,7 @@ impl Ledger {
         fault.get_or_insert_with(|| what.to_string());
     }
 
-    /// Reports that something is missing which the command has already checked or an index names.
+    /// Reports a missing item that the command has already validated, or that an index refers to.
     #[cold]
     pub(crate) fn report_missing<T: fmt::Debug>(&mut self, what: T) {
         self.report_corruption(format_args!("{what:?} is missing"));
@@ -74,7 +75,8 @@ impl Ledger {
         }
     }
 
-    /// Checks that the account's position still holds the tonnes that `claim` has reserved there.
+    /// Checks that the account's position still holds the allowances that `claim` has reserved
+    /// there.
     pub(crate) fn require_reserved(
         &self,
         claim: fmt::Arguments<'_>,

@@ -1,14 +1,15 @@
-//! Canonical bytes that outsiders compute too: `docs/formats.md`.
+//! Canonical encodings and hashes that third parties also compute. They are specified in
+//! `docs/formats.md`.
 
 use sha2::{Digest as _, Sha256};
 
 use crate::receipt::BankClearing;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade, TradeKind};
 
-/// Bytes of one trade in every canonical format.
+/// Size of one trade in every canonical format, in bytes.
 pub const TRADE_BYTES: usize = 65;
 
-/// SHA-256 over a day's stream of trades, one by one.
+/// Incrementally computes the SHA-256 of a day's stream of trades.
 #[derive(Clone, Debug)]
 pub struct TradesHasher(Sha256);
 
@@ -26,20 +27,20 @@ impl TradesHasher {
         self.0.update(trade_bytes(trade));
     }
 
-    /// The hash of a manifest.
+    /// Returns the hash, which a manifest must match.
     #[must_use]
     pub fn finish(self) -> [u8; 32] {
         self.0.finalize().into()
     }
 }
 
-/// One trade: all its fields in the order of the wire format, big-endian.
+/// Encodes a trade: all its fields in the order of the wire format, big-endian.
 #[must_use]
 pub fn trade_bytes(trade: &Trade) -> [u8; TRADE_BYTES] {
     let mut bytes = [0; TRADE_BYTES];
     let mut rest = bytes.as_mut_slice();
     let mut put = |field: &[u8]| {
-        // The fields' lengths add up to TRADE_BYTES; the golden test holds them to it.
+        // The fields' lengths add up to `TRADE_BYTES`. The golden test checks this.
         if let Some((place, after)) = std::mem::take(&mut rest).split_at_mut_checked(field.len()) {
             place.copy_from_slice(field);
             rest = after;
@@ -75,26 +76,26 @@ pub(crate) fn kind_from_number(number: u8) -> Option<TradeKind> {
     }
 }
 
-/// Tonnes that an account bought less those it sold, in one instrument.
+/// An account's net purchase of one instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GoodsLine {
     pub account: AccountId,
     pub instrument: InstrumentCode,
-    /// Bought - sold.
+    /// The quantity bought minus the quantity sold.
     pub net: Quantity,
 }
 
-/// Money that an account received less what it paid, at one bank.
+/// An account's net receipt of money at one bank.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CashLine {
     pub account: AccountId,
     pub bank: BankId,
-    /// Received - paid.
+    /// The amount received minus the amount paid.
     pub net: Fen,
 }
 
-/// SHA-256 over a day's clearing. Each list in ascending order of its key, one
-/// line for every key with a trade, even when it nets to zero.
+/// Returns the SHA-256 of a day's clearing. Each list must be sorted by its key. It must have one
+/// line for every key with a trade, even if the line nets to zero.
 #[must_use]
 pub fn clearing_sha256(
     date: Date,
@@ -110,7 +111,7 @@ pub fn clearing_sha256(
     hasher.finish()
 }
 
-/// The same, line by line: lists of millions of lines need not exist.
+/// Computes `clearing_sha256` incrementally, so that lists of millions of lines need not be built.
 pub(crate) struct ClearingHasher(Sha256);
 
 impl ClearingHasher {
@@ -126,7 +127,8 @@ impl ClearingHasher {
         Self(hasher)
     }
 
-    /// Number of the goods lines, or of the cash lines after them, that follow.
+    /// Adds the number of lines that follow. Call it before the allowance lines, and again before
+    /// the cash lines.
     pub(crate) fn count(&mut self, lines: usize) {
         self.0.update(count_bytes(lines));
     }
@@ -154,7 +156,7 @@ impl ClearingHasher {
     }
 }
 
-/// Counts are bounded far below u32 by the day's trades.
+/// Encodes a count. The day's number of trades keeps it far below `u32::MAX`.
 pub(crate) fn count_bytes(count: usize) -> [u8; 4] {
     u32::try_from(count).unwrap_or(u32::MAX).to_be_bytes()
 }

@@ -14,18 +14,19 @@ use crate::types::{AccountId, Date, DayState, InstrumentCode, Price, Quantity};
 /// One instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Instrument {
-    /// Ever created.
+    /// Total quantity ever issued.
     pub(crate) issued: Quantity,
-    /// In all positions of all accounts.
+    /// Total quantity in all positions of all accounts.
     pub(crate) held: Quantity,
     /// Base of the next day's price limits.
     pub(crate) last_close: Price,
-    /// `None` while the last close is the reference price of the registration.
+    /// The date of the last close. `None` while `last_close` is still the reference price from the
+    /// registration.
     pub(crate) last_close_date: Option<Date>,
 }
 
 impl Ledger {
-    /// The instrument, or a rejection that names the field.
+    /// Returns the instrument, or a rejection that names `field`.
     pub(crate) fn known_instrument(
         &self,
         instrument: InstrumentCode,
@@ -74,7 +75,7 @@ impl Ledger {
             last_close_date: None,
         };
         self.put(record::Instrument(instrument), registered);
-        // A day that is open already takes trades of the new instrument too.
+        // A day that is already open also accepts trades of the new instrument.
         let open = self.days.last_key_value().filter(|(_, day)| {
             day.state == DayState::Open || day.suspended_from == Some(DayState::Open)
         });
@@ -85,7 +86,7 @@ impl Ledger {
         Ok(Receipt::Done)
     }
 
-    /// Says until when an instrument can meet obligations.
+    /// Sets or clears the last day on which an instrument can be used for compliance obligations.
     pub(crate) fn set_usable_until(
         &mut self,
         instrument: InstrumentCode,
@@ -135,7 +136,7 @@ impl Ledger {
     }
 }
 
-/// The other side of units that an issuance creates.
+/// Returns the balancing posting for newly issued allowances.
 pub(crate) fn from_issuance(instrument: InstrumentCode, quantity: Quantity) -> Posting {
     let quantity = Quantity(quantity.0.saturating_neg());
     Posting::GoodsControl { instrument, control: GoodsControl::Issued, quantity }

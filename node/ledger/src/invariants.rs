@@ -1,4 +1,4 @@
-//! What must hold after every entry, checked from scratch.
+//! The invariants that must hold after every entry, checked from scratch.
 
 use std::collections::BTreeMap;
 
@@ -13,28 +13,28 @@ use crate::settlement::price::PriceLine;
 use crate::totals::PositionTotals;
 use crate::types::{DayState, TradeStatus};
 
-/// How much was checked.
+/// The number of items of each kind that an invariant check covered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct InvariantReport {
     /// Accounts whose positions and cash were added up.
     pub accounts: u64,
-    /// Holdings in one instrument.
+    /// Holdings, counted once per account and instrument.
     pub holdings: u64,
-    /// Instruments whose issued tonnes are all held.
+    /// Instruments whose issued quantity is fully accounted for.
     pub instruments: u64,
     /// Banks whose balance is the sum of their sub-ledgers and control accounts.
     pub banks: u64,
     /// Days whose counters agree with their trades.
     pub days: u64,
-    /// Trades behind those counters.
+    /// Trades of the checked days.
     pub trades: u64,
-    /// Pledges, whatever became of them.
+    /// Pledges in any state.
     pub pledges: u64,
-    /// Remembered answers that decode and are indexed.
+    /// Stored responses that decode and are indexed.
     pub answers: u64,
 }
 
-/// An invariant that does not hold: the ledger must not go on.
+/// A violated invariant. The ledger must not continue.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("broken invariant: {0}")]
 pub struct BrokenInvariant(pub String);
@@ -43,7 +43,7 @@ impl Ledger {
     /// Checks every invariant over the whole state.
     ///
     /// # Errors
-    /// The first invariant that does not hold.
+    /// Returns the first violated invariant.
     pub fn check_invariants(&self) -> Result<InvariantReport, BrokenInvariant> {
         let mut report = self.check_conservation()?;
         self.check_withdrawals()?;
@@ -62,11 +62,13 @@ impl Ledger {
         Ok(report)
     }
 
-    /// The part of [`Ledger::check_invariants`] that may follow every single entry: no tonne
-    /// and no fen came or went, and nobody has less than nothing. Costs a look at each account.
+    /// Checks that allowances and money are conserved and that no balance is negative.
+    ///
+    /// This part of [`Ledger::check_invariants`] is cheap enough to run after every entry. Its cost
+    /// is linear in the number of accounts.
     ///
     /// # Errors
-    /// The first invariant that does not hold.
+    /// Returns the first violated invariant.
     pub fn check_conservation(&self) -> Result<InvariantReport, BrokenInvariant> {
         if let Some(fault) = self.corruption().or(self.inconsistency()) {
             return Err(BrokenInvariant(fault.to_owned()));
@@ -77,7 +79,7 @@ impl Ledger {
         Ok(report)
     }
 
-    /// Issued = held + what went for good; no position is negative.
+    /// Checks that issued = held + retired for each instrument, and that no position is negative.
     fn check_holdings(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
         let mut held: BTreeMap<_, i128> = BTreeMap::new();
         ensure(self.accounts.len() == self.balances.len(), || {
@@ -86,8 +88,9 @@ impl Ledger {
         let pending_in: DenseSet = self.pending_in.iter().map(|id| id.0).collect();
         for (number, stored) in (1_u32..).zip(self.balances.iter()) {
             count(&mut report.accounts);
-            // One that changed again under version 10 stays listed, and need not be.
-            // From version 12 on, a surrender or a security can empty the position before a day opens.
+            // An account that changed again under version 10 of the rules stays in the index, which
+            // is harmless. From version 12, a surrender or a security can empty the position before
+            // a day opens.
             let is_indexed = match pending_in.contains(number) {
                 true => stored.has_pending_in() || self.rules_version() >= FINANCIAL_CONTROLS,
                 false => !stored.wait_for_opening(),
@@ -129,19 +132,19 @@ impl Ledger {
         ensure(held.is_empty(), || format!("unregistered instruments are held: {held:?}"))
     }
 
-    /// The kept sums by position are those of all accounts.
+    /// Checks that the cached totals per position equal the sums over all accounts.
     fn check_totals(&self) -> Result<(), BrokenInvariant> {
         let mut sums = PositionTotals::default();
         self.all_balances().for_each(|(_, balances)| sums.add(balances));
         let same = self.instruments.keys().all(|code| sums.of(*code) == self.totals.of(*code));
-        // What is dirty comes back into the sums when it is sealed.
+        // Changed balances are added back to the totals only when the ledger is sealed.
         ensure(same || !self.is_sealed(), || {
             format!("positions add up to {sums:?}, kept are {:?}", self.totals)
         })
     }
 
-    /// Deposited + interbank - withdrawn = sub-ledgers + fees + reserve +
-    /// suspense + proceeds; interbank sums to zero.
+    /// Checks that deposited + interbank - withdrawn = accounts' balances + fees + reserve +
+    /// suspense + proceeds at each bank, and that the interbank positions sum to zero.
     fn check_money(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
         let mut sums: BTreeMap<_, i128> = BTreeMap::new();
         for (number, balances) in self.all_balances() {
@@ -186,7 +189,7 @@ impl Ledger {
         ensure(sums.is_empty(), || format!("money at unknown banks: {sums:?}"))
     }
 
-    /// Nothing came to an account, and nothing was asked of it, after its end.
+    /// Checks that no closed account has assets, debts or undelivered trades.
     fn check_closed(&self) -> Result<(), BrokenInvariant> {
         if let Some((date, id)) = self.waiting_parties().find(|(_, id)| self.is_closed(*id)) {
             let what = format!("a trade of account {} on {date} is not delivered yet", id.0);
@@ -197,8 +200,8 @@ impl Ledger {
         kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))
     }
 
-    /// The money in `pending_out` equals the open withdrawals, the frozen amounts and the locked
-    /// proceeds. Claims belong to known accounts and banks.
+    /// Checks that the money in `pending_out` equals the open withdrawals plus the frozen amounts
+    /// and the locked proceeds, and that claims belong to known accounts and banks.
     fn check_withdrawals(&self) -> Result<(), BrokenInvariant> {
         let mut asked: BTreeMap<_, i128> = BTreeMap::new();
         let last = self.withdrawals_asked();
@@ -243,8 +246,11 @@ impl Ledger {
         Ok(())
     }
 
-    /// What is pledged is what open pledges and securities hold, what is frozen is what
-    /// freezes hold, and a pledge's stays are the freezes that name it.
+    /// Checks the pledged and frozen positions against their causes:
+    ///
+    /// - The pledged quantity equals the total of the open pledges and securities.
+    /// - The frozen quantity equals the total of the freezes.
+    /// - A pledge's count of stays equals the number of freezes that name it.
     fn check_encumbered(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
         let mut pledged: BTreeMap<_, i128> = BTreeMap::new();
         let mut frozen: BTreeMap<_, i128> = BTreeMap::new();
@@ -305,7 +311,7 @@ impl Ledger {
         ensure(nothing_else, || format!("pledged {pledged:?} and frozen {frozen:?} of nobody"))
     }
 
-    /// Only the last day may be unresolved.
+    /// Checks that every day except the last is final.
     fn check_days_in_order(&self) -> Result<(), BrokenInvariant> {
         let Some((last, _)) = self.days.last_key_value() else { return Ok(()) };
         for (date, day) in self.days.range(..last) {
@@ -334,8 +340,8 @@ impl Ledger {
     }
 }
 
-/// The day's counters, totals and price lines agree with its trades, and no
-/// trade was tried out of turn.
+/// Checks that the day's counters, totals and price lines agree with its trades, and that delivery
+/// was attempted in order.
 fn check_day(day: &Day) -> Result<(), BrokenInvariant> {
     let date = day.date;
     let (mut stream, mut immediate) = (Totals::default(), Totals::default());
@@ -403,7 +409,7 @@ fn too_large(day: &Day) -> BrokenInvariant {
     BrokenInvariant(format!("totals of {} overflow", day.date))
 }
 
-/// Counts one; says so.
+/// Increments `counter` and returns `true`.
 fn count(counter: &mut u64) -> bool {
     *counter = counter.saturating_add(1);
     true

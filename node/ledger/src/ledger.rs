@@ -1,4 +1,4 @@
-//! The ledger itself: applying entries in order and sealing what they changed.
+//! The ledger's state, and the application of log entries in order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,27 +39,27 @@ use crate::types::{
     AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Price, Quantity,
 };
 
-/// Accounts whose balances are fetched together before they are worked on: few enough to stay in
-/// the nearest cache.
+/// Number of accounts whose balances are prefetched together. It is small enough for the balances
+/// to stay in the L1 cache.
 pub(crate) const READ_AHEAD: usize = 32;
 
 /// The whole state of the registry.
 ///
-/// Everything that [`Ledger::apply`] reads is part of [`Ledger::records`];
-/// indexes beside it are rebuilt by [`Ledger::load`].
+/// Everything that [`Ledger::apply`] reads is part of [`Ledger::records`], except for indexes,
+/// which [`Ledger::load`] rebuilds.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
     pub(crate) genesis: Recorded<Option<Genesis>>,
-    /// The cluster as it stands since; there as soon as the genesis is.
+    /// The current cluster topology. It exists whenever the genesis does.
     pub(crate) topology: Recorded<Option<Arc<Topology>>>,
-    /// What this registry was made of, if it is a restoration.
+    /// The origin of this registry, if it was restored from a backup.
     pub(crate) restoration: Recorded<Option<Restoration>>,
-    /// Greatest time any leader has stamped.
+    /// Ledger time: the greatest timestamp of any applied entry.
     pub(crate) now: Recorded<LedgerTime>,
-    /// An account's place is its number less one.
+    /// The accounts. An account's index is its number minus one.
     pub(crate) accounts: Recorded<Segmented<Account>>,
-    /// What each account holds, in the same places; apart, because it is read
-    /// and written for every trade.
+    /// The accounts' balances, indexed like `accounts`. They are stored separately, because every
+    /// trade reads and writes them.
     pub(crate) balances: Recorded<Segmented<Balances>>,
     pub(crate) holders: Recorded<Holders>,
     pub(crate) reorganisations: Recorded<BTreeMap<u64, Reorganisation>>,
@@ -71,18 +71,19 @@ pub struct Ledger {
     pub(crate) answers: Recorded<Answers>,
     pub(crate) journal: Journal,
     pub(crate) counters: Recorded<Counters>,
-    /// Commands that wait for a checker.
+    /// Commands that are waiting for a checker.
     pub(crate) proposals: Recorded<Proposals>,
     pub(crate) withdrawals: Recorded<OpenWithdrawals>,
-    /// Payments whose bank's reference was given.
+    /// Payments that were booked with a bank reference.
     pub(crate) payments: Recorded<Payments>,
-    /// What accounts owe the reserve at a bank; nothing is no entry.
+    /// Each account's cash debt to the reserve at a bank. Zero debts have no entry.
     pub(crate) claims: Recorded<BTreeMap<(AccountId, BankId), Fen>>,
     pub(crate) compliance: Recorded<Compliance>,
     pub(crate) pledges: Recorded<Pledges>,
     pub(crate) freezes: Recorded<Freezes>,
     pub(crate) pledge_numbers: Recorded<PledgeNumbers>,
-    /// Until when an instrument can meet obligations; open is no entry.
+    /// The last day on which each instrument can be used for obligations. Instruments without a
+    /// limit have no entry.
     pub(crate) usable_until: Recorded<BTreeMap<InstrumentCode, Date>>,
     pub(crate) inclusive: Recorded<Inclusive>,
     pub(crate) repos: Recorded<Repos>,
@@ -90,16 +91,16 @@ pub struct Ledger {
     pub(crate) earlier_totals: Recorded<BTreeMap<InstrumentCode, EarlierTotals>>,
     pub(crate) carry_over_limits: Recorded<BTreeMap<(AccountId, InstrumentCode), CarryOverLimit>>,
     pub(crate) locks: Recorded<Book<Lock>>,
-    /// The last day of each.
+    /// The last day of each consent that a firm gave a bank.
     pub(crate) consents: Recorded<BTreeMap<(AccountId, BankId), Date>>,
-    /// What sellers owe the reserve; nothing is no entry.
+    /// The allowances that sellers owe the reserve. Zero debts have no entry.
     pub(crate) tonnes_owed: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
     /// The last day whose trades an account has paid fees for.
     pub(crate) fees_charged: Recorded<BTreeMap<AccountId, Date>>,
     pub(crate) policies: Recorded<Policies>,
     pub(crate) certificates: Recorded<Certificates>,
     pub(crate) signing_keys: Recorded<SigningKeys>,
-    /// By role: the day from which it must sign.
+    /// For each role, the day from which it must sign its requests.
     pub(crate) demands: Recorded<BTreeMap<u32, Date>>,
     // `records/kinds.rs` describes the following tables.
     pub(crate) opening_balances: Recorded<BTreeMap<u32, Vec<(BankId, Fen)>>>,
@@ -123,13 +124,14 @@ pub struct Ledger {
     pub(crate) refused_help: Recorded<BTreeMap<u64, u64>>,
     pub(crate) earlier_issuances: Recorded<BTreeMap<u64, u64>>,
 
-    /// Index: who has the account of a legal entity.
+    /// Index from a legal entity's credit code to its account.
     pub(crate) by_uscc: CodeIndex,
     /// Index: the accounts of provincial authorities, which every sale is checked against.
     pub(crate) provincial_accounts: BTreeSet<AccountId>,
-    /// Index: accounts whose balances wait for the next opening, some of them repeatedly.
+    /// Index of the accounts whose balances must be rewritten when the next day opens. It may
+    /// contain duplicates.
     pub(crate) pending_in: Vec<AccountId>,
-    /// Index: what all accounts hold together.
+    /// Index of the total holdings of all accounts, by instrument and position.
     pub(crate) totals: PositionTotals,
 
     pub(crate) digests: Digests,
@@ -137,21 +139,21 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    /// An empty ledger, before its genesis.
+    /// Creates an empty ledger without a genesis.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Applies one committed entry: same state and entry, same answer on every node.
+    /// Applies one committed entry. The same state and entry give the same response on every node.
     ///
-    /// A rejection is a replicated answer, not a fault; it moves nothing.
+    /// A rejection is a replicated response, not a fault. It changes no balance.
     pub fn apply(&mut self, entry: &Entry) -> Answer {
         let request = entry.request.as_ref();
         self.apply_keyed(entry, request.map(|request| RequestKey::of(&entry.actor, &request.id)))
     }
 
-    /// The same where the key of the entry's request is known.
+    /// Like `apply`, for a caller that has already computed the request's key.
     pub(crate) fn apply_keyed(&mut self, entry: &Entry, key: Option<RequestKey>) -> Answer {
         self.advance_time(entry.proposed_at);
         self.forget_expired_answers();
@@ -162,21 +164,22 @@ impl Ledger {
         };
         match known {
             Ok(Some(answer)) => answer,
-            // Not remembered: the id belongs to another content, or is no id.
+            // This rejection is not stored: the request id is invalid, or belongs to different
+            // content.
             Err(rejection) => self.answer(entry, Err(rejection)),
             Ok(None) => {
                 if let Err(rejection) = self.check_signature(entry) {
                     return self.answer(entry, Err(rejection));
                 }
-                // By the rules before the command, which may change them.
+                // Compute the fingerprint first, because the command may change the rules version.
                 let asked = request.map(|(key, of)| (key, &*of.id, self.fingerprint_of(of)));
                 let outcome = self
                     .check_procedure(&entry.actor, &entry.command)
                     .and_then(|()| self.carry_out_signed(entry));
                 self.note_inconsistency(&outcome);
                 let answer = self.answer(entry, outcome);
-                // Before the genesis there is no registry that could remember:
-                // the same request succeeds once there is one.
+                // Responses are not stored before the genesis, so that the same request can succeed
+                // after the cluster is bootstrapped.
                 if let Some((key, id, fingerprint)) = asked
                     && self.genesis.is_some()
                 {
@@ -187,27 +190,27 @@ impl Ledger {
         }
     }
 
-    /// Greatest time any leader has stamped.
+    /// Returns ledger time: the greatest timestamp of any applied entry.
     #[must_use]
     pub fn ledger_time(&self) -> LedgerTime {
         *self.now
     }
 
-    /// What this cluster is; `None` before the first command.
+    /// Returns the cluster's genesis, or `None` before the cluster is bootstrapped.
     #[must_use]
     pub fn genesis(&self) -> Option<&Genesis> {
         self.genesis.as_ref()
     }
 
     pub(crate) fn advance_time(&mut self, proposed_at: LedgerTime) {
-        // A new leader's clock may run behind.
+        // Ledger time never decreases, even if a new leader's clock lags.
         if proposed_at > self.now() {
             let marked = self.mark(record::Clock());
             *self.now.open(&marked) = proposed_at;
         }
     }
 
-    /// The same, as rules call it.
+    /// Returns ledger time. The rules use this name for `ledger_time`.
     pub(crate) fn now(&self) -> LedgerTime {
         *self.now
     }

@@ -1,15 +1,18 @@
 //! The registry's rules as a deterministic state machine.
 //!
-//! [`Ledger::apply`] takes one committed [`Entry`] and gives an [`Answer`];
-//! the same entries in the same order give the same state and the same answers
-//! on every node. Nothing here reads a clock, a file, the network or a hash
-//! map's order; money and tonnes are integers, and every sum is checked.
+//! [`Ledger::apply`] takes one committed [`Entry`] and returns an [`Answer`]. The same entries in
+//! the same order give the same state and the same responses on every node. This crate never reads
+//! a clock, a file or the network, and never depends on a hash map's order. Money and quantities
+//! are integers, and all arithmetic is checked.
 //!
-//! Reading order: [`types`](Trade), [`command`](Command), [`receipt`](Receipt)
-//! and [`rejection`](Reason) are the vocabulary; `ledger` applies and seals;
-//! `account`, `instrument` and `settlement` hold the rules; `records` and
-//! `digest` say how state is stored and compared; `invariants` what must
-//! always hold.
+//! Suggested reading order:
+//!
+//! - [`types`](Trade), [`command`](Command), [`receipt`](Receipt) and [`rejection`](Reason) define
+//!   the vocabulary.
+//! - `ledger` applies entries.
+//! - `account`, `instrument` and `settlement` hold the core rules.
+//! - `records` and `digest` define how state is stored and compared.
+//! - `invariants` checks the properties that must always hold.
 
 #![deny(clippy::float_arithmetic, clippy::arithmetic_side_effects, clippy::wildcard_enum_match_arm)]
 #![cfg_attr(

@@ -1,5 +1,7 @@
-//! Tonnes locked for a clearing house. They lie in the holder's `pending_out`, apart from what
-//! is pledged to banks; once the house has accepted, it alone releases or takes them.
+//! Allowances locked for a clearing house.
+//!
+//! They are held in the holder's `pending_out` position, separately from collateral pledged to
+//! banks. Once the house has accepted a lock, only the house can release or take them.
 
 use crate::account::positive_quantity;
 use crate::codec::Problem;
@@ -20,10 +22,10 @@ const LOCK: &str = "lock_id";
 const HOUSE: &str = "house_account_id";
 const QUANTITY: &str = "quantity_tco2e";
 
-/// What holders and houses ask. A house is known by its account.
+/// A command from a holder or a clearing house. A clearing house is identified by its account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LockCommand {
-    /// The holder sets registered tonnes aside.
+    /// The holder offers a lock, which reserves allowances from its registered position.
     Offer {
         account: AccountId,
         house: AccountId,
@@ -31,7 +33,7 @@ pub enum LockCommand {
         quantity: Quantity,
         reference: String,
     },
-    /// The holder takes an offer back.
+    /// The holder withdraws an offer.
     Withdraw {
         account: AccountId,
         lock: u64,
@@ -54,7 +56,7 @@ pub enum LockCommand {
     },
 }
 
-/// Where a lock stands.
+/// The state of a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LockState {
     Offered,
@@ -62,19 +64,19 @@ pub enum LockState {
     Ended,
 }
 
-/// One lock.
+/// Allowances that one holder has offered to, or locked for, a clearing house.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lock {
-    /// From 1.
+    /// The lock's number, counted from 1.
     pub number: u64,
     pub account: AccountId,
     pub house: AccountId,
     pub instrument: InstrumentCode,
-    /// What it still holds.
+    /// The quantity that the lock still holds.
     pub quantity: Quantity,
     pub taken: Quantity,
     pub state: LockState,
-    /// Of the contract or margin account at the house.
+    /// Reference of the contract or margin account at the clearing house.
     pub reference: String,
     pub offered_at: LedgerTime,
 }
@@ -178,7 +180,8 @@ impl Ledger {
         Ok(after)
     }
 
-    /// The rank against a court's freeze is unconfirmed, so nothing leaves a frozen account.
+    /// Transfers locked allowances to `to`. Nothing can be taken from a frozen account, because the
+    /// priority of a lock over a court freeze is not legally confirmed.
     fn take_lock(
         &mut self,
         lock: &Lock,
@@ -204,11 +207,11 @@ impl Ledger {
         let (left, document) = (after.quantity, document.to_owned());
         let what = EventKind::LockTaken { lock: number, account, house, left, document };
         self.post_and_record(what, postings);
-        // Both are parts of what was offered.
+        // Cannot overflow: both quantities are parts of the offered quantity.
         Ok(Lock { taken: lock.taken.checked_add(quantity).unwrap_or_default(), ..after })
     }
 
-    /// Another's is unknown here.
+    /// Returns a lock that is in one of `states`. Another party's lock is reported as unknown.
     fn lock_in(
         &self,
         number: u64,
@@ -232,7 +235,8 @@ impl Ledger {
         Err(Rejection::new(Reason::LockState, LOCK, message))
     }
 
-    /// Locks of a holder or a house, or all, in order of number, from the one after `after`.
+    /// Returns up to `limit` locks with numbers above `after`, in order. If `account` is set,
+    /// returns only the locks of that holder or clearing house.
     #[must_use]
     pub fn locks_after(&self, account: Option<AccountId>, after: u64, limit: usize) -> Vec<&Lock> {
         self.locks.after(EntryFilter { account, province: None }, after, limit)

@@ -1,4 +1,4 @@
-//! What the ledger answers to the commands that came with version 9 of the rules, or later.
+//! Receipts of the commands that were introduced in version 9 of the rules or later.
 
 use crate::compliance::{CarryOverApplication, CarryOverLimit, Offset, OffsetInstruction};
 use crate::lock::Lock;
@@ -9,26 +9,26 @@ use crate::stored::stored_enum;
 use crate::types::{AccountId, BankId, Date, Fen, Quantity};
 
 stored_enum! {
-    /// What was done.
+    /// The result of a successful command.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum MarketReceipt ("market receipt") {
-        /// An item of the other registry came, or had come before.
+        /// An offset item from the CCER registry was received, or had already been received.
         Offset = 1 {
             offset: Offset,
         }
-        /// The other registry is to be told something, or has answered.
+        /// An instruction for the CCER registry was created, or its response was recorded.
         Instruction = 2 {
             instruction: OffsetInstruction,
         }
-        /// Limits of carry-over were fixed.
+        /// Carry-over limits were fixed.
         Limits = 3 {
             limits: Vec<CarryOverLimit>,
         }
-        /// A carry-over was asked or declined.
+        /// A carry-over application was submitted or declined.
         Application = 4 {
             application: CarryOverApplication,
         }
-        /// Applications were carried out.
+        /// Carry-over applications were processed.
         Processed = 5 {
             applications: Vec<CarryOverApplication>,
         }
@@ -37,7 +37,7 @@ stored_enum! {
             number: u32,
             notice: AuctionNotice,
         }
-        /// What was traded before the registry's first day was entered.
+        /// The trading totals from before the registry's first settlement day were recorded.
         EarlierTotals = 7 {
             totals: EarlierTotals,
         }
@@ -45,24 +45,24 @@ stored_enum! {
         Lock = 8 {
             lock: Lock,
         }
-        /// A consent was given, changed or ended.
+        /// A consent was given, changed or withdrawn.
         Consent = 9 {
             account: AccountId,
             bank: BankId,
             until: Option<Date>,
         }
-        /// Tonnes went back to the reserve.
+        /// Allowances were returned to the reserve.
         TonnesReturned = 10 {
-            /// What is still owed.
+            /// The quantity that is still owed.
             owed: Quantity,
         }
-        /// Fees for trades were taken.
+        /// Trading fees were charged.
         FeesCharged = 11 {
             fee: Fen,
             bank: BankId,
             balance: CashBalance,
         }
-        /// All that was done is this event.
+        /// The command's result is the event with this number.
         Recorded = 12 {
             event: u64,
         }

@@ -1,5 +1,4 @@
-//! Taking over books that were kept elsewhere: many accounts at once, each with
-//! what it holds.
+//! Imports many accounts in one command, each with its opening balances.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,10 +19,10 @@ use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::uscc;
 use sha2::{Digest as _, Sha256};
 
-/// Accounts in one request.
+/// Maximum number of accounts in one import request.
 pub const OPENING_ACCOUNTS_LIMIT: usize = 8_192;
 
-/// A request's accounts, checked, with what they add up to.
+/// The validated accounts of an import request, with their totals.
 #[derive(Default)]
 struct Checked {
     accounts: Vec<(Account, Balances)>,
@@ -32,8 +31,8 @@ struct Checked {
 }
 
 impl Ledger {
-    /// Opens accounts with what they hold, all or none. What they hold counts
-    /// as issued, and their money as deposited.
+    /// Atomically opens accounts with their opening balances. Their allowances count as issued, and
+    /// their money as deposited.
     pub(crate) fn load_accounts(
         &mut self,
         books: &[OpeningBooks],
@@ -56,7 +55,7 @@ impl Ledger {
         for (code, issued) in checked.issued {
             postings.push(from_issuance(code, issued));
             self.change(record::Instrument(code), |instrument| {
-                // Checked above.
+                // Cannot overflow: `check_sums` has checked both sums.
                 instrument.issued = instrument.issued.checked_add(issued).unwrap_or_default();
                 instrument.held = instrument.held.checked_add(issued).unwrap_or_default();
             });
@@ -178,7 +177,8 @@ impl Ledger {
         Ok(balances)
     }
 
-    /// All tonnes of an instrument and all money of the market fit one number.
+    /// Checks that the import overflows neither an instrument's issued quantity nor the market's
+    /// total money.
     fn check_sums(&self, checked: &Checked) -> Result<(), Rejection> {
         const FIELD: &str = "accounts";
         for (code, more) in &checked.issued {
@@ -195,7 +195,7 @@ impl Ledger {
     }
 }
 
-/// What an account has from the beginning.
+/// Appends the postings of an account's opening balances.
 fn opening_postings(account: AccountId, balances: Held<'_>, postings: &mut Vec<Posting>) {
     for (instrument, holding) in balances.holdings() {
         let parts =
@@ -210,7 +210,7 @@ fn opening_postings(account: AccountId, balances: Held<'_>, postings: &mut Vec<P
     }
 }
 
-/// What an account holds of one instrument.
+/// Validates an opening holding and returns its total quantity.
 fn check_holding(
     held: &OpeningHolding,
     field: &impl Fn(&str) -> String,

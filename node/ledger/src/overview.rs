@@ -1,5 +1,5 @@
-//! Everything that concerns one account now, in one look whose cost does not
-//! grow with what the account did before.
+//! An overview of one account's current state. The cost of the query does not grow with the
+//! account's history.
 
 use crate::cash::{OpenWithdrawal, WithdrawalFilter};
 use crate::ledger::Ledger;
@@ -7,43 +7,43 @@ use crate::settlement::day::Day;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, TradeStatus};
 use crate::views::{AccountView, TradeRecord};
 
-/// Held trades that an overview names.
+/// Maximum number of held trades that an overview lists.
 const HELD_TRADES: usize = 100;
 
-/// One account and what waits for it.
+/// One account and its open items.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountOverview {
-    /// Who it is, what it holds, what money it has.
+    /// The account's identity, holdings and cash.
     pub account: AccountView,
-    /// What its holdings are worth, in the order of the holdings.
+    /// The value of each holding, in the order of the holdings.
     pub values: Vec<HoldingValue>,
-    /// What it owes the reserve, by bank.
+    /// The account's debts to the reserve, by bank.
     pub claims: Vec<(BankId, Fen)>,
-    /// Trades of a day that wait for its top-up or its counterparty's, oldest
-    /// first; the first hundred.
+    /// The account's first 100 held trades, oldest first. They are waiting for a top-up by the
+    /// account or its counterparty.
     pub held_trades: Vec<(Date, TradeRecord)>,
-    /// How many there are.
+    /// The total number of the account's held trades.
     pub held_count: u64,
-    /// Money that waits to leave the market.
+    /// The account's open withdrawals.
     pub withdrawals: Vec<OpenWithdrawal>,
-    /// Objections without an answer: day and text.
+    /// The day and text of each unresolved objection.
     pub objections: Vec<(Date, String)>,
 }
 
-/// A holding at the last settled close.
+/// A holding valued at the last settled close.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HoldingValue {
     pub instrument: InstrumentCode,
-    /// Last settled close, or the reference price before the first.
+    /// The last settled close, or the reference price if there is no close yet.
     pub close: Price,
-    /// Day of the close; `None` before the first.
+    /// The date of the close, or `None` if there is no close yet.
     pub close_date: Option<Date>,
-    /// Tonnes in all positions times the close, in fen.
+    /// The quantity in all positions times the close, in fen.
     pub value_fen: i128,
 }
 
 impl Ledger {
-    /// One account and what waits for it; `None` without such an account.
+    /// Returns an account and its open items, or `None` if the account does not exist.
     #[must_use]
     pub fn overview(&self, account: AccountId) -> Option<AccountOverview> {
         let view = self.account(account)?;
@@ -58,7 +58,8 @@ impl Ledger {
             })
         };
         let values = view.holdings.iter().filter_map(value).collect();
-        // Only the last day has anything open: the one before had to be final.
+        // Only the last day can have open items, because a day opens only after the previous day is
+        // final.
         let day = self.days.last_key_value().map(|(_, day)| day);
         let held = day.map(|day| self.held_trades(day, account)).unwrap_or_default();
         let filter = WithdrawalFilter { account: Some(account), bank: None };

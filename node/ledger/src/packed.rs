@@ -1,19 +1,19 @@
-//! Long answers in little room. A delivery step answers for thousands of trades, whose
-//! numbers and outcomes go on evenly: nearly nothing is left when what is even is taken out.
+//! Compresses long stored responses. A delivery step's response lists thousands of trades with
+//! evenly spaced numbers and mostly equal outcomes, so delta encoding leaves almost only zeros.
 
 use std::borrow::Cow;
 
-/// Bytes of one trade's result.
+/// Size of one trade's result, in bytes.
 const ITEM: usize = 9;
-/// Shorter answers stay as they are.
+/// Minimum length, in bytes, at which a response is compressed.
 const LONG: usize = 256;
 
-/// Some bytes, packed if they are long.
+/// A byte string that may be stored compressed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Bytes {
     Whole(Box<[u8]>),
-    /// The first ones as they are; of the rest the second differences from item to item,
-    /// in which the number of further noughts follows a nought.
+    /// The first item unchanged, followed by the second-order differences between items. Each zero
+    /// byte is followed by the count of further zero bytes.
     Packed(Box<[u8]>),
 }
 
@@ -60,7 +60,8 @@ impl Bytes {
         Cow::Owned(bytes)
     }
 
-    /// At least the first [`ITEM`] bytes, as far as there are so many.
+    /// Returns a slice whose first [`ITEM`] bytes equal the uncompressed bytes. It is shorter only
+    /// if the whole value is shorter.
     pub(crate) fn start(&self) -> &[u8] {
         match self {
             Self::Whole(bytes) | Self::Packed(bytes) => bytes,
@@ -68,7 +69,7 @@ impl Bytes {
     }
 }
 
-/// Each byte less the one an item before; the first item stays.
+/// Subtracts from each byte the byte one item earlier. The first item is unchanged.
 fn differences(bytes: &[u8]) -> Vec<u8> {
     let (first, rest) = bytes.split_at(ITEM.min(bytes.len()));
     let mut differences = Vec::with_capacity(bytes.len());
@@ -127,7 +128,7 @@ mod tests {
                 packed(&bytes);
             }
         }
-        // Of noise nothing can be taken out.
+        // Random bytes do not compress.
         let noise: Vec<u8> = (0..1_000).map(|_| random(256) as u8).collect();
         assert_eq!(packed(&noise), noise.len());
     }

@@ -1,7 +1,7 @@
-//! Bugs that are put in on purpose, one at a time, to show that the tests find them.
+//! Bugs that can be injected on purpose, one at a time, to prove that the tests find them.
 //!
-//! Only with the feature `planted`, which nothing that ships has. Where a bug bites, the
-//! code says so behind the same feature; those of the node are chosen here too.
+//! They exist only with the feature `planted`, which no released binary enables. Each injection
+//! point is gated by the same feature. The node's bugs are also selected here.
 //!
 //! A [`Fix`] is a financial control that can be disabled in the same way. The ledger's coalition
 //! tests must then find the loss that the control prevents.
@@ -16,17 +16,17 @@ use crate::rules::FINANCIAL_CONTROLS;
 
 macro_rules! bugs {
     ($($(#[$doc:meta])+ $bug:ident = $name:literal,)+) => {
-        /// What is wrong.
+        /// A bug that a test can inject.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Bug {
             $($(#[$doc])+ $bug,)+
         }
 
         impl Bug {
-            /// All of them.
+            /// All bugs.
             pub const ALL: &[Self] = &[$(Self::$bug),+];
 
-            /// As people call it.
+            /// Returns the bug's human-readable name.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self {
@@ -34,7 +34,7 @@ macro_rules! bugs {
                 }
             }
 
-            /// The one that people call so.
+            /// Returns the bug with this name, if any.
             #[must_use]
             pub fn called(name: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|bug| bug.name() == name)
@@ -44,99 +44,103 @@ macro_rules! bugs {
 }
 
 bugs! {
-    /// Entries are acknowledged that a power cut would lose.
+    /// Entries are acknowledged without an fsync, so a power cut would lose them.
     FsyncSkipped = "fsync skipped",
-    /// The leader takes what it has sent for stored.
+    /// The leader treats entries as replicated as soon as it has sent them.
     AnsweredBeforeCommit = "answer before commit",
-    /// The same, but only towards the other city.
+    /// The leader treats entries as replicated in the other city as soon as it has sent them.
     AnsweredBeforeOtherCity = "answer before the second city has it",
-    /// A leader reads without asking whether it still leads, seconds after it last did.
+    /// A leader serves reads without confirming its leadership, seconds after the last
+    /// confirmation.
     LeaseRead = "lease read after a pause",
-    /// A follower reads without asking the leader how far it must be.
+    /// A follower serves reads without requesting a read index from the leader.
     StaleReadIndex = "stale read index",
-    /// A read does not wait until its node has applied what it must reflect.
+    /// A read does not wait until its node has applied the read index.
     ReadBeforeApplied = "read before applied",
-    /// A stale answer claims to be of now.
+    /// A stale response claims to be current.
     AgeUnderstated = "age of a stale read understated",
-    /// A node that starts again knows no request that it has answered.
+    /// A restarted node forgets the requests that it has responded to.
     AnswersForgotten = "request ids forgotten by a restart",
-    /// A snapshot from another node brings no request ids.
+    /// A snapshot from another node contains no request ids.
     SnapshotWithoutAnswers = "snapshot without request ids",
-    /// Money moves and the tonnes stay.
+    /// A trade moves the money but not the allowances.
     HalfAppliedTrade = "half-applied trade",
-    /// A delivery that goes on begins one trade too early.
+    /// A resumed delivery starts one trade too early.
     DeliveredTwice = "double delivery on resume",
-    /// The service has looked whether there is enough, so the ledger does not.
+    /// Only the service checks that a pledgor has enough allowances, and the ledger does not.
     PledgeUnchecked = "pledge check outside apply",
-    /// Each node applies an entry at its own time.
+    /// Each node applies an entry with the time of its own clock.
     ApplyReadsClock = "apply reads a clock",
-    /// A node forgets whom it voted for.
+    /// A node does not persist its vote.
     VoteForgotten = "vote not persisted",
-    /// All voters are one set.
+    /// All voters form one set, instead of one set per city.
     MembershipFlattened = "membership flattened",
-    /// A log that is shorter than what was acknowledged is good enough.
+    /// A node's log is accepted although it is missing acknowledged entries.
     LostTailAccepted = "lost log tail accepted",
-    /// What a new leader replaced is still in memory, and is applied.
+    /// Entries that a new leader has replaced stay in memory and are applied.
     TruncationForgotten = "replaced entries kept",
-    /// What may still be committed is reported as not done.
+    /// A command that may still commit is reported as not applied.
     UnknownSaidNotDone = "unknown outcome reported as not done",
-    /// A node listens to others whatever recovery epoch they are in.
+    /// A node accepts peers of any recovery epoch.
     EpochUnchecked = "recovery epoch not checked",
-    /// A leader stamps whatever its clock shows.
+    /// A leader uses its clock for timestamps even after the clock has jumped.
     JumpStamped = "jump of the leader's clock stamped",
-    /// Who does not say how fresh a read must be gets what is at hand.
+    /// A read without a consistency level is served from local state, which may be stale.
     DefaultReadStale = "default consistency reads at once",
-    /// The next page of a list begins one too late.
+    /// The next page of a list skips one item.
     PageSkipsOne = "list skips one at a page boundary",
-    /// What came while events were written is forgotten with them.
+    /// Events that arrive while earlier events are being written are discarded.
     EventsLost = "events lost while others are written",
-    /// Events in memory stay when a snapshot replaces the ledger.
+    /// Events stay in memory when a snapshot replaces the ledger.
     OldEventsKept = "events of before a snapshot kept",
-    /// A bank releases what a court keeps.
+    /// A bank can release a pledge that a court has stayed.
     StayIgnored = "pledge released in spite of a court",
-    /// A chunk is taken though the one before it is missing.
+    /// A chunk is accepted although the previous chunk is missing.
     GapAccepted = "gap in the day's stream accepted",
-    /// Chunks of one stream follow those of another with other content.
+    /// A day accepts chunks from two streams with different content.
     StreamsMixed = "two streams of a day mixed",
-    /// Loading counts what was surrendered with its year and once more.
+    /// Loading the ledger counts each surrender twice.
     SurrenderedTwice = "surrenders counted twice after a restart",
-    /// A vote goes to whoever asks first, whatever is in its log.
+    /// A node votes for the first candidate, even if the candidate's log is shorter.
     ShortLogElected = "vote for a shorter log",
-    /// Loading leaves an index empty.
+    /// Loading the ledger does not rebuild the index of position totals.
     TotalsForgotten = "totals not rebuilt after a restart",
-    /// Who waits for an entry is told of it before it is applied.
+    /// A task that waits for an entry is notified before the entry is applied.
     IndexToldEarly = "applied index told before the state",
-    /// A pledge is shown at the price of its contract.
+    /// A pledge is valued at its contract's price, instead of the current price.
     OldPriceShown = "pledge valued at the contract's price",
-    /// Seconds are taken for milliseconds.
+    /// The retention of responses confuses seconds with milliseconds.
     AnswersExpireSoon = "answers remembered for minutes",
-    /// A city's survivors go on from the log that lacks most.
+    /// A failover continues from the survivor with the oldest log.
     OldestLogGoesOn = "recovery from the oldest log",
-    /// A node is believed whatever it had acknowledged before its disk was put back.
+    /// A node whose disk was rolled back is accepted, although it has lost acknowledged entries.
     OlderDiskAccepted = "older copy of a disk accepted",
-    /// Heartbeats pass where large packets, and so entries, are lost: nobody else leads.
+    /// Heartbeats use their own connection, so no election starts when only large packets, and
+    /// therefore entries, are lost.
     HeartbeatsApart = "heartbeats on a connection of their own",
-    /// A leader that one voter of the other city acknowledges takes itself for confirmed.
+    /// A leader considers its leadership confirmed when only one voter of the other city has
+    /// acknowledged it.
     OneVoterConfirms = "one voter of the other city is enough",
-    /// Of two processes that are one node the others hear both.
+    /// Peers accept two processes that have the same node identity.
     BothTwinsHeard = "both processes of a copied machine heard",
-    /// Whoever credits less than a yuan credits one.
+    /// A credit of less than one yuan is raised to one yuan.
     SmallAmountsRaised = "small amounts raised to a yuan",
-    /// Entries are stamped with the last full hour.
+    /// Entries' timestamps are rounded down to the hour.
     TimeStandsStill = "ledger time stands still",
-    /// The next page of events begins one too late.
+    /// The next page of events skips one event.
     EventPageSkipsOne = "journal skips one at a page boundary",
-    /// Each bank is told the reverse of what it owes.
+    /// A clearing swaps each bank's payments and receipts.
     ClearingReversed = "payer and receiver exchanged in a clearing",
-    /// A leader now and then makes a root up, and the others sign it without a look.
+    /// A leader occasionally invents a root hash, and the other nodes sign it without verifying it.
     SignsUnseen = "nodes sign unseen",
-    /// The nodes have other bytes for the first event than they once had.
+    /// The nodes change the bytes of the first event.
     HistoryRewritten = "an old event rewritten",
-    /// Later leaders hand out the tree of the policy's own event, and nobody recalls a later one.
+    /// Later leaders publish the tree as of the policy's own event, and no node remembers having
+    /// signed a larger tree.
     SignsLess = "nodes come back with less, and sign it",
 }
 
-/// Variable of the environment that names the bug of a real node.
+/// The environment variable that selects the bug for a real node process.
 pub const VARIABLE: &str = "PLANTED_BUG";
 
 static OF_PROCESS: OnceLock<Bug> = OnceLock::new();
@@ -145,17 +149,17 @@ thread_local! {
     static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
 }
 
-/// Puts a bug into everything that runs on this thread, in place of the one before.
+/// Injects a bug into this thread, replacing the previous bug.
 pub fn plant(bug: Option<Bug>) {
     PLANTED.set(bug);
 }
 
-/// Puts a bug into every thread, for good.
+/// Permanently injects a bug into every thread of the process.
 pub fn plant_in_process(bug: Bug) {
     OF_PROCESS.get_or_init(|| bug);
 }
 
-/// Whether this is the bug of this thread.
+/// Returns whether `bug` is active on this thread.
 #[must_use]
 pub fn is(bug: Bug) -> bool {
     PLANTED.get().or_else(|| OF_PROCESS.get().copied()) == Some(bug)
@@ -197,13 +201,13 @@ fixes! {
     CoverHasLimit,
     /// Allowances that the reserve paid for are locked.
     CoverIsSecured,
-    /// A debtor of the reserve cannot pledge, lock, cancel or give away its assets.
+    /// A debtor of the reserve cannot pledge, lock, cancel or transfer its assets.
     DebtBindsAssets,
     /// A debt to the reserve blocks a pledge or a lock that was offered before it.
     DebtBindsOffers,
-    /// The return of a repo leaves what undelivered trades need.
+    /// A repo's return leg cannot take assets that undelivered trades need.
     RepoReturnLeavesOwedAssets,
-    /// A fee leaves what undelivered trades need.
+    /// A fee cannot take money that undelivered trades need.
     FeeLeavesOwedMoney,
     /// A default is not covered from restricted allowances.
     CoverRespectsRestriction,
@@ -219,7 +223,7 @@ fixes! {
     ClaimHasCeiling,
     /// Margin calls use only prices of enough delivered volume.
     MarginNeedsVolume,
-    /// Repo prices keep to the block band.
+    /// Repo prices must be within the block band.
     RepoKeepsToBand,
     /// An increase of emissions and a declined application have their own deadline.
     GraceAfterCorrection,
@@ -227,7 +231,7 @@ fixes! {
     PurchasesCanBeSurrendered,
     /// The proceeds of allowances that the reserve lent are locked.
     ProceedsAreLocked,
-    /// An immediately settled trade leaves what undelivered trades need.
+    /// An immediately settled trade cannot take assets that undelivered trades need.
     ImmediateTradeLeavesOwedAssets,
     /// Imported accounts bring no money.
     ImportsBringNoMoney,
@@ -248,7 +252,7 @@ pub(crate) fn is_disabled(fix: Fix) -> bool {
     DISABLED.get() == Some(fix)
 }
 
-/// Whether the disabled fix is a cell of the outflow table with these attributes.
+/// Returns whether the disabled fix is a cell of the outflow table with these attributes.
 pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> bool {
     if purpose == Purpose::ImmediateTrade {
         return is_disabled(Fix::ImmediateTradeLeavesOwedAssets);
@@ -268,7 +272,7 @@ pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> 
     since == FINANCIAL_CONTROLS && cells.iter().any(|(of, fix)| *of == purpose && is_disabled(*fix))
 }
 
-/// Whether the disabled fix is the stricter procedure for this command.
+/// Returns whether the disabled fix is the stricter procedure for this command.
 pub(crate) fn disables_procedure(command: &Command) -> bool {
     let is_emissions =
         matches!(command, Command::Compliance(ComplianceCommand::RecordEmissions { .. }));

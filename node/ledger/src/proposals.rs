@@ -1,5 +1,5 @@
-//! Open proposals, found by number and by when they end. Nobody may slow the
-//! registry down by proposing much: no step looks through all of them.
+//! Open proposals, indexed by id, expiry time and maker. No operation scans all proposals, so a
+//! large number of them cannot slow the registry down.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,48 +9,48 @@ use crate::control::Proposal;
 use crate::records::{Removable, Table, record};
 use crate::types::{LedgerTime, ProposalId};
 
-/// Commands that wait for a checker.
+/// Commands that are waiting for a checker.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Proposals {
     by_id: BTreeMap<ProposalId, Proposal>,
-    /// Index: when which of them ends.
+    /// Index by expiry time.
     by_end: BTreeSet<(LedgerTime, ProposalId)>,
-    /// Bytes of all contents together.
+    /// Total size of all proposals' content, in bytes.
     bytes: usize,
-    /// What each maker has of them.
+    /// Each maker's share of the open proposals.
     by_maker: BTreeMap<String, Share>,
 }
 
-/// One maker's part of what waits.
+/// The number and size of one maker's open proposals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Share {
     pub(crate) proposals: usize,
-    /// Of their contents.
+    /// Total size of the proposals' content, in bytes.
     pub(crate) bytes: usize,
 }
 
 impl Proposals {
-    /// In order of number, from the one after `after`.
+    /// Iterates over the proposals with ids above `after`, in order.
     pub(crate) fn after(&self, after: ProposalId) -> impl Iterator<Item = &Proposal> {
         self.by_id.range((Excluded(after), Unbounded)).map(|(_, proposal)| proposal)
     }
 
-    /// Bytes of all contents together.
+    /// Returns the total size of all proposals' content, in bytes.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// What a maker has of them.
+    /// Returns the number and size of a maker's open proposals.
     pub(crate) fn of(&self, maker: &str) -> Share {
         self.by_maker.get(maker).copied().unwrap_or_default()
     }
 
-    /// When the next of them ends.
+    /// Returns the earliest expiry time of any open proposal.
     pub(crate) fn next_end(&self) -> Option<LedgerTime> {
         self.by_end.first().map(|(ends, _)| *ends)
     }
 
-    /// Those whose time is over, the first `most` in order of number.
+    /// Returns the lowest `most` ids of the proposals that have expired by `now`, in order.
     pub(crate) fn ended_by(&self, now: LedgerTime, most: usize) -> Vec<ProposalId> {
         let ended = self.by_end.iter().take_while(|(ends, _)| *ends <= now);
         let mut ended: Vec<_> = ended.map(|(_, id)| *id).collect();

@@ -1,5 +1,5 @@
-//! What the registry publishes: the daily report, the composite index, and how firms stand with
-//! a year. All of it is added up when it is asked for.
+//! The registry's publications: the daily report, the composite index and the yearly compliance
+//! summary. All are computed on request.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -19,14 +19,14 @@ use crate::stored::stored_struct;
 use crate::text;
 use crate::types::{AccountId, Date, DayState, Fen, InstrumentCode, Price, Quantity};
 
-/// Tonnes and money of some trades.
+/// The total quantity and amount of a set of trades.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Volume {
     pub quantity: Quantity,
     pub amount: Fen,
 }
 
-/// The same by method.
+/// Trading volumes by trading method.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Volumes {
     pub listed: Volume,
@@ -34,7 +34,7 @@ pub struct Volumes {
     pub auction: Volume,
 }
 
-/// What was traded of an instrument before the registry's first day.
+/// An instrument's trading totals from before the registry's first settlement day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EarlierTotals {
     pub instrument: InstrumentCode,
@@ -51,45 +51,49 @@ stored_struct!(EarlierTotals: instrument, through, volumes, document);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReportLine {
     pub day: Volumes,
-    /// The day included.
+    /// The cumulative volumes, including the report's day.
     pub so_far: Volumes,
 }
 
-/// The daily report (清结算信息日报), of allowances only.
+/// The daily report (清结算信息日报). It covers allowances only.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DailyReport {
     pub date: Date,
-    /// By published code.
+    /// The lines, keyed by the instrument's published code.
     pub lines: BTreeMap<String, ReportLine>,
     pub total: ReportLine,
-    /// Of all methods, rounded half up; no index.
+    /// The day's average price over all trading methods, rounded half up. It is not the composite
+    /// index.
     pub average_price: Option<Price>,
-    /// The first settlement day, until each earlier vintage has earlier totals.
+    /// The first settlement day, from which the cumulative volumes count. `None` once every earlier
+    /// vintage has its earlier totals.
     pub counted_from: Option<Date>,
 }
 
-/// Firms of a year together.
+/// The totals of a group of firms for one compliance year.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ComplianceGroup {
-    /// None for all provinces that are too small by themselves.
+    /// The group's province. `None` for the pool of all provinces that have too few firms to be
+    /// published alone.
     pub province: Option<ProvinceCode>,
     pub firms: u64,
     pub verified: Quantity,
-    /// None when so few are short that it would be theirs.
+    /// The group's total shortfall. `None` if so few firms have a shortfall that the total would
+    /// reveal their figures.
     pub shortfall: Option<Quantity>,
 }
 
-/// A year's tonnes, as far as they tell of no single firm.
+/// A compliance year's totals, aggregated so that no single firm's figures are revealed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ComplianceSummary {
     pub minimum_group: usize,
     pub groups: Vec<ComplianceGroup>,
-    /// Firms in no group.
+    /// Number of firms that are in no group.
     pub left_out: u64,
 }
 
 impl Volume {
-    /// Beyond the largest number it is shown as that.
+    /// Adds two volumes, saturating on overflow.
     fn plus(self, other: Self) -> Self {
         Self {
             quantity: Quantity(self.quantity.0.saturating_add(other.quantity.0)),
@@ -112,7 +116,7 @@ impl Volumes {
 }
 
 impl Day {
-    /// Whether the exchange's manifest stands for its trades.
+    /// Returns whether the day's trades match an accepted manifest and are not disputed.
     fn is_closed(&self) -> bool {
         !matches!(self.underlying_state(), DayState::Open | DayState::Disputed)
     }
@@ -146,10 +150,10 @@ impl Ledger {
         Ok(MarketReceipt::EarlierTotals { totals: totals.clone() }.into())
     }
 
-    /// Of a day, or of the last one that is closed.
+    /// Returns the daily report for `date`, or for the last closed day if `date` is `None`.
     ///
     /// # Errors
-    /// `UNKNOWN_DAY`; `DAY_STATE` while its trades can change.
+    /// `UNKNOWN_DAY`, or `DAY_STATE` while the day's trades can still change.
     pub fn daily_report(&self, date: Option<Date>) -> Result<DailyReport, Rejection> {
         let day = match date {
             Some(date) => self.known_day(date)?,
@@ -186,7 +190,8 @@ impl Ledger {
         Ok(DailyReport { date: day.date, lines, total, average_price, counted_from })
     }
 
-    /// Whether an allowance has none that was there on the first day, and of an earlier year.
+    /// Returns whether earlier totals are missing for any allowance that existed on the first day
+    /// and has a vintage before that day's year.
     fn lacks_earlier_totals(&self, first: &Day) -> bool {
         let entered: Vec<_> = self.earlier_totals.keys().map(|code| code.published()).collect();
         let year = first.date.yyyymmdd() / 10_000;
@@ -196,7 +201,8 @@ impl Ledger {
         allowances.any(|code| !entered.contains(&code.published()))
     }
 
-    /// The composite index of closed days in order of date, both ends included.
+    /// Iterates over the composite index of the closed days from `from` to `to` inclusive, in order
+    /// of date.
     pub fn composite_index(
         &self,
         from: Option<Date>,
@@ -218,7 +224,8 @@ impl Ledger {
         })
     }
 
-    /// No total is given: less the groups, it would be the firms that are left out.
+    /// Returns a year's compliance totals by province. There is no grand total, because subtracting
+    /// the groups from it would reveal the firms that are left out.
     #[must_use]
     pub fn compliance_summary(&self, year: ComplianceYear, today: Date) -> ComplianceSummary {
         let minimum_group = self.minimum_group(today);
@@ -248,7 +255,8 @@ fn group(
     let sum = |of: fn(&Obligation) -> Quantity| {
         Quantity(firms.iter().fold(0, |sum, line| sum.saturating_add(of(line).0)))
     };
-    // Who is short is public, so their sum needs a group of its own.
+    // The names of firms with a shortfall are public, so those firms must reach the minimum group
+    // size on their own.
     let short = firms.iter().filter(|line| line.shortfall().0 > 0).count();
     (firms.len() >= minimum).then(|| ComplianceGroup {
         province,

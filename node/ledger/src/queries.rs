@@ -1,4 +1,4 @@
-//! Reads: borrowed or small, never a change.
+//! Read-only queries of the ledger.
 
 use std::ops::Bound;
 
@@ -11,7 +11,7 @@ use crate::views::{
 };
 
 impl Ledger {
-    /// One account with everything it holds.
+    /// Returns an account with its holdings and cash.
     #[must_use]
     pub fn account(&self, id: AccountId) -> Option<AccountView> {
         let (account, balances) = self.account_at(id).zip(self.balances_at(id))?;
@@ -25,7 +25,8 @@ impl Ledger {
         })
     }
 
-    /// Accounts in order of number, from the one after `after`; 0 is the start.
+    /// Returns up to `limit` accounts with numbers above `after`, in order. Pass 0 to start at the
+    /// first account.
     #[must_use]
     pub fn accounts_after(&self, after: u32, limit: usize) -> Vec<AccountView> {
         let Some(first) = after.checked_add(1) else { return Vec::new() };
@@ -35,13 +36,13 @@ impl Ledger {
             .collect()
     }
 
-    /// Accounts opened so far, which is the last number assigned.
+    /// Returns the number of accounts ever opened, which is also the last number assigned.
     #[must_use]
     pub fn account_count(&self) -> u32 {
         u32::try_from(self.accounts.len()).unwrap_or(u32::MAX)
     }
 
-    /// Settlement banks in order of code.
+    /// Returns the settlement banks in order of code.
     #[must_use]
     pub fn banks(&self) -> Vec<BankView> {
         self.banks
@@ -64,13 +65,13 @@ impl Ledger {
             .collect()
     }
 
-    /// Name of a settlement bank.
+    /// Returns a settlement bank's name.
     #[must_use]
     pub fn bank_name(&self, bank: BankId) -> Option<&str> {
         self.banks.get(bank).map(|bank| &*bank.books.name)
     }
 
-    /// Instruments in order of code.
+    /// Returns the instruments in order of code.
     #[must_use]
     pub fn instruments(&self) -> Vec<InstrumentView> {
         self.instruments
@@ -87,19 +88,20 @@ impl Ledger {
             .collect()
     }
 
-    /// A settlement day in numbers.
+    /// Returns the summary of a settlement day.
     #[must_use]
     pub fn day(&self, date: Date) -> Option<DaySummary> {
         self.days.get(&date).map(|day| day.summary())
     }
 
-    /// The last settlement day in numbers: all before it are final.
+    /// Returns the summary of the last settlement day. All earlier days are final.
     #[must_use]
     pub fn last_day(&self) -> Option<DaySummary> {
         self.days.last_key_value().map(|(_, day)| day.summary())
     }
 
-    /// Settlement days before a date, or up to the last one, the latest first.
+    /// Returns up to `limit` settlement days before `before`, latest first. With `None`, the list
+    /// starts at the last day.
     #[must_use]
     pub fn days_before(&self, before: Option<Date>, limit: usize) -> Vec<DaySummary> {
         let end = before.map_or(Bound::Unbounded, Bound::Excluded);
@@ -107,13 +109,14 @@ impl Ledger {
         days.take(limit).map(|(_, day)| day.summary()).collect()
     }
 
-    /// The day's obligations, once cleared and not disputed.
+    /// Returns the day's clearing, if the day is cleared and not disputed.
     #[must_use]
     pub fn clearing(&self, date: Date) -> Option<Clearing> {
         self.days.get(&date)?.clearing.clone()
     }
 
-    /// Trades in order of acceptance after a sequence number; `None` without such a day.
+    /// Returns up to `limit` of a day's trades after `after_sequence`, in order of acceptance, or
+    /// `None` if the day does not exist.
     #[must_use]
     pub fn trades_after(
         &self,
@@ -133,14 +136,15 @@ impl Ledger {
         )
     }
 
-    /// One trade by the exchange's number.
+    /// Returns the trade with the exchange's trade number.
     #[must_use]
     pub fn trade(&self, date: Date, number: TradeNumber) -> Option<TradeRecord> {
         let day = self.days.get(&date)?.whole();
         day.record_at(day.place_of(number)?)
     }
 
-    /// What one account traded on one day; `None` without such a day or account.
+    /// Returns an account's statement for one day, or `None` if the day or the account does not
+    /// exist.
     #[must_use]
     pub fn statement(&self, date: Date, account: AccountId) -> Option<Statement> {
         let day = self.days.get(&date)?;
@@ -151,7 +155,7 @@ impl Ledger {
                 .iter()
                 .filter(|record| record.status.is_settled() && own(record, account))
                 .filter_map(|record| record.trade.amount())
-                // At most the day's total, which was checked.
+                // Cannot overflow: the sum is at most the day's total, which was checked.
                 .fold(Fen(0), |sum, amount| Fen(sum.0.saturating_add(amount.0)))
         };
         let bought = sum(|record, account| record.trade.buyer == account);
@@ -159,21 +163,21 @@ impl Ledger {
         Some(Statement { date, account, lines, bought, sold })
     }
 
-    /// One day's line of the price board.
+    /// Returns an instrument's line of the price board for one day.
     #[must_use]
     pub fn daily_price(&self, instrument: InstrumentCode, date: Date) -> Option<DailyPrice> {
         let line = self.days.get(&date)?.prices.get(&instrument)?;
         Some(daily_price(instrument, date, line))
     }
 
-    /// All lines of the price board of one day, in order of instrument.
+    /// Returns all lines of one day's price board, in order of instrument.
     #[must_use]
     pub fn price_board(&self, date: Date) -> Option<Vec<DailyPrice>> {
         let lines = self.days.get(&date)?.prices.iter();
         Some(lines.map(|(instrument, line)| daily_price(*instrument, date, line)).collect())
     }
 
-    /// The last day with a trade, of this instrument if one is named.
+    /// Returns the last day with a trade. If `instrument` is set, only its trades count.
     #[must_use]
     pub fn last_day_traded(&self, instrument: Option<InstrumentCode>) -> Option<Date> {
         let is_traded = PriceLine::is_traded;
@@ -185,7 +189,8 @@ impl Ledger {
         day.map(|(date, _)| *date)
     }
 
-    /// Lines of the price board in order of date, both ends included.
+    /// Returns up to `limit` of an instrument's price lines from `from` to `to` inclusive, in order
+    /// of date.
     #[must_use]
     pub fn daily_prices(
         &self,

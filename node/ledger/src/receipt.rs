@@ -1,4 +1,4 @@
-//! What the ledger answers when a command was carried out.
+//! The ledger's responses to commands.
 
 use crate::cash::{ControlAccounts, OpenWithdrawal, ReportedBalance};
 use crate::compliance::ComplianceReceipt;
@@ -13,29 +13,30 @@ use crate::types::{
     ProposalId, Quantity, TradeNumber, TradeStatus,
 };
 
-/// Answer to one command, remembered under its request id.
+/// The response to one command. It is stored under the request id, so that a retry gets the same
+/// response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// Term of the entry that decided it.
+    /// Raft term of the entry that produced the response.
     pub term: u64,
-    /// Index of the entry that decided it.
+    /// Log index of the entry that produced the response.
     pub log_index: u64,
-    /// Ledger time when it was decided.
+    /// Ledger time at which the command was applied.
     pub ledger_time: LedgerTime,
-    /// A rejection moves nothing.
+    /// The command's receipt, or its rejection. A rejection changes no balance.
     pub outcome: Result<Receipt, Rejection>,
 }
 
-/// What was done.
+/// The result of a successful command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Receipt {
-    /// Nothing more to say.
+    /// The command succeeded and returns no data.
     Done,
     /// The account that was opened or changed.
     Account(AccountId),
-    /// New accounts' numbers, without gaps.
+    /// Accounts were opened with consecutive numbers.
     AccountsOpened {
-        /// Of the first account.
+        /// The number of the first account.
         first: AccountId,
         count: u32,
     },
@@ -45,139 +46,142 @@ pub enum Receipt {
     Cash(BankId, CashBalance),
     /// The day after the change.
     Day(DaySummary),
-    /// A chunk was taken.
+    /// A chunk of trades was accepted.
     Chunk {
         number: u32,
-        /// Trades of the day's stream so far.
+        /// Number of trades in the day's stream so far.
         trades_accepted: u64,
     },
-    /// The day's obligations.
+    /// The day's net obligations.
     Clearing(Clearing),
-    /// Results of trades tried again or ended.
+    /// The results of held trades that were retried or marked as failed.
     Trades(Vec<TradeResult>),
     /// Result of an immediate trade.
     Trade(TradeResult),
     /// Results of a delivery step.
     Delivered {
-        /// First result's place in the order of acceptance.
+        /// Sequence number of the first result's trade.
         from_sequence: u64,
-        /// Trades of the day, the last sequence number.
+        /// Number of the day's trades, which is also the last sequence number.
         trade_count: u64,
-        /// In order.
+        /// The results, in order of acceptance.
         results: Vec<TradeResult>,
     },
-    /// A command waits for a checker.
+    /// A command was proposed and is waiting for a checker.
     Proposed {
         proposal: ProposalId,
-        /// Of its content.
+        /// SHA-256 of the proposal's content.
         content_sha256: [u8; 32],
-        /// Until when it can be approved.
+        /// The deadline for approval.
         expires_at: LedgerTime,
     },
-    /// A withdrawal was asked, paid out or refused.
+    /// A withdrawal was requested, paid out or refused.
     Withdrawal(OpenWithdrawal, CashBalance),
     /// A bank's control accounts after the change.
     ControlAccounts(BankId, ControlAccounts),
-    /// The reserve was paid back.
+    /// A debt to the reserve was repaid, fully or in part.
     Repaid {
         bank: BankId,
-        /// The account's balance there after the change.
+        /// The account's balance at the bank after the repayment.
         balance: CashBalance,
-        /// What it still owes there.
+        /// The account's remaining debt at the bank.
         claim: Fen,
     },
-    /// The reserve paid what a trade's buyer lacked.
+    /// The reserve paid the shortfall of a trade's buyer.
     Covered {
         number: TradeNumber,
-        /// What the reserve paid.
+        /// The amount that the reserve paid.
         shortfall: Fen,
-        /// All that the buyer owes at its bank now.
+        /// The buyer's total debt to the reserve at its bank afterwards.
         claim: Fen,
     },
     /// A pledge after the change.
     Pledge {
         pledge: PledgeId,
         state: PledgeState,
-        /// Its version.
+        /// The pledge's version.
         version: u32,
-        /// What it holds.
+        /// The quantity of collateral.
         quantity: Quantity,
     },
-    /// A pledgee took proceeds.
+    /// A pledgee withdrew proceeds.
     Proceeds {
         bank: BankId,
-        /// What is left there.
+        /// The remaining proceeds.
         left: Fen,
     },
     /// A freeze began or ended.
     Freeze {
         freeze: FreezeId,
         account: AccountId,
-        /// Tonnes in the position `frozen` by it; none once it is lifted.
+        /// The quantity that this freeze holds in the `frozen` position. Zero once the freeze is
+        /// lifted.
         frozen: Quantity,
-        /// Pledges under its stay; none once it is lifted.
+        /// The pledges that the freeze stays. Empty once the freeze is lifted.
         stayed: Vec<PledgeId>,
     },
-    /// A bank's report next to what it must hold.
+    /// A bank's balance report, with the expected balance.
     Reported {
         bank: BankId,
-        /// What it must hold.
+        /// The balance that the bank must hold.
         expected: Fen,
-        /// What it said.
+        /// The balance that the bank reported.
         reported: ReportedBalance,
     },
-    /// Something of yearly compliance was done.
+    /// The result of a compliance command.
     Compliance(Box<ComplianceReceipt>),
-    /// About the inclusive-platform instrument.
+    /// The result of a carbon inclusion command.
     Inclusive(InclusiveReceipt),
-    /// A parameter has a new row.
+    /// The row that was added to a parameter.
     Parameter(Box<ParameterRow>),
     /// The repo after the change.
     Repo(Box<Repo>),
-    /// Of offsets, auctions, locks, and what else came with version 9 of the rules.
+    /// The result of a command from version 9 of the rules or later, such as those for offsets,
+    /// auctions and locks.
     Market(Box<MarketReceipt>),
 }
 
-/// An account's position in one instrument. Total is the sum of all parts.
+/// An account's holding of one instrument, divided into positions. The total is the sum of all
+/// positions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Holding {
-    /// 登记可用
+    /// Available in the registry account (登记可用).
     pub registered: Quantity,
-    /// 交易可用; sales settle from here.
+    /// Available for trading (交易可用). Sales settle from this position.
     pub trading: Quantity,
-    /// Bought today; becomes trading when the next day opens.
+    /// Bought today. It moves to `trading` when the next day opens.
     pub pending_in: Quantity,
     /// Pledged to a bank.
     pub pledged: Quantity,
     /// Frozen by a court.
     pub frozen: Quantity,
-    /// Waits for a surrender or a carry-over, or is locked for a clearing house.
+    /// Reserved for a surrender or a carry-over, or locked for a clearing house.
     pub pending_out: Quantity,
 }
 
 /// An account's money at one bank.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CashBalance {
-    /// Can pay for purchases.
+    /// Available for purchases and withdrawals.
     pub available: Fen,
-    /// Withdrawal asked, not yet confirmed.
+    /// Reserved for a withdrawal, frozen by a court, or locked as security.
     pub pending_out: Fen,
 }
 
-/// How a trade stands.
+/// A trade's number and status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeResult {
     pub number: TradeNumber,
     pub status: TradeStatus,
 }
 
-/// What one bank pays and receives for its customers.
+/// The amounts that one bank pays and receives for its customers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BankClearing {
     pub bank: BankId,
-    /// For its selling customers.
+    /// The total for the bank's selling customers.
     pub receives: Fen,
-    /// For its buying customers.
+    /// The total for the bank's buying customers.
     pub pays: Fen,
 }
 
@@ -185,41 +189,41 @@ pub struct BankClearing {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clearing {
     pub date: Date,
-    /// Every bank with a trade.
+    /// One line for every bank with a trade.
     pub banks: Vec<BankClearing>,
-    /// Over banks, entities and instruments: `docs/formats.md`.
+    /// SHA-256 of the bank, allowance and cash lines, as specified in `docs/formats.md`.
     pub sha256: [u8; 32],
 }
 
-/// A settlement day in numbers.
+/// A settlement day's state and totals.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DaySummary {
     pub date: Date,
     pub state: DayState,
-    /// Stream and immediate trades, voided ones not counted.
+    /// Number of stream trades and immediate trades, excluding voided trades.
     pub trade_count: u64,
-    /// Delivered.
+    /// Number of delivered trades.
     pub delivered_count: u64,
-    /// Held now.
+    /// Number of trades that are currently held.
     pub held_count: u64,
-    /// Ended undelivered.
+    /// Number of failed trades.
     pub failed_count: u64,
-    /// Chunks taken.
+    /// Number of accepted chunks.
     pub chunk_count: u32,
-    /// Tonnes of the counted trades.
+    /// Total quantity of the trades in `trade_count`.
     pub quantity: Quantity,
-    /// Fen of the counted trades.
+    /// Total amount of the trades in `trade_count`.
     pub amount: Fen,
-    /// Once cleared.
+    /// The hash of the clearing, once the day is cleared.
     pub clearing_sha256: Option<[u8; 32]>,
-    /// Once delivered.
+    /// The deadline for top-ups, once the day is delivered.
     pub topup_deadline: Option<LedgerTime>,
-    /// Objections without an answer.
+    /// Number of unresolved objections.
     pub open_objections: u32,
     /// Whether statements were issued.
     pub statements_issued: bool,
-    /// State to return to, while suspended.
+    /// While the day is suspended, the state in which it will resume.
     pub suspended_from: Option<DayState>,
-    /// Why the clearing is disputed; empty otherwise.
+    /// The reason why the clearing is disputed. Empty if there is no dispute.
     pub dispute_reason: String,
 }

@@ -1,9 +1,10 @@
-//! Why a command is refused. Codes are stable: `docs/reference/errors.md` lists each.
+//! Rejections and their reasons. The reason codes are stable, and `docs/reference/errors.md` lists
+//! them all.
 
 use crate::types::{HeldReason, TradeNumber};
 
 impl HeldReason {
-    /// The reason under which clients know it.
+    /// Returns the reason code that clients see.
     #[must_use]
     pub fn reason(self) -> Reason {
         match self {
@@ -15,30 +16,32 @@ impl HeldReason {
     }
 }
 
-/// A replicated "no": it moves nothing, and the same request id gets it again.
+/// The rules' refusal of a command. It is replicated and changes no balance. A retry with the same
+/// request id gets the same rejection.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Rejection {
-    /// Stable code.
+    /// The stable reason code.
     pub reason: Reason,
-    /// Request field at fault, e.g. `chunk.trades[17].price_yuan`; empty when none is.
+    /// The request field at fault, e.g. `chunk.trades[17].price_yuan`. Empty if no single field is
+    /// at fault.
     pub field: String,
-    /// A sentence that names what was asked, what stands, and what to do.
+    /// A human-readable sentence that states the request, the conflicting state and the remedy.
     pub message: String,
 }
 
 impl Rejection {
-    /// A rejection of `field` with a sentence for a person.
+    /// Creates a rejection of `field` with a human-readable message.
     pub fn new(reason: Reason, field: impl Into<String>, message: impl Into<String>) -> Self {
         Self { reason, field: field.into(), message: message.into() }
     }
 
-    /// The same rejection, its sentence naming the trade among many.
+    /// Prefixes the message with a trade's number, to identify the trade in a batch.
     pub(crate) fn of_trade(self, number: TradeNumber) -> Self {
         Self { message: format!("trade {}: {}", number.0, self.message), ..self }
     }
 
-    /// The same rejection of a field that lies inside another.
+    /// Prefixes the field's name with the name of the enclosing field.
     pub(crate) fn inside(self, outer: &str) -> Self {
         Self { field: format!("{outer}.{}", self.field), ..self }
     }
@@ -54,19 +57,19 @@ macro_rules! reasons {
             /// Every reason, for documentation and tests.
             pub const ALL: &[Self] = &[$(Self::$name,)+];
 
-            /// The code that clients see.
+            /// Returns the code that clients see.
             #[must_use]
             pub fn code(self) -> &'static str {
                 match self { $(Self::$name => $code,)+ }
             }
 
-            /// The stored number.
+            /// Returns the number under which the reason is stored.
             #[must_use]
             pub fn number(self) -> u16 {
                 match self { $(Self::$name => $number,)+ }
             }
 
-            /// The reason with a stored number.
+            /// Returns the reason that is stored as `number`, if any.
             #[must_use]
             pub fn from_number(number: u16) -> Option<Self> {
                 match number { $($number => Some(Self::$name),)+ _ => None }
@@ -90,42 +93,42 @@ reasons! {
     TooLong = 6, "TOO_LONG";
     /// A character the field does not allow.
     BadCharacter = 7, "BAD_CHARACTER";
-    /// Not `YYYY-MM-DD` or no such day.
+    /// The date is not in the form `YYYY-MM-DD`, or does not exist.
     BadDate = 8, "BAD_DATE";
     /// The credit code's check character is wrong.
     CheckCharacter = 9, "CHECK_CHARACTER";
     /// Bytes that do not decode, or an unknown enum value.
     Malformed = 10, "MALFORMED";
 
-    /// The cluster has no genesis yet.
+    /// The cluster has not been bootstrapped.
     NotBootstrapped = 20, "NOT_BOOTSTRAPPED";
-    /// The cluster has its genesis already.
+    /// The cluster has already been bootstrapped.
     AlreadyBootstrapped = 21, "ALREADY_BOOTSTRAPPED";
     /// The request id was used with other content.
     RequestIdReused = 22, "REQUEST_ID_REUSED";
 
     /// No such account.
     UnknownAccount = 30, "UNKNOWN_ACCOUNT";
-    /// The entity has an account already.
+    /// The entity already has an account.
     AccountExists = 31, "ACCOUNT_EXISTS";
     /// No such settlement bank.
     UnknownBank = 32, "UNKNOWN_BANK";
-    /// The bank was admitted already.
+    /// The bank has already been admitted.
     BankExists = 33, "BANK_EXISTS";
-    /// No such instrument, or another vintage.
+    /// The instrument is not registered, or has the wrong vintage.
     WrongInstrument = 34, "WRONG_INSTRUMENT";
-    /// The instrument is registered already.
+    /// The instrument is already registered.
     InstrumentExists = 35, "INSTRUMENT_EXISTS";
-    /// The position is smaller than asked.
+    /// The position holds less than the requested quantity.
     InsufficientHolding = 36, "INSUFFICIENT_HOLDING";
 
-    /// Saturday, Sunday or holiday.
+    /// The date is a Saturday, a Sunday or a holiday.
     NotTradingDay = 50, "NOT_TRADING_DAY";
     /// The previous settlement day is not final.
     PreviousDayUnresolved = 51, "PREVIOUS_DAY_UNRESOLVED";
-    /// The day lies after ledger time's date in Beijing.
+    /// The date is after the current date in Beijing, by ledger time.
     FutureDay = 52, "FUTURE_DAY";
-    /// The day is not later than the last one.
+    /// The date is not after the last settlement day.
     DayOrder = 53, "DAY_ORDER";
     /// No such settlement day.
     UnknownDay = 54, "UNKNOWN_DAY";
@@ -139,19 +142,20 @@ reasons! {
     ChunkConflict = 58, "CHUNK_CONFLICT";
     /// The trade number was used with other content.
     TradeConflict = 59, "TRADE_CONFLICT";
-    /// The same trade was received already.
+    /// The same trade has already been received.
     TradeDuplicate = 60, "TRADE_DUPLICATE";
     /// The price is not a whole number of ticks.
     Tick = 61, "TICK";
     /// The price is outside the day's limits.
     PriceLimit = 62, "PRICE_LIMIT";
-    /// Listed trades are below 100,000 t, block trades are not.
+    /// The quantity does not fit the trade's kind: listed trades are below 100,000 t, and block
+    /// trades are not.
     TradeSize = 63, "TRADE_SIZE";
     /// Buyer and seller are the same account.
     SelfTrade = 64, "SELF_TRADE";
-    /// The manifest differs from what was received.
+    /// The manifest does not match the trades that were received.
     ManifestMismatch = 65, "MANIFEST_MISMATCH";
-    /// Receives and pays differ.
+    /// The banks' total receipts and payments differ.
     ClearingImbalance = 66, "CLEARING_IMBALANCE";
     /// No such trade on this day.
     UnknownTrade = 67, "UNKNOWN_TRADE";
@@ -169,93 +173,93 @@ reasons! {
     TradesHeld = 73, "TRADES_HELD";
     /// Statements have not been issued.
     StatementsMissing = 74, "STATEMENTS_MISSING";
-    /// Objections after the day is final are late.
+    /// The objection is late, because the day is final.
     ObjectionLate = 75, "OBJECTION_LATE";
-    /// An objection is without an answer.
+    /// An objection is unresolved.
     ObjectionOpen = 76, "OBJECTION_OPEN";
     /// No such objection.
     UnknownObjection = 77, "UNKNOWN_OBJECTION";
     /// A delivery step starts beyond the day's cursor.
     DeliveryGap = 78, "DELIVERY_GAP";
-    /// The checker must be another than the maker.
+    /// The checker must differ from the maker.
     SelfApproval = 79, "SELF_APPROVAL";
-    /// A trade time outside the day.
+    /// The trade's time is outside the day.
     TradeTime = 80, "TRADE_TIME";
 
     /// No such open proposal.
     UnknownProposal = 90, "UNKNOWN_PROPOSAL";
-    /// The proposal's time is over.
+    /// The proposal has expired.
     ProposalExpired = 91, "PROPOSAL_EXPIRED";
-    /// What is approved is not what was proposed.
+    /// The approved content differs from the proposed content.
     ContentMismatch = 92, "CONTENT_MISMATCH";
-    /// Only who proposed it may withdraw it.
+    /// Only the maker may withdraw a proposal.
     NotMaker = 93, "NOT_MAKER";
-    /// Open proposals hold too much already.
+    /// The limit on the number or size of open proposals is reached.
     TooManyProposals = 94, "TOO_MANY_PROPOSALS";
     /// No such pledge.
     UnknownPledge = 100, "UNKNOWN_PLEDGE";
-    /// The instrument cannot be used any more on the day that it is needed.
+    /// The instrument's last usable day is before the day on which it is needed.
     VintageExpiring = 101, "VINTAGE_EXPIRING";
     /// A court froze the account.
     AccountFrozen = 102, "ACCOUNT_FROZEN";
-    /// Not the last settled close, or too old a one.
+    /// The price is not the last settled close, or that close is too old.
     PriceStale = 103, "PRICE_STALE";
-    /// The loan is more than the contract's share of the value.
+    /// The loan exceeds the contract's loan-to-value ratio.
     LtvExceeded = 104, "LTV_EXCEEDED";
-    /// Not the party that may do this.
+    /// The caller is not the party that may do this.
     NotCounterparty = 105, "NOT_COUNTERPARTY";
-    /// A pledge is recognised with its reference in the movable-property registration.
+    /// A pledge needs its filing reference from the movable-property register to become active.
     FilingReferenceMissing = 106, "FILING_REFERENCE_MISSING";
-    /// The pledge has changed since the caller looked at it.
+    /// The pledge has changed since the caller read it.
     StaleVersion = 107, "STALE_VERSION";
-    /// More was to be released than is pledged.
+    /// The quantity to release exceeds the pledged quantity.
     ReleaseExceedsPledged = 108, "RELEASE_EXCEEDS_PLEDGED";
-    /// What would be left does not cover the loan as the contract says.
+    /// The remaining collateral would not cover the loan as the contract requires.
     CoverBelowContract = 109, "COVER_BELOW_CONTRACT";
-    /// The time to cure is not over.
+    /// The cure period has not ended.
     CurePeriodOpen = 110, "CURE_PERIOD_OPEN";
-    /// A court keeps the pledge from being released and disposed of.
+    /// A court's stay prevents the release or disposal of the pledge.
     CourtStay = 111, "COURT_STAY";
-    /// More was sold than the claim needs, or than is pledged.
+    /// The sale exceeds the quantity that the claim needs, or the pledged quantity.
     OverDisposal = 112, "OVER_DISPOSAL";
     /// The pledge's state does not allow this.
     PledgeNotActive = 113, "PLEDGE_NOT_ACTIVE";
-    /// The tonnes that the seller lacks are pledged.
+    /// The allowances that the seller needs are pledged.
     Pledged = 114, "PLEDGED";
-    /// The pledge has other tonnes on offer already.
+    /// The pledge already has an open offer of substitute collateral.
     SubstitutionOpen = 115, "SUBSTITUTION_OPEN";
-    /// The pledge has no other tonnes on offer.
+    /// The pledge has no open offer of substitute collateral.
     NoSubstitution = 116, "NO_SUBSTITUTION";
-    /// No such freeze stands.
+    /// No such freeze is in force.
     UnknownFreeze = 117, "UNKNOWN_FREEZE";
     /// The account's available money at the bank is too small.
     InsufficientCash = 130, "INSUFFICIENT_CASH";
     /// No such withdrawal at this bank.
     UnknownWithdrawal = 131, "UNKNOWN_WITHDRAWAL";
-    /// The withdrawal was paid out or refused already.
+    /// The withdrawal has already been paid out or refused.
     WithdrawalClosed = 132, "WITHDRAWAL_CLOSED";
-    /// The account has as many open withdrawals as are allowed.
+    /// The account has the maximum number of open withdrawals.
     WithdrawalsOpen = 133, "WITHDRAWALS_OPEN";
-    /// The bank's money in suspense is less than asked.
+    /// The bank has less money in suspense than the requested amount.
     SuspenseShort = 134, "SUSPENSE_SHORT";
-    /// The bank's reserve is smaller than what the buyer lacks.
+    /// The reserve at the bank is smaller than the buyer's shortfall.
     ReserveExhausted = 135, "RESERVE_EXHAUSTED";
-    /// The trade can deliver without the reserve.
+    /// The trade can be delivered without the reserve.
     ReserveNotNeeded = 136, "RESERVE_NOT_NEEDED";
     /// The account owes the reserve nothing at this bank.
     UnknownClaim = 137, "UNKNOWN_CLAIM";
-    /// The account owes the reserve less than is paid back.
+    /// The repayment exceeds the account's debt to the reserve.
     ClaimExceeded = 138, "CLAIM_EXCEEDED";
-    /// The bank reported a later day's balance already.
+    /// The bank has already reported its balance for a later date.
     ReportOlder = 139, "REPORT_OLDER";
-    /// The payment with this reference of its bank was booked already.
+    /// A payment with this bank reference has already been booked.
     PaymentBooked = 140, "PAYMENT_BOOKED";
     /// No payment with this reference is in suspense at the bank.
     UnknownPayment = 141, "UNKNOWN_PAYMENT";
 
     /// No such province.
     UnknownProvince = 150, "UNKNOWN_PROVINCE";
-    /// The province has an account of its own already.
+    /// The province already has its own account.
     ProvinceTaken = 151, "PROVINCE_TAKEN";
     /// Accounts of this kind cannot do this.
     AccountKind = 152, "ACCOUNT_KIND";
@@ -263,69 +267,69 @@ reasons! {
     ProvinceMissing = 153, "PROVINCE_MISSING";
     /// The firm belongs to another province.
     OtherProvince = 154, "OTHER_PROVINCE";
-    /// The firm's emissions of the year are recorded already.
+    /// The firm's emissions for the year are already recorded.
     EmissionsRecorded = 155, "EMISSIONS_RECORDED";
     /// No such entry of verified emissions.
     UnknownEmissions = 156, "UNKNOWN_EMISSIONS";
-    /// The entry was corrected already.
+    /// The entry has already been corrected.
     EmissionsSuperseded = 157, "EMISSIONS_SUPERSEDED";
-    /// The firm's emissions of the year are not verified.
+    /// The firm has no verified emissions for the year.
     NoObligation = 158, "NO_OBLIGATION";
-    /// The instrument cannot be used for this year or into this vintage.
+    /// The instrument cannot be surrendered for this year, or carried over into this vintage.
     VintageNotAllowed = 159, "VINTAGE_NOT_ALLOWED";
-    /// Certified reductions would be too large a part of the obligation.
+    /// Offsets would exceed their maximum share of the obligation.
     CcerShare = 160, "CCER_SHARE";
-    /// More would be surrendered than is owed.
+    /// The surrender would exceed the obligation.
     OverSurrender = 161, "OVER_SURRENDER";
     /// No such surrender of this province's firms.
     UnknownSurrender = 162, "UNKNOWN_SURRENDER";
-    /// The surrender was approved or declined already.
+    /// The surrender has already been approved or declined.
     SurrenderClosed = 163, "SURRENDER_CLOSED";
-    /// More would be carried over than the account may.
+    /// The carry-over would exceed the account's limit.
     CarryOverLimit = 164, "CARRY_OVER_LIMIT";
-    /// Giver and receiver are the same account.
+    /// The source and the destination are the same account.
     SelfTransfer = 165, "SELF_TRANSFER";
-    /// More would be pre-allocated than the share of the last verified emissions.
+    /// The pre-allocation would exceed the allowed share of the last verified emissions.
     PreAllocationLimit = 166, "PRE_ALLOCATION_LIMIT";
-    /// The firm has as many open requests for help as are allowed.
+    /// The firm has the maximum number of open requests for help with a surrender.
     TooManyRequests = 167, "TOO_MANY_REQUESTS";
-    /// The helper has not given the tonnes yet.
+    /// The helper has not provided the allowances yet.
     HelpNotGiven = 168, "HELP_NOT_GIVEN";
-    /// There is no certificate while something is owed.
+    /// No proof certificate is issued while the obligation is unfulfilled.
     ObligationOpen = 169, "OBLIGATION_OPEN";
-    /// A new value would begin on a day that the old one has decided.
+    /// The new value would start on a day to which the old value has already been applied.
     ParameterInUse = 170, "PARAMETER_IN_USE";
-    /// A parameter has switched this off.
+    /// A parameter has disabled this feature.
     SwitchedOff = 171, "SWITCHED_OFF";
     /// The period ends before it begins.
     PeriodReversed = 210, "PERIOD_REVERSED";
-    /// The position lies beyond what has happened.
+    /// The position is after the latest event or log entry.
     PositionAhead = 211, "POSITION_AHEAD";
-    /// The position lies before the registry's records begin.
+    /// The position is before the registry's first event.
     PositionBeforeRecords = 212, "POSITION_BEFORE_RECORDS";
-    /// The cursor is of another question, or none at all.
+    /// The cursor is invalid, or belongs to a different query.
     CursorMismatch = 213, "CURSOR_MISMATCH";
     /// No such platform.
     UnknownPlatform = 180, "UNKNOWN_PLATFORM";
-    /// The platform has no account of this person.
+    /// The platform has no account for this person.
     UnknownInclusiveAccount = 181, "UNKNOWN_INCLUSIVE_ACCOUNT";
-    /// The person has an account already.
+    /// The person already has an account.
     InclusiveAccountExists = 182, "INCLUSIVE_ACCOUNT_EXISTS";
-    /// The platform may not credit so much.
+    /// The credit would exceed the platform's quota.
     QuotaExceeded = 183, "QUOTA_EXCEEDED";
     /// The batch is not the next one.
     BatchOutOfOrder = 184, "BATCH_OUT_OF_ORDER";
-    /// The batch's lines do not come to what it says of them.
+    /// The batch's lines do not match its declared totals.
     BatchMismatch = 185, "BATCH_MISMATCH";
-    /// The person has fewer grams than asked.
+    /// The person has fewer grams than requested.
     InsufficientGrams = 186, "INSUFFICIENT_GRAMS";
-    /// The grams are not worth whole fen.
+    /// The value of the grams is not a whole number of fen.
     NotWholeFen = 187, "NOT_WHOLE_FEN";
     /// No such voucher at this bank.
     UnknownVoucher = 188, "UNKNOWN_VOUCHER";
-    /// The voucher was redeemed already.
+    /// The voucher has already been redeemed.
     VoucherRedeemed = 189, "VOUCHER_REDEEMED";
-    /// The voucher's time is over.
+    /// The voucher has expired.
     VoucherExpired = 190, "VOUCHER_EXPIRED";
 
     /// No such repo.
@@ -334,68 +338,68 @@ reasons! {
     NotRepoParty = 196, "NOT_REPO_PARTY";
     /// The repo's state does not allow this.
     RepoState = 197, "REPO_STATE";
-    /// The buyer's time to accept is over.
+    /// The buyer's deadline for accepting has passed.
     RepoExpired = 198, "REPO_EXPIRED";
-    /// The return is not due yet.
+    /// The return leg is not due yet.
     ReturnNotDue = 199, "RETURN_NOT_DUE";
-    /// The return date lies in the past.
+    /// The return date is in the past.
     ReturnDatePassed = 200, "RETURN_DATE_PASSED";
-    /// The seller has as many open offers as are allowed.
+    /// The seller has the maximum number of open offers.
     TooManyRepos = 201, "TOO_MANY_REPOS";
 
-    /// A restriction keeps the account from this.
+    /// A restriction on the account forbids this.
     AccountRestricted = 240, "ACCOUNT_RESTRICTED";
     /// The account has no such restriction by this authority.
     UnknownRestriction = 241, "UNKNOWN_RESTRICTION";
-    /// The account has ended.
+    /// The account is closed.
     AccountClosed = 242, "ACCOUNT_CLOSED";
-    /// The account still has or owes something.
+    /// The account still has assets or debts.
     AccountInUse = 243, "ACCOUNT_IN_USE";
-    /// One person alone may not commit this.
+    /// This operation needs a second representative's approval.
     SecondPersonNeeded = 244, "SECOND_PERSON_NEEDED";
-    /// Maker and checker are not the two who decide this.
+    /// The maker and the checker are not the two parties that must decide this.
     WrongDeciders = 245, "WRONG_DECIDERS";
 
     /// No such offset of this account, or no such instruction.
     UnknownOffset = 250, "UNKNOWN_OFFSET";
-    /// The other registry said otherwise before.
+    /// The message contradicts an earlier message from the CCER registry.
     OffsetConflict = 251, "OFFSET_CONFLICT";
-    /// The obligation does not take these reductions.
+    /// These offsets are not eligible for the obligation.
     OffsetNotEligible = 252, "OFFSET_NOT_ELIGIBLE";
-    /// Another registry or instrument has these units.
+    /// These units are held in another registry, or under another instrument.
     NotIssuedHere = 253, "NOT_ISSUED_HERE";
-    /// No notice has the trade.
+    /// No auction notice matches the trade.
     UnknownAuction = 254, "UNKNOWN_AUCTION";
-    /// The notice does not fit the others or its trades.
+    /// The auction notice conflicts with other notices or with its own trades.
     AuctionConflict = 255, "AUCTION_CONFLICT";
-    /// The instrument does not return after a gap.
+    /// The instrument is not resuming after a gap in trading.
     NoGap = 256, "NO_GAP";
-    /// Trades that wait need it.
+    /// Undelivered trades need these allowances or this money.
     OwedForTrades = 257, "OWED_FOR_TRADES";
-    /// The account owes the reserve.
+    /// The account has a debt to the reserve.
     ReserveOwed = 258, "RESERVE_OWED";
-    /// These days were charged already.
+    /// The trading fees for these days have already been charged.
     FeesCharged = 259, "FEES_CHARGED";
     /// A deadline was missed.
     DeadlineMissed = 260, "DEADLINE_MISSED";
-    /// The figures are not the registry's.
+    /// The figures differ from the registry's own figures.
     FiguresDiffer = 261, "FIGURES_DIFFER";
-    /// No such application to carry over.
+    /// No such carry-over application.
     UnknownApplication = 262, "UNKNOWN_APPLICATION";
-    /// The application was decided already.
+    /// The application has already been decided.
     ApplicationClosed = 263, "APPLICATION_CLOSED";
-    /// No such lock of this holder or house.
+    /// No such lock of this holder or clearing house.
     UnknownLock = 264, "UNKNOWN_LOCK";
     /// The lock's state does not allow this.
     LockState = 265, "LOCK_STATE";
-    /// The firm does not let the bank see this.
+    /// The firm has not consented to the bank seeing this data.
     NoConsent = 266, "NO_CONSENT";
 
     /// No such city in this cluster.
     UnknownCity = 220, "UNKNOWN_CITY";
-    /// No such node, or not one that this can be done with.
+    /// No such node, or the node is not eligible for this operation.
     UnknownNode = 221, "UNKNOWN_NODE";
-    /// The node's id, name or data folder is another's, or was, or its address is.
+    /// The node's id, name or storage id was used before, or another node has its address.
     NodeIdUsed = 222, "NODE_ID_USED";
     /// An earlier change of voters is not confirmed yet.
     VotersChanging = 223, "VOTERS_CHANGING";
@@ -405,12 +409,13 @@ reasons! {
     CityNotOut = 225, "CITY_NOT_OUT";
     /// The cluster's layout does not allow this.
     LayoutForbids = 226, "LAYOUT_FORBIDS";
-    /// Not the recovery epoch that follows.
+    /// The recovery epoch is not the next epoch.
     RecoveryEpoch = 227, "RECOVERY_EPOCH";
-    /// Not the version of the rules that follows.
+    /// The command needs a later version of the rules, or the version to activate is not the next
+    /// version.
     RulesVersion = 228, "RULES_VERSION";
 
-    /// Nobody signs checkpoints.
+    /// No signing policy for log checkpoints is in force.
     NoPolicy = 280, "NO_POLICY";
     /// The log of this name has ended.
     OriginEnded = 281, "ORIGIN_ENDED";
@@ -418,13 +423,13 @@ reasons! {
     UnknownCancellation = 282, "UNKNOWN_CANCELLATION";
     /// The surrender is not approved.
     NotSurrendered = 283, "NOT_SURRENDERED";
-    /// The key is somebody's, or was.
+    /// The key has been registered before.
     KeyUsed = 284, "KEY_USED";
-    /// The key is not in force, or another's.
+    /// The key is unknown, revoked, or registered for another actor.
     UnknownKey = 285, "UNKNOWN_KEY";
-    /// The role must sign this.
+    /// The caller's role must sign this request.
     SignatureNeeded = 286, "SIGNATURE_NEEDED";
-    /// The signature is of something else.
+    /// The signature does not match this request and this cluster.
     SignatureWrong = 287, "SIGNATURE_WRONG";
 
     /// Under `strict`, one officer may not do this alone.

@@ -1,14 +1,15 @@
-//! Finds a remembered answer by its request, in two lines of memory where a tree would read
-//! five. Its order is never looked at, so no answer depends on its seed.
+//! The index from a request to its stored response. A lookup reads two cache lines, where a tree
+//! would read five. The tables are never iterated, so no response depends on the seed.
 
 use hashbrown::HashTable;
 use sha2::{Digest as _, Sha256};
 
-/// Many small tables: each grows at another moment, and none of them for long.
+/// Number of hash tables. Many small tables grow at different times, so no single rehash takes
+/// long.
 const PARTS: usize = 256;
 
-/// Half of the SHA-256 of actor and request id. A client may choose its ids freely; nobody can
-/// choose two with the same key.
+/// The first 16 bytes of the SHA-256 of the actor and the request id. Clients choose their ids
+/// freely, but finding two ids with the same key is impractical.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RequestKey([u64; 2]);
 
@@ -20,27 +21,29 @@ impl RequestKey {
     }
 }
 
-/// Ordinals of answers by their keys.
+/// Maps request keys to the ordinals of their response records.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestIndex {
-    /// None until the first key comes.
+    /// The hash tables. Empty until the first key is inserted.
     parts: Vec<HashTable<(RequestKey, u64)>>,
     seed: Seed,
 }
 
-/// Who knows it can search for ids that crowd one place of a table.
+/// The secret of the hash function. An attacker with the seed could search for ids that collide in
+/// one table.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seed([u64; 2]);
 
 impl Seed {
-    /// The two halves of a product, folded: each bit of it depends on all of key and seed.
+    /// Hashes a key by XORing the two halves of a 128-bit product, so that each bit depends on the
+    /// whole key and seed.
     fn hash(self, RequestKey([one, other]): RequestKey) -> u64 {
         let product = u128::from(one ^ self.0[0]).wrapping_mul(u128::from(other ^ self.0[1]));
         (product >> 64) as u64 ^ product as u64
     }
 }
 
-/// By bits that the tables do not use.
+/// Selects a table, using bits of the hash that the tables themselves do not use.
 fn part_of(hash: u64) -> usize {
     usize::from(hash.to_le_bytes()[5])
 }
@@ -69,7 +72,7 @@ impl RequestIndex {
             .insert((key, ordinal));
     }
 
-    /// A table that has become nearly empty gives its memory back.
+    /// Removes a key, and shrinks its table if the table is nearly empty.
     pub(crate) fn remove(&mut self, key: RequestKey) {
         let (seed, hash) = (self.seed, self.seed.hash(key));
         let Some(part) = self.parts.get_mut(part_of(hash)) else { return };

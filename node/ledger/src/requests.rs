@@ -1,7 +1,8 @@
-//! Remembered answers: the same request id gets the same answer again.
+//! Idempotency: responses are stored, so that a retry with the same request id gets the same
+//! response.
 //!
-//! Their records carry an ordinal, so that they expire in the same order on a node
-//! that lived through them and on one that loaded them.
+//! Each response record has an ordinal. Records therefore expire in the same order on a node that
+//! applied the requests and on a node that loaded the records.
 
 use std::borrow::Cow;
 use std::collections::VecDeque;
@@ -19,71 +20,73 @@ use crate::request_index::{RequestIndex, RequestKey};
 use crate::rules::FEWER_RECORDS_CHANGE;
 use crate::types::LedgerTime;
 
-/// How long answers are remembered, in ledger time: 30 days.
+/// How long responses are stored, in ledger time: 30 days.
 pub const ANSWER_RETENTION_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Records of answers are forgotten until a command has forgotten so many answers. It remembers
-/// at most one, so the backlog shrinks; the bound keeps its work small after a long pause.
+/// Each command removes expired records until it has removed this many responses. A command stores
+/// at most one response, so the backlog shrinks. The bound keeps the work small after a long pause.
 const EXPIRED_PER_APPLY: usize = 4;
-/// Longest request id.
+/// Maximum length of a request id.
 const ID_LIMIT: usize = 64;
-/// An answer of fewer bytes shares a record.
+/// A response with fewer bytes than this shares a record with other responses.
 const SHORT_BYTES: usize = 256;
-/// A record of so many bytes takes no more: a retry reads all of it.
+/// A shared record of this size accepts no more responses, because a retry decodes the whole
+/// record.
 const FULL_BYTES: usize = 4_096;
 
-/// The memory of answers.
+/// The stored responses.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Answers {
-    /// Encoded records in order; an answer is seldom read again.
+    /// The records in order. They stay encoded, because a response is rarely read again.
     records: VecDeque<Bytes>,
-    /// The record behind these, in which there is room for more; empty when there is none.
+    /// The record after `records`, to which more responses can be appended. Empty if there is no
+    /// such record.
     newest: Writer,
-    /// So many of the last ones were not looked at for packing yet.
+    /// Number of records at the end of `records` that `pack` has not examined yet.
     fresh: usize,
     /// Ordinal of the next record; never reused.
     pub(crate) next_ordinal: u64,
     pub(crate) by_request: RequestIndex,
-    /// Room in which an answer is written, before its length says where it goes.
+    /// A reusable buffer for encoding a response, whose length then decides which record holds it.
     scratch: Writer,
 }
 
 impl Answers {
-    /// A record that is remembered.
+    /// Returns the record with this ordinal, if it is still stored.
     pub(crate) fn record(&self, ordinal: u64) -> Option<Cow<'_, [u8]>> {
         let at = usize::try_from(ordinal.checked_sub(self.first_ordinal())?).ok()?;
         let newest = || (at < self.len()).then(|| self.newest.as_slice().into());
         self.records.get(at).map(Bytes::unpacked).or_else(newest)
     }
 
-    /// What is remembered, in order.
+    /// Returns the ordinals of the stored records.
     pub(crate) fn ordinals(&self) -> Range<u64> {
         self.first_ordinal()..self.next_ordinal
     }
 
-    /// The same with its records.
+    /// Iterates over the stored records with their ordinals.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u64, Cow<'_, [u8]>)> {
         self.ordinals().filter_map(|ordinal| Some((ordinal, self.record(ordinal)?)))
     }
 
-    /// Makes long answers short once they are written down: retries are few. Shared records are
-    /// mostly ids and hashes, of which nothing can be taken out.
+    /// Compresses long responses after they have been persisted, because retries are rare. Shared
+    /// records are skipped: they are mostly ids and hashes, which do not compress.
     pub(crate) fn pack(&mut self) {
         let fresh = self.records.iter_mut().rev().take(std::mem::take(&mut self.fresh));
         fresh.filter(|record| record.start().first() == Some(&FORMAT)).for_each(Bytes::pack);
     }
 
-    /// Records.
+    /// Returns the number of records.
     pub(crate) fn len(&self) -> usize {
         self.records.len().saturating_add((!self.newest.as_slice().is_empty()).into())
     }
 
-    /// Ordinals have no gaps, because records are forgotten in their order.
+    /// Returns the oldest record's ordinal. Ordinals have no gaps, because records expire in order.
     fn first_ordinal(&self) -> u64 {
         self.next_ordinal.saturating_sub(u64::try_from(self.len()).unwrap_or(u64::MAX))
     }
 
-    /// Adds the next record, which begins with these bytes. The next ordinal is part of the
-    /// clock's record, hence its mark.
+    /// Starts the next record with `bytes`. It needs the clock's token, because the next ordinal is
+    /// part of the clock's record.
     pub(crate) fn begin_record(&mut self, _clock: &Marked<impl Opens<LedgerTime>>, bytes: &[u8]) {
         if !self.newest.as_slice().is_empty() {
             self.records.push_back(Bytes::Whole(self.newest.as_slice().into()));
@@ -94,13 +97,13 @@ impl Answers {
         self.next_ordinal = self.next_ordinal.saturating_add(1);
     }
 
-    /// When the answers of the first record were decided.
+    /// Returns the ledger time of the oldest record.
     fn oldest_at(&self) -> Option<LedgerTime> {
         let first = self.records.front().map_or(self.newest.as_slice(), Bytes::start);
         if first.is_empty() { None } else { StoredAnswer::decided_at(first).ok() }
     }
 
-    /// Forgets the first record, which has these answers.
+    /// Removes the oldest record, whose responses are `stored`.
     fn pop(&mut self, stored: &[StoredAnswer]) {
         if self.records.pop_front().is_none() {
             self.newest.clear();
@@ -110,19 +113,20 @@ impl Answers {
 }
 
 impl Ledger {
-    /// Answers stay on record, but no request is known by its id any more.
+    /// Clears the index of request ids, but retains the response records. Only for planted bugs.
     #[cfg(feature = "planted")]
     pub fn forget_requests(&mut self) {
         self.answers.open(&Marked::NOTHING).by_request = RequestIndex::default();
     }
 
-    /// Whether the actor got an answer under this request id that is remembered.
+    /// Returns whether a response is stored for this actor and request id.
     #[must_use]
     pub fn has_answered(&self, actor: &str, request_id: &str) -> bool {
         self.answers.by_request.get(RequestKey::of(actor, request_id)).is_some()
     }
 
-    /// The answer that this request got before, if any.
+    /// Returns the stored response to this request, if any. Rejects a request id that is invalid or
+    /// was used for different content.
     pub(crate) fn remembered_answer(
         &self,
         key: RequestKey,
@@ -134,8 +138,8 @@ impl Ledger {
         let Some(record) = ordinal.and_then(|ordinal| self.answers.record(ordinal)) else {
             return Ok(None);
         };
-        // Answers from before requests were known by their values are remembered by how
-        // these were written.
+        // Responses from before version 5 of the rules are stored under the fingerprint of the
+        // request as it was sent, so accept either fingerprint.
         let known = [request.fingerprint, self.fingerprint_of(request)];
         let mut all = StoredAnswer::decode(&record).into_iter().flatten();
         match all.find(|stored| stored.request_id == request.id && stored.actor == actor) {
@@ -172,7 +176,7 @@ impl Ledger {
         answers.scratch = written;
     }
 
-    /// Forgets some of the answers that are past their time.
+    /// Removes a bounded number of expired responses.
     pub(crate) fn forget_expired_answers(&mut self) {
         let mut forgotten = 0;
         while forgotten < EXPIRED_PER_APPLY {
@@ -198,8 +202,8 @@ impl Ledger {
     }
 }
 
-/// Says what became of the request that the id belongs to: whoever asks must know before
-/// anything is asked under another id.
+/// Builds the rejection for a reused request id. It states the original request's outcome, which
+/// the caller must know before retrying under a new id.
 fn reused(id: &str, first: Option<Answer>) -> Rejection {
     let became = match first {
         Some(Answer { log_index, outcome: Ok(_), .. }) => {
@@ -215,10 +219,11 @@ fn reused(id: &str, first: Option<Answer>) -> Rejection {
     Rejection::new(Reason::RequestIdReused, "request_id", message)
 }
 
-/// Whether it is 1 to 64 characters of `[A-Za-z0-9._:-]`.
+/// Returns whether `id` is 1 to 64 characters of `[A-Za-z0-9._:-]`.
 #[must_use]
 pub fn is_request_id(id: &str) -> bool {
-    /// A table, because the processor cannot foresee whether a digit or a letter comes next.
+    /// A lookup table avoids branches, which the CPU would mispredict for a mix of digits and
+    /// letters.
     static ALLOWED: [bool; 256] = {
         let (mut allowed, mut byte) = ([false; 256], 0_u8);
         while byte.is_ascii() {

@@ -1,36 +1,37 @@
-//! Which version of the rules is in force, and what each version changed.
+//! Versions of the rules: the version in force, and the changes in each version.
 //!
-//! A rule never changes with the program. The program has every version of it, and
-//! the ledger's own record says which one stands, so that the log gives the same
-//! state whoever applies it and whenever: members of different programs agree while
-//! they are upgraded one after the other, and an old log is applied as it was.
-//! Why so: docs/internals/decisions/0010-changing-a-rule.md.
+//! Upgrading the binary never changes a rule. The binary contains every version, and the ledger
+//! itself records which version is in force. The same log therefore gives the same state on any
+//! release: nodes agree during a rolling upgrade, and an old log replays exactly. The reasons are
+//! in `docs/internals/decisions/0010-changing-a-rule.md`.
 //!
 //! # Changing a rule
 //!
-//! 1. **Rule.** Raise `RULES_KNOWN`. Name the change and its version here; where the rule is
-//!    checked, ask for it. The old branch stays, for old entries.
-//!    Whatever takes money or allowances from an account needs a row in `outflow/table.rs`.
-//! 2. **Wire.** A new command names its version in its row of `node/src/operations/table.rs`, a
-//!    field or enum value in `LATER` of `since.rs`; a test names what has none. Nodes that do
-//!    not know a field in a chunk of trades pass over it instead of stopping, so the ledger heeds
-//!    it under its version only. Commands that a leader proposes by itself wait for their
-//!    version too, or it asks in vain.
-//! 3. **Records**, new or in another form: raise `MARK_FORMAT` as well
-//!    (`node/src/storage/ledger_records.rs`). The new program reads the old form, and writes the
-//!    new one only under the new version, or digests would differ between programs.
-//! 4. **Model and audit.** The naive model (`chaos-tests/src/model`; for the cluster's commands
-//!    `node/ledger/tests/ledger/cluster_model`) gets the rule, written anew, and a planted fault;
-//!    its workload activates the version now and then. The auditor (`client/audit`) gets it too,
-//!    with its own `RULES_KNOWN`: one that meets later rules says so instead of judging.
-//! 5. **Tests.** Old and new side by side in `node/ledger/tests/ledger/rules.rs` and `rules/`:
-//!    they differ where the change says, nowhere else; a log over the activation gives one state
-//!    wherever a node begins.
-//! 6. **Docs.** A new reason stands in `docs/reference/errors.md`; decision 10's table gets a line.
-//!    `client/registryctl/src/commands/effect/rules.rs` says what changes for callers.
+//! 1. **Rule.** Raise `RULES_KNOWN`. Add a constant here that names the change and its version, and
+//!    test it where the rule is checked. Keep the old branch for old entries. Every operation that
+//!    takes money or allowances from an account needs a row in `outflow/table.rs`.
+//! 2. **Wire.** A new command states its version in its row of `node/src/operations/table.rs`. A
+//!    new field or enum value states it in `LATER` in `since.rs`. A test lists anything that has no
+//!    version. Older nodes ignore an unknown field in a chunk of trades instead of stopping, so the
+//!    ledger may use such a field only under its version. The leader must also wait for the version
+//!    before it proposes a new automatic command, or the command is rejected.
+//! 3. **Records.** For a new or changed kind of record, also raise `MARK_FORMAT`
+//!    (`node/src/storage/ledger_records.rs`). The new release must read the old form, and write the
+//!    new form only under the new version. Otherwise digests would differ between releases.
+//! 4. **Model and audit.** Implement the rule independently in the naive model, and add a planted
+//!    fault for it. The model is in `chaos-tests/src/model`, or for cluster commands in
+//!    `node/ledger/tests/ledger/cluster_model`. Its workload must sometimes activate the version.
+//!    Implement the rule in the auditor (`client/audit`) too, and raise its own `RULES_KNOWN`. An
+//!    auditor that encounters a later version reports that instead of a verdict.
+//! 5. **Tests.** Compare the old and the new version in `node/ledger/tests/ledger/rules.rs` and
+//!    `rules/`. They must differ only as the change intends. A log that spans the activation must
+//!    give the same state wherever a node starts.
+//! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a line to the table in
+//!    decision 10. Describe the effect on callers in
+//!    `client/registryctl/src/commands/effect/rules.rs`.
 //!
-//! `registry-node --rules-up-to N` rehearses an upgrade: the node behaves like a program that
-//! knows N versions.
+//! To rehearse an upgrade, run `registry-node --rules-up-to N`. The node then behaves like a
+//! release that knows only N versions.
 
 use crate::calendar::{beijing_day_number, day_number};
 use crate::cluster::ClusterCommand;
@@ -40,95 +41,109 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::InstrumentCode;
 
-/// Newest version of the rules that this program applies. A node that meets a
-/// later one stops: it would come to other answers than the others.
+/// The newest version of the rules that this release can apply. A node stops when it encounters a
+/// later version, because its results would differ from those of the other nodes.
 pub const RULES_KNOWN: u32 = 13;
 
-/// What every registry begins with.
+/// The version of the rules with which every new registry starts.
 pub const FIRST_RULES: u32 = 1;
 
-/// Since version 2 an instrument's last usable day binds surrenders and carry-overs;
-/// before, it binds pledges only.
+/// Since version 2, an instrument's last usable day also applies to surrenders and carry-overs.
+/// Before, it applied only to pledges.
 const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
 
-/// Since version 3 a city that is on its way back can leave again: the return is taken
-/// back. Before, it waits until the leader confirms it.
+/// Since version 3, a city that is rejoining the quorum can leave again, which cancels its return.
+/// Before, it had to wait until the leader confirmed the return.
 pub(crate) const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
 
-/// Since version 3 a learner of a city that is out can be promoted to voter, unless the city
-/// is on its way back. Before, it waits until the city is in the quorum.
+/// Since version 3, a learner can be promoted to voter while its city is out of the quorum, unless
+/// the city is rejoining. Before, it had to wait until the city was back.
 pub(crate) const CITY_OUT_PROMOTES_LEARNERS: u32 = 3;
 
-/// Since version 4 the closes of a disputed day are in dispute while it is suspended, too.
-/// Before, a suspension hides the dispute.
+/// Since version 4, the closing prices of a disputed day stay disputed while the day is suspended.
+/// Before, a suspension hid the dispute.
 pub(crate) const DISPUTE_OUTLIVES_SUSPENSION: u32 = 4;
 
-/// Since version 4 a province's account that a court froze allocates nothing.
+/// Since version 4, a provincial account that a court has frozen cannot allocate allowances.
 pub(crate) const FREEZE_BINDS_PROVINCES: u32 = 4;
 
-/// Since version 4 the time for top-ups begins anew when a suspended day is resumed,
-/// unless it was over before. Before, it runs on although nothing can be delivered.
+/// Since version 4, the top-up window restarts when a suspended day is resumed, unless it had
+/// already ended. Before, it kept running although nothing could be delivered.
 pub(crate) const TOPUPS_WAIT_FOR_THE_DAY: u32 = 4;
 
-/// Since version 4 the open proposals of one maker leave room for those of others.
+/// Since version 4, each maker has its own limit on open proposals, so that one maker cannot block
+/// the others.
 pub(crate) const ROOM_FOR_EVERY_MAKER: u32 = 4;
 
-/// Since version 4 a repo does not open when its return fell due while it was on offer.
-/// Before, the buyer can earn the interest without lending.
+/// Since version 4, a repo cannot open if its return leg fell due while it was on offer. Before,
+/// the buyer could earn the interest without lending.
 pub(crate) const REPO_OPENS_BEFORE_ITS_RETURN: u32 = 4;
 
-/// Since version 4 a pledge is neither accepted nor recognised after its loan's maturity.
-/// Before, maturity binds the offer only.
+/// Since version 4, a pledge cannot be accepted or activated after its loan's maturity. Before,
+/// maturity was checked only for the offer.
 pub(crate) const MATURITY_ENDS_OFFERS: u32 = 4;
 
-/// Since version 4 a carry-over counts no days that can still be opened. Before, trades
-/// of such a day change what was sold.
+/// Since version 4, a carry-over's sales period cannot include days that can still be opened.
+/// Before, trades on such a day could change the quantity sold afterwards.
 pub(crate) const SALES_CANNOT_CHANGE: u32 = 4;
 
-/// Since version 5 a repeated request is known by its values. Before, it has to be written
-/// as it was: `1000` and `1000.00` under one id are two requests.
+/// Since version 5, a retried request is recognized by its values. Before, it had to be written
+/// identically: `1000` and `1000.00` under one request id were different requests.
 const REPEATS_COMPARE_BY_VALUE: u32 = 5;
 
-/// Since version 5 a payment is booked once under its bank's reference. Before, references
-/// are not looked at.
+/// Since version 5, a payment is booked only once per bank reference. Before, references were
+/// ignored.
 pub(crate) const PAYMENTS_HAVE_REFERENCES: u32 = 5;
 
-/// Since version 5 an event ends with bytes that nobody can guess, from the one on that
-/// puts the version in force.
+/// Since version 5, every event ends with an unpredictable salt. The first salted event is the one
+/// that activates the version.
 pub(crate) const SALTED_EVENTS: u32 = 5;
 
-/// Since version 6 an account's name and credit code change. Before, no log has such an entry.
+/// Since version 6, an account's name and credit code can be changed. No log contains such a
+/// command under an earlier version.
 pub(crate) const HOLDERS_CHANGE: u32 = 6;
 
-/// Since version 7 parameters have dated rows, a year takes the vintages that they name, a
-/// pre-allocation has a limit, and others may surrender for a firm. Before, every parameter has
-/// its default, and a year takes the vintages of its era.
+/// Version 7 introduced dated parameters and the rules that use them:
+///
+/// - Parameters name the vintages that can be surrendered for a year.
+/// - A pre-allocation has a limit.
+/// - Another holder can surrender on a firm's behalf.
+///
+/// Before, every parameter had its default value, and the vintages for each year were fixed.
 pub const MARKET_RULES: u32 = 7;
 
-/// Since version 8 accounts are restricted and closed, persons may have one, a firm has
-/// representatives and limits for each, and its province decides on its merger or division.
-/// Before, any certificate of a firm, or one officer, commits all that it has.
+/// Version 8 introduced the account lifecycle:
+///
+/// - Accounts can be restricted and closed.
+/// - Natural persons can have accounts.
+/// - A firm has representatives, each with limits.
+/// - A firm's province decides on its merger or division.
+///
+/// Before, any of a firm's TLS certificates, or a single officer, could commit all of the firm's
+/// assets.
 pub const ACCOUNTS_LIVE: u32 = 8;
 
-/// Since version 8 a pledge that is being enforced can be paid for or released, and its
-/// enforcement may name any version that was seen. Before, it ends by sale only.
+/// Since version 8, a pledge under enforcement can be paid off or released, and the enforcement may
+/// name any version of the pledge that the caller has seen. Before, only a sale could end it.
 pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
 
-/// Since version 9 there are auctions, offsets of another registry, carry-over by application,
-/// locks and consents; the registry covers a default; and what decision 4 lists is decided for
-/// whoever would lose tonnes or money without a warning.
+/// Version 9 introduced several unrelated features:
+///
+/// - auctions, offsets from the CCER registry, carry-over by application, locks and consents
+/// - the registry's cover of a settlement default
+/// - safeguards, listed in decision 4, against losing allowances or money without warning
 pub const REAL_MARKET: u32 = 9;
 
-/// Since version 10 opening a day changes no account's record, and the short answers of an entry
-/// share records. Only digests tell.
+/// Since version 10, opening a day rewrites no account's record, and the short responses of one log
+/// entry share records. Only the digests show a difference.
 pub const FEWER_RECORDS_CHANGE: u32 = 10;
 
-/// Since version 11 the ledger has a policy for its checkpoints, certificates, and participants'
-/// keys and signatures.
+/// Since version 11, the ledger has signing policies for log checkpoints, proof certificates, and
+/// participants' keys and signatures.
 pub const PROOFS: u32 = 11;
 
-/// Since version 12, fees, repayments to the reserve and the return leg of a repo cannot take what
-/// undelivered trades need.
+/// Since version 12, fees, repayments to the reserve and the return leg of a repo cannot take
+/// assets that undelivered trades need.
 pub(crate) const TRADES_BIND_EVERY_PAYMENT: u32 = 12;
 
 /// Since version 12, a restriction also blocks the cover of a default, and the acceptance of an
@@ -159,16 +174,17 @@ pub(crate) const FIRMS_STAY_PUNCTUAL: u32 = 12;
 /// Since version 12, dates that contradict each other or the calendar are rejected as parameters.
 pub(crate) const PARAMETERS_ARE_PLAUSIBLE: u32 = 12;
 
-/// A state that the rules exclude causes a rejection or stops the node. Before, it was skipped.
+/// Since version 12, a state that the rules exclude causes a rejection or stops the node. Before,
+/// it was skipped.
 pub(crate) const FAULTS_ARE_REPORTED: u32 = 12;
 
-/// The references of offsets are compared in the way that bank references are.
+/// Since version 12, the references of offsets are normalized for comparison, like bank references.
 pub(crate) const OFFSET_REFERENCES_ARE_COMPARED: u32 = 12;
 
-/// Since version 13, a freeze can name an amount of money, expire, and queue behind other freezes.
+/// Since version 13, a freeze can name an amount of money, expire, and queue after other freezes.
 pub const FREEZES_HAVE_TERMS: u32 = 13;
 
-/// Since version 13, a bank gets an event when a freeze meets an open withdrawal.
+/// Since version 13, a bank gets an event when a freeze affects an open withdrawal.
 pub(crate) const BANKS_LEARN_OF_FREEZES: u32 = 13;
 
 /// Since version 13, two officers can reverse a settled trade after an objection.
@@ -184,17 +200,17 @@ pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
 /// Since version 13, a document stays in use while any issuance under it has not been reversed.
 pub(crate) const EVERY_ISSUANCE_USES_ITS_DOCUMENT: u32 = 13;
 
-/// Since version 13, the rejection of a repo's leg does not state what a party holds.
+/// Since version 13, the rejection of a repo's leg does not reveal a party's balances.
 pub(crate) const REPO_REJECTIONS_ARE_DISCREET: u32 = 13;
 
 /// Since version 13, `strict` locks the proceeds of allowances that the reserve has lent.
 pub(crate) const SELLERS_GIVE_SECURITY: u32 = 13;
 
-/// Since version 13, `strict` keeps an immediately settled trade from taking what undelivered
-/// trades need.
+/// Since version 13, `strict` prevents an immediately settled trade from taking assets that
+/// undelivered trades need.
 pub(crate) const TRADES_BIND_IMMEDIATE_TRADES: u32 = 13;
 
-/// Since version 13, `strict` gives the sale of enforced collateral a lowest price.
+/// Since version 13, `strict` sets a minimum price for the sale of enforced collateral.
 pub(crate) const ENFORCEMENT_HAS_LOWEST_PRICE: u32 = 13;
 
 /// Since version 13, `strict` requires two officers to decline a pledge that the bank accepted.
@@ -204,7 +220,8 @@ pub(crate) const TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES: u32 = 13;
 pub(crate) const IMPORTS_BRING_NO_MONEY: u32 = 13;
 
 impl Ledger {
-    /// Version of the rules in force; those of a restored registry stay.
+    /// Returns the version of the rules in force. A restored registry keeps the version of its
+    /// source.
     #[must_use]
     pub fn rules_version(&self) -> u32 {
         match (&*self.topology, &*self.restoration) {
@@ -214,7 +231,7 @@ impl Ledger {
         }
     }
 
-    /// For what is not there before version 7.
+    /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
     ///
     /// # Errors
     /// `RULES_VERSION`.
@@ -231,19 +248,19 @@ impl Ledger {
         Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
     }
 
-    /// Whether a stricter procedure that came with `version` applies now.
+    /// Returns whether a stricter procedure that was introduced in `version` currently applies.
     pub(crate) fn is_strict_since(&self, version: u32) -> bool {
         self.rules_version() >= version && self.is_strict()
     }
 
-    /// What a request is remembered by.
+    /// Returns the fingerprint under which a request's response is stored.
     pub(crate) fn fingerprint_of(&self, request: &Request) -> [u8; 32] {
         let by_value = self.rules_version() >= REPEATS_COMPARE_BY_VALUE;
         *request.canonical.as_deref().filter(|_| by_value).unwrap_or(&request.fingerprint)
     }
 
-    /// Refuses an instrument whose last usable day is over in Beijing, where the
-    /// rules in force know of that.
+    /// Rejects an instrument whose last usable day has ended in Beijing. The check applies from
+    /// version 2 of the rules.
     pub(crate) fn check_still_usable(
         &self,
         instrument: InstrumentCode,
@@ -267,8 +284,8 @@ impl Ledger {
 }
 
 impl Command {
-    /// The version of the rules that this puts in force, or that an approval does, if
-    /// it is accepted.
+    /// Returns the version of the rules that this command, or the command that it approves, would
+    /// activate.
     #[must_use]
     pub fn rules_to_activate(&self) -> Option<u32> {
         if let Self::Approve(approval) = self {

@@ -1,4 +1,4 @@
-//! Accounts by what people know of a holder: a part of its name, or its credit code.
+//! Searches for accounts by part of the holder's name, or by credit code.
 
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -6,22 +6,23 @@ use crate::text::{self, is_space, narrow};
 use crate::types::AccountId;
 use crate::uscc;
 
-/// A text in the form in which names are compared: people type other widths, capitals and
-/// spaces than a licence has.
+/// A search text, normalized for comparison with names. Users type different character widths, case
+/// and spacing than a business licence has.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SearchText(String);
 
-/// Some accounts that were found.
+/// One page of search results.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FoundAccounts {
-    /// In order of number.
+    /// The matching accounts, in order of number.
     pub accounts: Vec<AccountId>,
-    /// The account up to which all were looked at; `None` when there are no more.
+    /// The last account that was scanned, after which the next page starts. `None` if there are no
+    /// more accounts.
     pub next_after: Option<u32>,
 }
 
 impl SearchText {
-    /// Reads what somebody typed.
+    /// Validates and normalizes a search text.
     ///
     /// # Errors
     /// `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER` of the field `text`.
@@ -31,7 +32,7 @@ impl SearchText {
         Self::of(typed).ok_or_else(|| Rejection::new(Reason::FieldMissing, FIELD, "text is blank"))
     }
 
-    /// Any text that is not blank.
+    /// Normalizes a text without validating it. Returns `None` if the text is blank.
     #[must_use]
     pub fn of(text: &str) -> Option<Self> {
         let mut compared = String::new();
@@ -39,18 +40,19 @@ impl SearchText {
         (!compared.is_empty()).then_some(Self(compared))
     }
 
-    /// The credit code that it is, if it is a whole one.
+    /// Returns the text as a credit code, if it is a complete and valid code.
     fn code(&self) -> Option<[u8; uscc::LENGTH]> {
         uscc::check(&self.0.to_ascii_uppercase()).ok()
     }
 }
 
-/// Puts a text into a buffer in the form in which it is compared.
+/// Writes the normalized form of `text` into `compared`.
 fn compare_as(text: &str, compared: &mut String) {
     compared.clear();
     for letter in text.chars().filter(|letter| !is_space(*letter)).map(narrow) {
         match letter {
-            // Most names: Chinese has no small letters, and the tables are slow.
+            // Fast path for most names: Chinese characters have no case, and the Unicode tables are
+            // slow.
             '\u{3400}'..='\u{9fff}' => compared.push(letter),
             _ if letter.is_ascii() => compared.push(letter.to_ascii_lowercase()),
             _ => compared.extend(letter.to_lowercase()),
@@ -59,15 +61,16 @@ fn compare_as(text: &str, compared: &mut String) {
 }
 
 impl Ledger {
-    /// The account of a holder whose whole credit code the text is.
+    /// Returns the account whose complete credit code equals the text.
     #[must_use]
     pub fn account_of_code(&self, text: &SearchText) -> Option<AccountId> {
         self.by_uscc.get(&text.code()?, &self.accounts)
     }
 
-    /// Accounts with the text in their holder's name, behind account `after`: `limit` at
-    /// most, and among `look_at` accounts only, so that a look at the ledger stays short.
-    /// What the caller is not to see is passed over.
+    /// Returns up to `limit` accounts after `after` whose holder's name contains the text, skipping
+    /// those that `is_shown` rejects.
+    ///
+    /// It scans at most `look_at` accounts, so that the ledger is not held for long.
     #[must_use]
     pub fn accounts_named(
         &self,

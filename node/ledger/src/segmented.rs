@@ -1,12 +1,12 @@
-//! A list that grows without moving what it holds.
+//! A list that grows without moving its items.
 
 use std::ops::Range;
 
 /// Items per segment.
 const SEGMENT: usize = 4_096;
 
-/// A list in segments of one size: growing copies nothing and needs no more
-/// memory than the next segment.
+/// A list stored in fixed-size segments. Growing copies no items and allocates only one more
+/// segment.
 #[derive(Clone, Debug)]
 pub(crate) struct Segmented<T> {
     segments: Vec<Vec<T>>,
@@ -48,7 +48,7 @@ impl<T> Segmented<T> {
         self.segments.iter().flatten()
     }
 
-    /// The items at these places, as far as there are any.
+    /// Iterates over the items in an index range, stopping at the end of the list.
     pub(crate) fn range(&self, places: Range<usize>) -> impl Iterator<Item = &T> + Clone {
         let end = places.end.min(self.length);
         (places.start..end).filter_map(|at| self.get(at))

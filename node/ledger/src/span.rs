@@ -1,8 +1,8 @@
-//! The rule for lengths of time that somebody chooses.
+//! Validation of durations that a caller chooses.
 
 use crate::rejection::{Reason, Rejection};
 
-/// Refuses a length of time of nothing or less, or of more than `most_ms`.
+/// Rejects a duration that is zero, negative or longer than `most_ms`.
 pub(crate) fn check(span_ms: i64, most_ms: i64, field: &str) -> Result<(), Rejection> {
     if (1..=most_ms).contains(&span_ms) {
         return Ok(());

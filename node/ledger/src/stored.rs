@@ -1,5 +1,5 @@
-//! Types that have canonical bytes by themselves: small numbers are short, text
-//! and lists have their length in front. Records and events are made of them.
+//! The `Stored` trait: canonical encodings of the values that make up records and events. Numbers
+//! are varints, and texts and lists have a length prefix.
 
 use crate::codec::{Problem, Reader, Writer, known};
 use crate::formats::{kind_from_number, trade_bytes};
@@ -13,11 +13,11 @@ use crate::types::{
 pub(crate) trait Stored: Sized {
     /// Appends the value's bytes.
     fn write(&self, writer: &mut Writer);
-    /// Takes a value off the front.
+    /// Decodes a value from the front of the reader.
     fn read(reader: &mut Reader<'_>) -> Result<Self, Problem>;
 }
 
-/// Small numbers of either sign become small numbers without one.
+/// Uses zigzag encoding, so that small negative numbers are short too.
 impl Stored for i64 {
     fn write(&self, writer: &mut Writer) {
         writer.shorts([(*self << 1) ^ (*self >> 63)]);
@@ -126,7 +126,7 @@ impl<T: Stored> Stored for Vec<T> {
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
         let count = reader.short()?.cast_unsigned();
-        // Grown as items appear: a corrupt count must not reserve memory.
+        // Do not preallocate: a corrupt count must not reserve memory.
         let mut items = Self::new();
         for _ in 0..count {
             items.push(T::read(reader)?);
@@ -223,7 +223,7 @@ impl Stored for crate::types::TradeKind {
     }
 }
 
-/// An enum without data: a byte each.
+/// Implements `Stored` for an enum without data, as one byte per value.
 macro_rules! stored_numbers {
     ($name:ident, $what:literal: $($variant:ident = $number:literal),+ $(,)?) => {
         impl $crate::stored::Stored for $name {
@@ -243,7 +243,7 @@ macro_rules! stored_numbers {
     };
 }
 
-/// A struct: its fields in this order.
+/// Implements `Stored` for a struct, as its fields in the listed order.
 macro_rules! stored_struct {
     ($name:ident: $($field:ident),+ $(,)?) => {
         impl $crate::stored::Stored for $name {
@@ -260,8 +260,8 @@ macro_rules! stored_struct {
     };
 }
 
-/// An enum with data: its number, then its fields in this order. Numbers are
-/// never used again.
+/// Defines an enum with data and implements `Stored` for it, as the variant's number followed by
+/// its fields in order. Numbers are never reused.
 macro_rules! stored_enum {
     (
         $(#[$enum_doc:meta])+

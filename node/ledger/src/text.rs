@@ -1,31 +1,32 @@
-//! Rules for free text that the ledger keeps.
+//! Validation and normalization of the free text that the ledger stores.
 
 use crate::rejection::{Reason, Rejection};
 
-/// Longest name, document reference or reason, in bytes.
+/// Maximum length of a name, document reference or reason, in bytes.
 pub(crate) const LINE_LIMIT: usize = 200;
-/// Longest objection or resolution, in bytes.
+/// Maximum length of an objection or resolution, in bytes.
 pub(crate) const LETTER_LIMIT: usize = 1_000;
-/// Longest policy or checkpoint, in bytes.
+/// Maximum length of a signing policy or log checkpoint, in bytes.
 const PAGE_LIMIT: usize = 16 << 10;
 
-/// One line: 1 to 200 bytes without control characters.
+/// Validates a single line: 1 to 200 bytes without control characters.
 pub(crate) fn check_line(text: &str, field: &str) -> Result<(), Rejection> {
     check(text, field, LINE_LIMIT, deceives)
 }
 
-/// A letter: 1 to 1,000 bytes; line ends and tabs are the only control characters.
+/// Validates a multi-line text: 1 to 1,000 bytes, with no control characters except newlines and
+/// tabs.
 pub(crate) fn check_letter(text: &str, field: &str) -> Result<(), Rejection> {
     check(text, field, LETTER_LIMIT, |c| deceives(c) && !matches!(c, '\n' | '\t'))
 }
 
-/// The same of 1 byte to 16 KiB.
+/// Like `check_letter`, with a limit of 16 KiB.
 pub(crate) fn check_page(text: &str, field: &str) -> Result<(), Rejection> {
     check(text, field, PAGE_LIMIT, |c| deceives(c) && !matches!(c, '\n' | '\t'))
 }
 
-/// What a reader does not see, or what shows the rest in another order (Unicode
-/// Standard Annex 9): the second officer must read what is approved.
+/// Returns whether a character is invisible or reorders the text around it (Unicode Standard Annex
+/// 9). Such characters are rejected, so that a checker sees exactly the text being approved.
 fn deceives(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{ad}' | '\u{61c}' | '\u{180e}' | '\u{feff}')
@@ -33,14 +34,14 @@ fn deceives(c: char) -> bool {
         || matches!(c, '\u{2060}'..='\u{206f}' | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e0fff}')
 }
 
-/// Spaces of every width. Every replica must see the same ones, whatever its compiler's
-/// tables say.
+/// Returns whether a character is a space of any width. The list is fixed here, so that replicas
+/// agree even if their compilers have different Unicode tables.
 pub(crate) fn is_space(letter: char) -> bool {
     matches!(letter, ' ' | '\t' | '\r' | '\n' | '\u{a0}' | '\u{202f}' | '\u{3000}')
         || matches!(letter, '\u{2000}'..='\u{200a}')
 }
 
-/// The ASCII form of a letter that has a wide one (ＡＢ１２), as Chinese keyboards write it.
+/// Converts a full-width character (ＡＢ１２), as Chinese input methods produce, to its ASCII form.
 pub(crate) fn narrow(letter: char) -> char {
     const WIDER: u32 = 0xfee0;
     match letter {
@@ -78,8 +79,8 @@ fn check(
     Ok(())
 }
 
-/// The form in which references are compared: without spaces, in half-width characters, and in
-/// capitals. Statements, screens and people write one reference differently.
+/// Normalizes a reference for comparison: no spaces, half-width characters, upper case. Statements,
+/// screens and people write the same reference in different ways.
 pub(crate) fn comparable(written: &str) -> String {
     let letters = written.chars().filter(|letter| !is_space(*letter));
     letters.map(|letter| narrow(letter).to_ascii_uppercase()).collect()

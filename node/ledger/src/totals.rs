@@ -1,5 +1,5 @@
-//! What all accounts hold together, kept up to date so that nobody has to add
-//! up millions of accounts to be told.
+//! The total holdings of all accounts. They are maintained incrementally, so that a query need not
+//! sum millions of accounts.
 
 use crate::balances::Held;
 use crate::compliance::Retired;
@@ -8,10 +8,11 @@ use crate::ledger::Ledger;
 use crate::receipt::Holding;
 use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 
-/// Sums over all accounts whose balances are sealed; an index, no record.
+/// Sums over all accounts whose balances are sealed. This is an index and has no record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PositionTotals {
-    /// Few instruments: a plain walk finds one sooner than a search.
+    /// The totals per instrument. With so few instruments, a linear scan is faster than a binary
+    /// search.
     by_instrument: Vec<(InstrumentCode, Holding)>,
 }
 
@@ -29,12 +30,13 @@ impl PositionTotals {
         known.map(|(_, total)| *total).unwrap_or_default()
     }
 
-    /// What was bought may be sold from now on.
+    /// Moves all pending purchases to the trading position.
     pub(crate) fn release(&mut self) {
         self.by_instrument.iter_mut().for_each(|(_, total)| *total = total.released());
     }
 
-    /// No sum is larger than what was issued.
+    /// Combines an account's holdings with the totals. No sum can overflow, because none exceeds
+    /// the issued quantity.
     fn change(&mut self, held: Held<'_>, with: impl Fn(i64, i64) -> i64) {
         for (code, holding) in held.holdings() {
             let known = self.by_instrument.iter().position(|(of, _)| *of == code);
@@ -57,37 +59,37 @@ impl PositionTotals {
     }
 }
 
-/// One instrument's public figures, all at one position.
+/// One instrument's public figures, all as of the same log position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InstrumentTotals {
     pub code: InstrumentCode,
-    /// Ever created.
+    /// Total quantity ever issued.
     pub issued: Quantity,
-    /// In all positions of all accounts.
+    /// Total quantity in all positions of all accounts.
     pub held: Quantity,
-    /// The same by position.
+    /// The held quantity, by position.
     pub positions: Holding,
-    /// What is in the control accounts; what was issued as less than nothing.
+    /// The balances of the control accounts. The issued quantity is negative.
     pub control_accounts: Vec<(GoodsControl, Quantity)>,
-    /// Last close, or the reference price before the first.
+    /// The last close, or the reference price if there is no close yet.
     pub last_close: Price,
-    /// Day of the last close; `None` before the first.
+    /// The date of the last close, or `None` if there is no close yet.
     pub last_close_date: Option<Date>,
 }
 
-/// Some holders of an instrument, and all of it at the same position.
+/// One page of an instrument's holders, and its total held quantity as of the same log position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HoldersPage {
-    /// In order of account; nobody who holds nothing.
+    /// The holders, in order of account. Accounts with an empty holding are omitted.
     pub holders: Vec<(AccountId, Holding)>,
-    /// The account to go on behind; `None` when there are no more.
+    /// The account after which the next page starts, or `None` if there are no more accounts.
     pub next_after: Option<u32>,
-    /// In all positions of all accounts.
+    /// Total quantity in all positions of all accounts.
     pub held: Quantity,
 }
 
 impl Ledger {
-    /// Public figures of every instrument, in order of code.
+    /// Returns the public figures of every instrument, in order of code.
     #[must_use]
     pub fn instrument_totals(&self) -> Vec<InstrumentTotals> {
         let totals = self.instruments.iter().map(|(code, instrument)| InstrumentTotals {
@@ -102,7 +104,8 @@ impl Ledger {
         totals.collect()
     }
 
-    /// What was issued, and where tonnes went for good; none for nothing.
+    /// Returns the balances of an instrument's control accounts: the issued quantity, and each
+    /// retired quantity that is not zero.
     fn control_accounts_of(
         &self,
         code: InstrumentCode,
@@ -122,9 +125,10 @@ impl Ledger {
         control_accounts
     }
 
-    /// Holders of an instrument behind account `after`: `limit` at most, and
-    /// among `look_at` accounts only, so that rare holders end a page early.
-    /// `None` without such an instrument.
+    /// Returns up to `limit` holders of an instrument after the account `after`, or `None` if the
+    /// instrument does not exist.
+    ///
+    /// It scans at most `look_at` accounts, so a page can end early when holders are rare.
     #[must_use]
     pub fn holders_after(
         &self,

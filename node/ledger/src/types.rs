@@ -1,4 +1,5 @@
-//! Newtypes of the market's quantities and names: integers only, so that sums are exact.
+//! Newtypes for the market's quantities and identifiers. All numbers are integers, so sums are
+//! exact.
 
 use std::fmt;
 
@@ -30,15 +31,15 @@ pub struct LedgerTime(pub i64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TradeNumber(pub u64);
 
-/// Number of a proposal, given in order from 1.
+/// Number of a proposal, assigned in order from 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ProposalId(pub u64);
 
-/// Number of a pledge, given in order from 1.
+/// Number of a pledge, assigned in order from 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PledgeId(pub u64);
 
-/// Number of a freeze, given in order from 1.
+/// Number of a freeze, assigned in order from 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FreezeId(pub u64);
 
@@ -46,21 +47,21 @@ pub struct FreezeId(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Date(u32);
 
-/// What is traded: the vintage is part of the instrument.
+/// The code of a tradable instrument, which includes its vintage.
 ///
-/// `CEA-2020` is an allowance of the cycle that ends in 2020; `CCER` a
-/// certified reduction. Ordered by its text.
+/// `CEA-2020` is an allowance of the cycle that ends in 2020, and `CCER` is a certified reduction.
+/// Codes are ordered by their text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct InstrumentCode([u8; 8]);
 
 /// How a trade was made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TradeKind {
-    /// 挂牌: less than 100,000 t, within 10 % of the previous close.
+    /// A listed trade (挂牌): by default less than 100,000 t, within 10 % of the previous close.
     Listed,
-    /// 大宗: at least 100,000 t, within 30 % of the previous close.
+    /// A block trade (大宗): by default at least 100,000 t, within 30 % of the previous close.
     Block,
-    /// 单向竞价: within its notice.
+    /// A one-way auction trade (单向竞价), within the limits of its notice.
     Auction,
 }
 
@@ -73,107 +74,108 @@ pub enum AccountKind {
     Institution,
     /// Provincial authority's allocation account.
     Province,
-    /// A natural person, under a number that the registry gave in the form of a credit code.
+    /// A natural person, identified by a number that the registry assigned in the format of a
+    /// credit code.
     Person,
 }
 
 /// The two positions that a holder moves allowances between (划转).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FreePosition {
-    /// 登记可用
+    /// Available in the registry account (登记可用).
     Registered,
-    /// 交易可用
+    /// Available for trading (交易可用).
     Trading,
 }
 
-/// One trade as the exchange reports it. Signed numbers arrive unchecked;
-/// the settlement rules refuse what is not positive.
+/// One trade as the exchange reports it. Quantity and price arrive unchecked, and the settlement
+/// rules reject values that are not positive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Trade {
-    /// Unique per day.
+    /// The exchange's trade number, unique per day.
     pub number: TradeNumber,
-    /// Listed or block.
+    /// The trading method: listed, block or auction.
     pub kind: TradeKind,
-    /// What is sold.
+    /// The traded instrument.
     pub instrument: InstrumentCode,
-    /// Who receives the tonnes and pays.
+    /// The account that receives the allowances and pays.
     pub buyer: AccountId,
-    /// Who delivers the tonnes and is paid.
+    /// The account that delivers the allowances and is paid.
     pub seller: AccountId,
-    /// Where the buyer pays from.
+    /// The bank from which the buyer pays.
     pub buyer_bank: BankId,
-    /// Where the seller is paid.
+    /// The bank at which the seller is paid.
     pub seller_bank: BankId,
-    /// Tonnes.
+    /// The quantity, in tonnes.
     pub quantity: Quantity,
-    /// Fen per tonne.
+    /// The price, in fen per tonne.
     pub price: Price,
-    /// When the exchange matched it, ms since 1970-01-01 UTC.
+    /// The time at which the exchange matched the trade, in milliseconds since 1970-01-01 UTC.
     pub traded_at: LedgerTime,
 }
 
-/// Where a trade stands.
+/// The settlement status of a trade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TradeStatus {
     /// Received and valid, not yet delivered.
     Accepted,
-    /// Both legs done; never undone.
+    /// Both legs have been delivered. This status never changes.
     Delivered,
-    /// Could not deliver; waits for a top-up.
+    /// Could not be delivered, and is waiting for a top-up.
     Held(HeldReason),
-    /// Held past the top-up deadline and ended.
+    /// Still held after the top-up deadline, and permanently failed.
     Failed(HeldReason),
-    /// Taken out by an amendment while the clearing was disputed.
+    /// Voided by an amendment while the clearing was disputed.
     Voided,
-    /// Delivered like any other, what the buyer lacked being paid by the
-    /// settlement risk reserve; never undone.
+    /// Delivered after the settlement risk reserve paid the buyer's shortfall. This status never
+    /// changes.
     Covered,
 }
 
-/// Why a trade could not deliver.
+/// The reason why a trade could not be delivered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HeldReason {
     /// The seller's trading position is too small.
     GoodsShort,
     /// The buyer's available cash at the named bank is too small.
     CashShort,
-    /// A court froze one of the two accounts, or the tonnes.
+    /// A court froze one of the two accounts, or the allowances.
     AccountFrozen,
-    /// The tonnes that the seller lacks are pledged.
+    /// The allowances that the seller needs are pledged.
     Pledged,
 }
 
 /// State of a settlement day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DayState {
-    /// Trades are received.
+    /// The day accepts trades.
     Open,
-    /// The manifest agreed with what was received.
+    /// The manifest matched the trades that were received.
     Closed,
-    /// Obligations are computed.
+    /// The net obligations have been computed.
     Cleared,
-    /// The exchange's clearing hash differs; amendments and a new manifest follow.
+    /// The exchange's clearing hash differs. Amendments and a new manifest follow.
     Disputed,
-    /// The exchange agreed; delivery may run.
+    /// The exchange confirmed the clearing, so delivery can run.
     Confirmed,
-    /// Every trade was tried.
+    /// Delivery has been attempted for every trade.
     Delivered,
-    /// Nothing of the day can change any more.
+    /// Settlement is complete. The day's trades and their statuses cannot change.
     Final,
-    /// Stopped by two registry officers.
+    /// Two registry officers suspended the day.
     Suspended,
 }
 
 macro_rules! checked_sums {
     ($($name:ident),+) => {$(
         impl $name {
-            /// The sum, unless it overflows.
+            /// Returns the sum, or `None` on overflow.
             #[must_use]
             pub fn checked_add(self, other: Self) -> Option<Self> {
                 self.0.checked_add(other.0).map(Self)
             }
 
-            /// The difference, unless it overflows.
+            /// Returns the difference, or `None` on overflow.
             #[must_use]
             pub fn checked_sub(self, other: Self) -> Option<Self> {
                 self.0.checked_sub(other.0).map(Self)
@@ -185,7 +187,7 @@ macro_rules! checked_sums {
 checked_sums!(Quantity, Fen);
 
 impl TradeStatus {
-    /// Whether both legs are done, by the buyer's own money or with the reserve's.
+    /// Returns whether both legs are delivered, with the buyer's own money or the reserve's.
     #[must_use]
     pub fn is_settled(self) -> bool {
         matches!(self, Self::Delivered | Self::Covered)
@@ -193,7 +195,7 @@ impl TradeStatus {
 }
 
 impl Trade {
-    /// Price times quantity, exact in fen, unless it overflows.
+    /// Returns price times quantity, exact in fen, or `None` on overflow.
     #[must_use]
     pub fn amount(&self) -> Option<Fen> {
         self.price.0.checked_mul(self.quantity.0).map(Fen)
@@ -201,7 +203,7 @@ impl Trade {
 }
 
 impl Date {
-    /// A real Gregorian date of the years 1990 to 2199, else `None`.
+    /// Returns the date if it is a valid Gregorian date in the years 1990 to 2199.
     #[must_use]
     pub fn from_ymd(year: u32, month: u32, day: u32) -> Option<Self> {
         let in_year = time::Month::try_from(u8::try_from(month).ok()?).ok()?;
@@ -214,7 +216,7 @@ impl Date {
         ))
     }
 
-    /// Reads exactly `YYYY-MM-DD` in ASCII digits.
+    /// Parses exactly `YYYY-MM-DD` in ASCII digits.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let bytes = text.as_bytes();
@@ -231,18 +233,18 @@ impl Date {
         Self::from_ymd(number(0..4)?, number(5..7)?, number(8..10)?)
     }
 
-    /// 31 December, of the nearest year that dates have.
+    /// Returns 31 December of `year`, which is clamped to the range 1990 to 2199.
     pub(crate) fn last_of_year(year: u16) -> Self {
         Self(u32::from(year.clamp(1990, 2199)).saturating_mul(10_000).saturating_add(1231))
     }
 
-    /// The decimal number YYYYMMDD.
+    /// Returns the date as the decimal number YYYYMMDD.
     #[must_use]
     pub fn yyyymmdd(self) -> u32 {
         self.0
     }
 
-    /// From the decimal number YYYYMMDD.
+    /// Converts the decimal number YYYYMMDD to a date, if it is valid.
     #[must_use]
     pub fn from_yyyymmdd(number: u32) -> Option<Self> {
         Self::from_ymd(number / 10_000, number / 100 % 100, number % 100)
@@ -256,10 +258,11 @@ impl fmt::Display for Date {
 }
 
 impl InstrumentCode {
-    /// Certified reductions.
+    /// Certified voluntary emission reductions, which are used as offsets.
     pub const CCER: Self = Self(*b"CCER\0\0\0\0");
 
-    /// As the exchange publishes it: `CEA` for 2019 and 2020, which are one instrument, `CEA21`.
+    /// Returns the code that the exchange publishes: `CEA` for 2019 and 2020, which are one
+    /// instrument, and for example `CEA21` for later vintages.
     #[must_use]
     pub fn published(&self) -> String {
         match self.vintage() {
@@ -269,7 +272,7 @@ impl InstrumentCode {
         }
     }
 
-    /// Reads `CEA-` and a year of 2019 to 2099, or `CCER`.
+    /// Parses `CCER`, or `CEA-` followed by a year from 2019 to 2099.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let well_formed = match text.strip_prefix("CEA-") {
@@ -288,17 +291,17 @@ impl InstrumentCode {
         Some(Self(bytes))
     }
 
-    /// Eight bytes, padded with zeros.
+    /// Returns the code as eight bytes, padded with zeros.
     #[must_use]
     pub fn to_bytes(self) -> [u8; 8] {
         self.0
     }
 
-    /// The text, e.g. `CEA-2020`.
+    /// Returns the code as text, e.g. `CEA-2020`.
     #[must_use]
     pub fn as_str(&self) -> &str {
         let end = self.0.iter().position(|b| *b == 0).unwrap_or(self.0.len());
-        // Only `parse` makes a code, from ASCII.
+        // Cannot fail: every code is ASCII.
         std::str::from_utf8(&self.0[..end]).unwrap_or_default()
     }
 }

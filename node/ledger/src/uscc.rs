@@ -3,11 +3,11 @@
 
 use crate::rejection::{Reason, Rejection};
 
-/// Digits and capitals without I, O, Z, S and V; a character's place is its value.
+/// The digits and the capitals except I, O, S, V and Z. A character's index is its value.
 const ALPHABET: &[u8; 31] = b"0123456789ABCDEFGHJKLMNPQRTUWXY";
 /// 3^i mod 31 for each of the first 17 characters.
 const WEIGHTS: [u32; 17] = [1, 3, 9, 27, 19, 26, 16, 17, 20, 29, 25, 13, 8, 24, 10, 30, 28];
-/// Characters of a code.
+/// Number of characters in a code.
 pub const LENGTH: usize = 18;
 
 /// Checks length, alphabet and check character.
@@ -48,7 +48,8 @@ pub fn check(code: &str) -> Result<[u8; LENGTH], Rejection> {
     Ok(bytes)
 }
 
-/// The check character of the first 17; `None` if they are not 17 of the alphabet.
+/// Returns the check character for the first 17 characters, or `None` if the input is not exactly
+/// 17 characters of the alphabet.
 #[must_use]
 pub fn check_character(first_17: &str) -> Option<char> {
     if first_17.len() != WEIGHTS.len() {

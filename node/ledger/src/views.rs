@@ -1,4 +1,4 @@
-//! What queries answer.
+//! The results of queries.
 
 use crate::cash::{ControlAccounts, ReportedBalance};
 use crate::compliance::Retired;
@@ -8,7 +8,7 @@ use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade, TradeStatus,
 };
 
-/// One account with everything it holds.
+/// One account with its holdings and cash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountView {
     pub id: AccountId,
@@ -17,9 +17,9 @@ pub struct AccountView {
     /// Legal name.
     pub name: String,
     pub kind: AccountKind,
-    /// By instrument.
+    /// The holdings, in order of instrument.
     pub holdings: Vec<(InstrumentCode, Holding)>,
-    /// By bank.
+    /// The cash balances, in order of bank.
     pub cash: Vec<(BankId, CashBalance)>,
 }
 
@@ -30,39 +30,41 @@ pub struct BankView {
     /// Interbank category code.
     pub id: BankId,
     pub name: String,
-    /// What it must hold for the registry's accounts.
+    /// The total that the bank must hold for the registry.
     pub balance: Fen,
-    /// From outside the market.
+    /// Total deposits from outside the market.
     pub deposited: Fen,
-    /// Net received from other settlement banks.
+    /// Net amount received from the other settlement banks.
     pub interbank: Fen,
-    /// Control accounts: what of the balance is no holder's, and what has left.
+    /// The control accounts: money that belongs to no account holder, and the total paid out.
     pub control_accounts: ControlAccounts,
-    /// What sales of pledged tonnes have brought the bank as their pledgee.
+    /// The proceeds that the bank has received as pledgee from sales of collateral.
     pub proceeds: Fen,
-    /// What the bank itself said last.
+    /// The bank's latest balance report.
     pub reported: Option<ReportedBalance>,
-    /// What the bank had to hold at the end of that report's date.
+    /// The balance that the bank had to hold at the end of that report's date.
     pub expected_as_reported: Option<Fen>,
-    /// Who gave that report. It is unknown for a report before version 12 of the rules.
+    /// The actor that submitted that report. It is unknown for a report before version 12 of the
+    /// rules.
     pub reported_by: Option<String>,
 }
 
 impl BankView {
-    /// What is left of the balance for the accounts' sub-ledgers.
+    /// Returns the part of the balance that belongs to account holders.
     #[must_use]
     pub fn sub_ledgers(&self) -> Fen {
         let ControlAccounts { fees, reserve, suspense, .. } = self.control_accounts;
-        // Parts of the balance, none of them negative.
+        // Cannot overflow: these are non-negative parts of the balance.
         let others =
             [fees, reserve, suspense, self.proceeds].into_iter().try_fold(Fen(0), Fen::checked_add);
         others.and_then(|others| self.balance.checked_sub(others)).unwrap_or_default()
     }
 
-    /// What the bank reported less what it had to hold on that date; `None` before a report.
+    /// Returns the reported balance minus the expected balance on the report's date, or `None` if
+    /// there is no report.
     #[must_use]
     pub fn difference(&self) -> Option<Fen> {
-        // Neither is negative.
+        // Cannot overflow: neither amount is negative.
         self.reported?.balance.checked_sub(self.expected_as_reported?)
     }
 }
@@ -71,32 +73,32 @@ impl BankView {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InstrumentView {
     pub code: InstrumentCode,
-    /// Ever created.
+    /// Total quantity ever issued.
     pub issued: Quantity,
-    /// In all positions of all accounts.
+    /// Total quantity in all positions of all accounts.
     pub held: Quantity,
-    /// Where the others went for good: issued = held + all of it.
+    /// The permanently retired quantities. Issued equals held plus their sum.
     pub retired: Retired,
     /// Base of the next price limits.
     pub last_close: Price,
-    /// Day of the last close; `None` before the first.
+    /// The date of the last close, or `None` if there is no close yet.
     pub last_close_date: Option<Date>,
-    /// Until when it can meet obligations; `None` when that is open.
+    /// The last day on which the instrument can be used for obligations, or `None` for no limit.
     pub usable_until: Option<Date>,
 }
 
-/// Which trades to list.
+/// A filter for listing trades by status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusFilter {
-    /// Not yet tried.
+    /// Delivery has not been attempted yet.
     Accepted,
     /// Delivered.
     Delivered,
-    /// Held, for whatever reason.
+    /// Held for any reason.
     Held,
-    /// Failed, for whatever reason.
+    /// Failed for any reason.
     Failed,
-    /// Taken out while disputed.
+    /// Voided while the day was disputed.
     Voided,
     /// Delivered with the reserve's money.
     Covered,
@@ -118,52 +120,53 @@ impl StatusFilter {
 /// One trade of a day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeRecord {
-    /// Place in the order of acceptance, from 1.
+    /// The trade's sequence number in the order of acceptance, counted from 1.
     pub sequence: u64,
-    /// As accepted, or as amended.
+    /// The trade as it was accepted, or as it was amended.
     pub trade: Trade,
     pub status: TradeStatus,
-    /// Settled on request, outside the day's stream.
+    /// Whether the trade was settled immediately, outside the day's stream.
     pub immediate: bool,
 }
 
-/// What one account traded on one day.
+/// One account's trades on one day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     pub date: Date,
     pub account: AccountId,
-    /// Its trades in order of acceptance.
+    /// The account's trades in order of acceptance.
     pub lines: Vec<TradeRecord>,
-    /// Delivered purchases.
+    /// Total amount of the delivered purchases.
     pub bought: Fen,
-    /// Delivered sales.
+    /// Total amount of the delivered sales.
     pub sold: Fen,
 }
 
-/// The day's line of the price board.
+/// One instrument's line of a day's price board.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DailyPrice {
     pub instrument: InstrumentCode,
     pub date: Date,
     /// Base of the day's limits.
     pub previous_close: Price,
-    /// First listed price.
+    /// Opening price of the listed trades.
     pub open: Option<Price>,
     /// Highest listed price.
     pub high: Option<Price>,
     /// Lowest listed price.
     pub low: Option<Price>,
-    /// Listed average, rounded half up to 0.01; the previous close without a listed trade.
+    /// The volume-weighted average price of the listed trades, rounded half up to 0.01 yuan.
+    /// Without listed trades, it is the previous close.
     pub close: Price,
-    /// Listed tonnes.
+    /// Total quantity of the listed trades.
     pub listed_quantity: Quantity,
-    /// Listed fen.
+    /// Total amount of the listed trades.
     pub listed_amount: Fen,
-    /// Block tonnes.
+    /// Total quantity of the block trades.
     pub block_quantity: Quantity,
-    /// Block fen.
+    /// Total amount of the block trades.
     pub block_amount: Fen,
     pub auction: Volume,
-    /// Whether the manifest agreed with the day's stream.
+    /// Whether the day's manifest was accepted, which settles the close.
     pub settled: bool,
 }

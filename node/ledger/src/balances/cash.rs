@@ -3,13 +3,14 @@
 use crate::receipt::CashBalance;
 use crate::types::BankId;
 
-/// Eight bytes shorter than a small vector, which [`Balances`](super::Balances) has no room for.
+/// An account's cash balance per bank. This is 8 bytes smaller than a `SmallVec`, which would not
+/// fit in [`Balances`](super::Balances).
 #[derive(Clone, Debug, Default)]
 pub(super) enum CashByBank {
     #[default]
     None,
     One(BankId, CashBalance),
-    /// In order of bank.
+    /// Two or more balances, sorted by bank.
     Many(Box<[(BankId, CashBalance)]>),
 }
 
@@ -22,7 +23,7 @@ impl CashByBank {
         }
     }
 
-    /// In order of bank.
+    /// Iterates over the balances in order of bank.
     pub(super) fn iter(&self) -> impl Iterator<Item = (BankId, CashBalance)> {
         let (one, many) = match self {
             Self::None => (None, &[][..]),

@@ -1,10 +1,11 @@
-//! What accounts hold. Balances lie in a list by number and keep their hash beside them, so the
-//! old state leaves the digest without being hashed again.
+//! Account balances. They are stored in a list indexed by account number. Each entry caches its
+//! hash, so that the old value can be removed from the digest without hashing it again.
 //!
-//! What an account buys is pending until the next day opens. So that opening need not change
-//! millions of records, balances say on which day they last changed, and whoever reads them
-//! later sees those tonnes in trading ([`Held`]). Before version 10 of the rules they say no
-//! day, and opening changes each.
+//! Allowances that an account buys are pending until the next settlement day opens. To avoid
+//! changing millions of records at that point, each entry stores the day on which it last changed.
+//! A read on a later day sees the pending allowances in the trading position ([`Held`]). Before
+//! version 10 of the rules no day is stored, and opening a day changes every entry with pending
+//! allowances.
 
 mod cash;
 mod records;
@@ -20,45 +21,48 @@ use crate::records::record;
 use crate::rules::FEWER_RECORDS_CHANGE;
 use crate::types::{AccountId, BankId, InstrumentCode, Quantity};
 
-/// What an account holds, as it is stored. Most accounts hold one instrument and use one bank,
-/// which need no memory of their own: all of it is two lines of the cache.
+/// The stored form of an account's holdings and cash. Most accounts hold one instrument and use one
+/// bank. They need no heap allocation and fit in two cache lines.
 #[derive(Clone, Debug, Default)]
 #[repr(C, align(64))]
 pub(crate) struct Balances {
-    /// In order of instrument.
+    /// The holdings, sorted by instrument.
     holdings: SmallVec<[(InstrumentCode, Holding); 1]>,
     cash: CashByBank,
-    /// How many days had been opened at the last change; 0 when that is not known.
+    /// The number of settlement days that had been opened at the last change, or 0 if unknown.
     changed_on: u32,
-    /// Says to which changes for the store it was last added; no part of its record.
+    /// The last batch of changes for the store that included this entry. It is not part of the
+    /// stored record.
     pub(crate) changes_round: u32,
-    /// Its record's hash that is in the sums; zero while none is.
+    /// The hash of this record that is included in the digest sums, or zero if no hash is included.
     pub(crate) summed: [u8; 32],
 }
 
 const _: () = assert!(size_of::<Balances>() == 128);
 
-/// What an account holds today.
+/// A view of an account's balances as of the current settlement day.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Held<'a> {
     stored: &'a Balances,
-    /// What is stored as pending was bought on an earlier day.
+    /// Whether the allowances stored as pending were bought on an earlier day, and so count as
+    /// tradable.
     is_released: bool,
 }
 
 impl Balances {
-    /// As they stand when so many days have been opened.
+    /// Returns a view of the balances after `days` settlement days have been opened.
     pub(crate) fn on(&self, days: u32) -> Held<'_> {
         Held { stored: self, is_released: (1..days).contains(&self.changed_on) }
     }
 
-    /// Of an account that is being opened, or was just opened for a change.
+    /// Returns a view of the balances exactly as stored. Use it only for a new account, or for
+    /// balances that `balances_mut` has just returned.
     pub(crate) fn current(&self) -> Held<'_> {
         Held { stored: self, is_released: false }
     }
 
     pub(crate) fn set_holding(&mut self, instrument: InstrumentCode, holding: Holding) {
-        // Few entries: a plain walk finds one sooner than a search.
+        // With so few entries, a linear scan is faster than a binary search.
         if let Some((_, known)) = self.holdings.iter_mut().find(|(code, _)| *code == instrument) {
             *known = holding;
             return;
@@ -71,7 +75,7 @@ impl Balances {
         self.cash.set(bank, balance);
     }
 
-    /// Whether the next opening of a day must change them.
+    /// Returns whether opening the next settlement day must rewrite these balances.
     pub(crate) fn wait_for_opening(&self) -> bool {
         self.changed_on == 0 && self.has_pending_in()
     }
@@ -86,9 +90,9 @@ impl Balances {
 }
 
 impl Holding {
-    /// Once what was bought may be sold.
+    /// Returns the holding with its pending purchases moved to the trading position.
     pub(crate) fn released(self) -> Self {
-        // All positions together are at most what was issued.
+        // Cannot overflow: all positions add up to at most the issued quantity.
         let trading = Quantity(self.trading.0.saturating_add(self.pending_in.0));
         Self { trading, pending_in: Quantity(0), ..self }
     }
@@ -100,7 +104,7 @@ impl<'a> Held<'a> {
         found.map(|(_, holding)| self.today(*holding)).unwrap_or_default()
     }
 
-    /// In order of instrument.
+    /// Iterates over the holdings in order of instrument.
     pub(crate) fn holdings(self) -> impl Iterator<Item = (InstrumentCode, Holding)> + use<'a> {
         self.stored.holdings.iter().map(move |(code, holding)| (*code, self.today(*holding)))
     }
@@ -109,7 +113,7 @@ impl<'a> Held<'a> {
         self.stored.cash.get(bank)
     }
 
-    /// In order of bank.
+    /// Iterates over the cash balances in order of bank.
     pub(crate) fn all_cash(self) -> impl Iterator<Item = (BankId, CashBalance)> + use<'a> {
         self.stored.cash.iter()
     }
@@ -128,22 +132,23 @@ impl Ledger {
         Some(self.balances.get(place(id)?)?.on(self.days_opened()))
     }
 
-    /// Of every account, with its number.
+    /// Iterates over the number and balances of every account.
     pub(crate) fn all_balances(&self) -> impl Iterator<Item = (u32, Held<'_>)> {
         let days = self.days_opened();
         (1_u32..).zip(self.balances.iter().map(move |balances| balances.on(days)))
     }
 
-    /// Has the processor fetch what these accounts hold while it works on others. Dozens at once:
-    /// it waits for the translation of an address, and as long for many as for one.
+    /// Prefetches the balances of `accounts` into the CPU cache. Pass dozens of accounts per call:
+    /// the CPU stalls on address translation, and that takes about as long for many addresses as
+    /// for one.
     pub(crate) fn read_ahead(&self, accounts: impl Iterator<Item = AccountId> + Clone) {
         let all = accounts.filter_map(|id| self.balances.get(place(id)?));
         all.clone().for_each(|balances| prefetch_index(std::slice::from_ref(balances), 0));
         all.for_each(|balances| prefetch_index(balances.summed.as_slice(), 0));
     }
 
-    /// What an account holds, to be changed. Marked by hand: every trade comes here twice
-    /// and changes them in place, without the copy that a `Table` may make.
+    /// Returns an account's balances for modification, and marks their record as changed. It
+    /// bypasses `Table`, which may copy the value, because every trade calls it twice.
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
         let (days, says_day) = (self.days_opened(), self.rules_version() >= FEWER_RECORDS_CHANGE);
         if place(id).is_none_or(|at| at >= self.balances.len()) {
@@ -158,14 +163,15 @@ impl Ledger {
         Some(balances)
     }
 
-    /// Notes an account that has bought something of which it had nothing pending.
+    /// Records that `buyer` has bought an instrument of which it had no pending allowances.
     pub(crate) fn note_pending_in(&mut self, buyer: AccountId) {
         if self.rules_version() < FEWER_RECORDS_CHANGE {
             self.pending_in.push(buyer);
         }
     }
 
-    /// A day has opened: what was bought before may be sold.
+    /// Makes the allowances that were bought on earlier days tradable. Called when a settlement day
+    /// opens.
     pub(crate) fn release_pending_in(&mut self) {
         for id in std::mem::take(&mut self.pending_in) {
             let stored = place(id).and_then(|at| self.balances.get(at));

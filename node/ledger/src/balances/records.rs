@@ -1,5 +1,5 @@
-//! The record of an account's balances. It is short, because it is the one that changes most:
-//! one account with one instrument and one bank is hashed as one block.
+//! The record of an account's balances. It changes more often than any other record, so it is
+//! compact: an account with one instrument and one bank fits in one hash block.
 
 use super::Balances;
 use crate::account::place;
@@ -10,7 +10,8 @@ use crate::records::{Marked, Record, USUAL_BYTES, holding_of, positions, record}
 use crate::types::{AccountId, BankId, Fen};
 
 const FORMAT: u8 = 2;
-/// The same behind the number of the day on which what is pending was bought.
+/// Like `FORMAT`, but preceded by the number of the day on which the pending allowances were
+/// bought.
 const FORMAT_WITH_DAY: u8 = 3;
 
 impl Record for record::Balances {

@@ -1,5 +1,5 @@
-//! What each bank had to hold at the end of an earlier day, so that a bank's report is compared
-//! with the books of its own date.
+//! Each bank's expected balance at the end of past days, so that a bank's report is compared with
+//! the books of the report's date.
 
 use crate::calendar::{beijing_day_number, day_number};
 use crate::ledger::Ledger;
@@ -19,8 +19,8 @@ impl Ledger {
         }
     }
 
-    /// What a bank had to hold at the end of a date in Beijing. For a date before version 12 of
-    /// the rules, this is the balance at which that version began.
+    /// Returns the amount that a bank had to hold at the end of a date in Beijing. For a date
+    /// before version 12 of the rules, returns the balance when that version was activated.
     pub(crate) fn bank_balance_on(&self, bank: BankId, date: Date) -> Fen {
         let next_day = u32::try_from(day_number(date).saturating_add(1)).unwrap_or(u32::MAX);
         let balance = match self.opening_balances.range(next_day..).next() {

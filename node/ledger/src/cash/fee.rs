@@ -1,4 +1,4 @@
-//! Fees that accounts pay, and how the registry's own money leaves the market.
+//! Fees that accounts pay, and payouts of the registry's own money.
 
 use std::ops::Bound;
 
@@ -37,7 +37,8 @@ impl Ledger {
         Ok(Receipt::Cash(bank, after))
     }
 
-    /// What the parameter asks of the account's trades on the days that were not charged yet.
+    /// Charges the trading fee for the account's trades on all uncharged days up to and including
+    /// `through`.
     pub(crate) fn charge_trading_fees(
         &mut self,
         account: AccountId,
@@ -68,18 +69,19 @@ impl Ledger {
         Ok(MarketReceipt::FeesCharged { fee, bank, balance }.into())
     }
 
-    /// Whether the account has trades for which it has not paid the trading fee.
+    /// Returns whether the account has trades for which it has not paid the trading fee.
     pub(crate) fn owes_trading_fees(&self, account: AccountId) -> bool {
         let charged = self.fees_charged.get(&account).copied();
         let last = self.days.last_key_value().map(|(last, _)| *last);
         last.is_some_and(|last| self.trading_fees(account, charged, last) != Some(Fen(0)))
     }
 
-    /// Each day's share of what the account bought and sold, rounded half up to the fen.
+    /// Sums the fees of the days after `after`, up to and including `through`. A day's fee is its
+    /// rate times the account's purchases and sales, rounded half up to the fen.
     fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
         let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));
         self.days.range(days).try_fold(Fen(0), |sum, (date, day)| {
-            // A day without a fee is not read back.
+            // Skip a day without a fee, so that its trades are not loaded from disk.
             let Some(rate) = Some(self.trading_fee(*date)).filter(|rate| rate.0 > 0) else {
                 return Some(sum);
             };
@@ -90,7 +92,7 @@ impl Ledger {
         })
     }
 
-    /// Moves nothing when it refuses.
+    /// Moves a fee from the account to the bank's fee control account. A rejection changes nothing.
     fn take_fee(
         &mut self,
         account: AccountId,
@@ -112,7 +114,8 @@ impl Ledger {
         Ok((after, postings))
     }
 
-    /// The registry's own money leaves the market: fees, or what the reserve has too much.
+    /// Pays the registry's own money out of the market: collected fees, or a surplus of the
+    /// reserve.
     pub(crate) fn pay_out(
         &mut self,
         bank: BankId,

@@ -1,4 +1,4 @@
-//! What one bank has to pay and to receive for a delivered day.
+//! Payment instructions: the amounts that one bank must pay and receive for a delivered day.
 
 use sha2::{Digest as _, Sha256};
 
@@ -7,11 +7,11 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 
-/// What an account receives for its trades of a day less what it pays, at one bank.
+/// An account's net payment at one bank for one day's trades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PaymentLine {
     pub account: AccountId,
-    /// Received - paid.
+    /// The amount received minus the amount paid.
     pub net: Fen,
 }
 
@@ -20,49 +20,50 @@ pub struct PaymentLine {
 pub struct PaymentInstructions {
     pub date: Date,
     pub bank: BankId,
-    /// One for every account with a delivered trade or a repo leg at the bank, ascending.
+    /// One line for each account with a delivered trade or a repo leg at the bank, in order of
+    /// account.
     pub lines: Vec<PaymentLine>,
-    /// Sum of the lines that receive.
+    /// Sum of the positive lines.
     pub received: Fen,
-    /// Sum of the lines that pay.
+    /// Sum of the negative lines, as a positive amount.
     pub paid: Fen,
-    /// What the bank gets from the other banks less what it gives them, which
-    /// is what the lines come to.
+    /// The net amount that the bank receives from the other banks. It equals the sum of the lines.
     pub interbank: Fen,
-    /// Trades that may deliver later; once there are none nothing here changes.
+    /// Number of held trades, which may still be delivered. The instructions are final when this
+    /// is 0.
     pub held_trades: u64,
-    /// Over the lines: `docs/formats.md`.
+    /// SHA-256 of the lines, as specified in `docs/formats.md`.
     pub sha256: [u8; 32],
 }
 
 impl PaymentInstructions {
-    /// Received - paid.
+    /// Returns the amount received minus the amount paid.
     #[must_use]
     pub fn net(&self) -> Fen {
-        // Neither is negative.
+        // Cannot overflow: neither amount is negative.
         self.received.checked_sub(self.paid).unwrap_or_default()
     }
 }
 
-/// A day that is delivered, as far as its payments can still change: they are the
-/// same while this is.
+/// The state of a delivered day that determines a bank's trade payments. They do not change while
+/// this value stays the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PaymentDay {
     pub date: Date,
     pub bank: BankId,
-    /// Trades of the day, settled or not.
+    /// Number of the day's trades, settled or not.
     pub trades: u64,
-    /// Trades that delivered so far.
+    /// Number of trades delivered so far.
     delivered: u64,
-    /// Trades that may deliver later.
+    /// Number of held trades, which may still be delivered.
     held: u64,
 }
 
 impl Ledger {
-    /// What a bank has to pay and to receive for a day that is delivered.
+    /// Returns the amounts that a bank must pay and receive for a delivered day.
     ///
     /// # Errors
-    /// When there is no such bank or day, or the day is not delivered.
+    /// Fails if the bank or the day does not exist, or if the day is not delivered.
     pub fn payment_instructions(
         &self,
         date: Date,
@@ -74,10 +75,11 @@ impl Ledger {
         Ok(PaymentInstructions::of(day, sides))
     }
 
-    /// The day whose payments are asked for.
+    /// Returns the state of the delivered day from which a bank's payment instructions are
+    /// computed.
     ///
     /// # Errors
-    /// As [`Ledger::payment_instructions`].
+    /// Fails in the same cases as [`Ledger::payment_instructions`].
     pub fn payment_day(&self, date: Date, bank: BankId) -> Result<PaymentDay, Rejection> {
         self.known_bank(bank, "bank_id")?;
         let day = self.known_day(date)?;
@@ -89,8 +91,8 @@ impl Ledger {
         Ok(PaymentDay { date, bank, trades: day.last_sequence(), delivered, held })
     }
 
-    /// What accounts receive at the bank, or with a minus pay, for so many
-    /// trades of the day behind the first `after`.
+    /// Returns the accounts' payments at the bank for `count` of the day's trades, skipping the
+    /// first `after`. Sellers' amounts are positive and buyers' amounts are negative.
     #[must_use]
     pub fn payment_sides(&self, of: PaymentDay, after: u64, count: u64) -> Vec<(AccountId, Fen)> {
         let mut sides = Vec::new();
@@ -112,11 +114,11 @@ impl Ledger {
 }
 
 impl PaymentInstructions {
-    /// Adds up the sides of all of a day's trades.
+    /// Builds the instructions by netting the payments of all of a day's trades.
     #[must_use]
     pub fn of(day: PaymentDay, sides: Vec<(AccountId, Fen)>) -> Self {
         let PaymentDay { date, bank, held, .. } = day;
-        // No sum is larger than the day's, which was checked.
+        // Cannot overflow: no sum exceeds the day's total, which was checked.
         let interbank = sides.iter().fold(0_i64, |sum, (_, side)| sum.saturating_add(side.0));
         let lines = nets(sides);
         let sum = |lines: &[PaymentLine], of: fn(i64) -> i64| {
@@ -135,7 +137,8 @@ impl PaymentInstructions {
     }
 }
 
-/// One line per account, in order, also where it nets to nothing.
+/// Nets the payments into one line per account, in order of account. Lines that net to zero are
+/// included.
 fn nets(mut sides: Vec<(AccountId, Fen)>) -> Vec<PaymentLine> {
     sides.sort_unstable();
     let mut lines: Vec<PaymentLine> = Vec::new();
@@ -148,7 +151,7 @@ fn nets(mut sides: Vec<(AccountId, Fen)>) -> Vec<PaymentLine> {
     lines
 }
 
-/// SHA-256 over a bank's lines of one day.
+/// Returns the SHA-256 of a bank's payment lines for one day.
 fn payments_sha256(date: Date, bank: BankId, lines: &[PaymentLine]) -> [u8; 32] {
     let mut hasher = Sha256::new_with_prefix(b"registry.v1.payments\0");
     hasher.update(date.yyyymmdd().to_be_bytes());

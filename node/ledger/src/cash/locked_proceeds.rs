@@ -27,7 +27,7 @@ pub struct LockedProceeds {
 stored_struct!(LockedProceeds: repay_by, amount);
 
 impl Ledger {
-    /// An account's locked proceeds for one instrument, in order of bank.
+    /// Returns an account's locked proceeds for one instrument, in order of bank.
     pub fn locked_proceeds_of(
         &self,
         account: AccountId,
@@ -37,7 +37,7 @@ impl Ledger {
         self.locked_proceeds.range(banks).map(|((.., bank), locked)| (*bank, *locked))
     }
 
-    /// Whether the proceeds of lent allowances are locked now.
+    /// Returns whether the current rules and controls lock the proceeds of lent allowances.
     pub(crate) fn locks_proceeds(&self) -> bool {
         #[cfg(feature = "planted")]
         if crate::planted::is_disabled(crate::planted::Fix::ProceedsAreLocked) {
@@ -46,7 +46,7 @@ impl Ledger {
         self.is_strict_since(SELLERS_GIVE_SECURITY)
     }
 
-    /// Locks what the `lent` allowances of a trade have just brought its seller.
+    /// Locks the seller's proceeds for the `lent` allowances of a trade that has just settled.
     pub(crate) fn lock_proceeds(&mut self, date: Date, trade: &Trade, lent: Quantity) {
         let Trade { seller: account, seller_bank: bank, instrument, .. } = *trade;
         // This is at most the trade's amount, which was checked.
@@ -84,8 +84,8 @@ impl Ledger {
         }
     }
 
-    /// Pays as many owed tonnes as the locked money buys at the last close into the reserve, and
-    /// unlocks the rest of the money.
+    /// Settles an allowance debt from the locked proceeds. The reserve receives the value, at the
+    /// last close, of as many owed tonnes as the money covers. The rest of the money is unlocked.
     pub(crate) fn take_locked_proceeds(
         &mut self,
         (account, bank): (AccountId, BankId),

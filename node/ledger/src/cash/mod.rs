@@ -32,36 +32,36 @@ pub use security::Security;
 pub(crate) use withdrawal::OpenWithdrawals;
 pub use withdrawal::{OPEN_WITHDRAWALS_LIMIT, WithdrawalFilter};
 
-/// Where every amount of money is refused.
+/// The request field that a rejection of an amount names.
 const AMOUNT: &str = "amount_yuan";
 
-/// A bank's control accounts: money that is no holder's, and what has left it.
+/// A bank's control accounts: money that belongs to no account holder, and the total paid out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ControlAccounts {
     /// Fees that accounts paid.
     pub fees: Fen,
     /// The settlement risk reserve (结算风险准备金).
     pub reserve: Fen,
-    /// Arrived without an owner who is known.
+    /// Money received whose owner is unknown.
     pub suspense: Fen,
-    /// Paid out of the market so far.
+    /// Total paid out of the market.
     pub withdrawn: Fen,
 }
 
-/// What of a bank's money is no account's, and what was asked and said of it.
+/// A bank's control accounts, withdrawal count and latest balance report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct OwnMoney {
     pub(crate) control_accounts: ControlAccounts,
-    /// Withdrawals asked at this bank so far.
+    /// Number of withdrawals requested at this bank.
     pub(crate) withdrawals: u64,
-    /// What it said last that it holds.
+    /// The bank's latest balance report.
     pub(crate) reported: Option<ReportedBalance>,
 }
 
-/// What a bank said that it holds.
+/// A balance that a bank reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReportedBalance {
-    /// At the end of which day.
+    /// The date to whose end the balance refers.
     pub as_of: Date,
     pub balance: Fen,
     /// Ledger time of the report.
@@ -71,18 +71,18 @@ pub struct ReportedBalance {
 /// A withdrawal that the bank has neither paid out nor refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OpenWithdrawal {
-    /// Its number, from 1 in the order in which they were asked.
+    /// The withdrawal's number. Withdrawals are numbered from 1 in order of request.
     pub number: u64,
-    /// Whose money.
+    /// The account that withdraws the money.
     pub account: AccountId,
     pub bank: BankId,
     pub amount: Fen,
-    /// Ledger time when it was asked.
+    /// Ledger time of the request.
     pub requested_at: LedgerTime,
 }
 
 impl ControlAccounts {
-    /// Every control account holds at least nothing.
+    /// Returns whether no control account is negative.
     pub(crate) fn is_sound(&self) -> bool {
         let Self { fees, reserve, suspense, withdrawn } = *self;
         [fees, reserve, suspense, withdrawn].iter().all(|control| control.0 >= 0)
@@ -90,7 +90,7 @@ impl ControlAccounts {
 }
 
 impl Ledger {
-    /// The bank, if there is one.
+    /// Returns `bank` if it is an admitted settlement bank.
     ///
     /// # Errors
     /// `UNKNOWN_BANK`.
@@ -98,7 +98,7 @@ impl Ledger {
         self.known_bank(bank, "bank_id").map(|_| bank)
     }
 
-    /// The control accounts of a bank that was checked to be known.
+    /// Returns a bank's control accounts. The caller has checked that the bank exists.
     pub(crate) fn control_accounts(&self, bank: BankId) -> ControlAccounts {
         self.banks.get(bank).map(|bank| bank.own.control_accounts).unwrap_or_default()
     }
@@ -120,12 +120,13 @@ impl Ledger {
         }
     }
 
-    /// An account's money at a bank. It is zero if the account does not exist.
+    /// Returns an account's cash balance at a bank, or zero if the account does not exist.
     pub(crate) fn cash_of(&self, account: AccountId, bank: BankId) -> CashBalance {
         self.balances_at(account).map(|holder| holder.cash(bank)).unwrap_or_default()
     }
 
-    /// Applies the postings of accounts' money. The caller has checked that the money is there.
+    /// Applies the cash postings to their accounts. The caller has checked that the balances are
+    /// sufficient.
     pub(crate) fn post_cash(&mut self, postings: &[Posting]) {
         for posting in postings {
             if let Posting::Cash { account, bank, position, amount } = *posting {
@@ -168,7 +169,7 @@ impl Ledger {
         Ok(balance)
     }
 
-    /// What a bank has from outside with so much more, unless there is no room.
+    /// Validates a deposit of `amount` and returns the bank's new total of deposits.
     fn deposited_with(&self, bank: BankId, amount: Fen) -> Result<Fen, Rejection> {
         let deposited = self.known_bank(bank, "bank_id")?.books.deposited;
         positive_amount(amount)?;
@@ -182,7 +183,7 @@ impl Ledger {
     }
 }
 
-/// Refuses an amount of nothing or less.
+/// Rejects an amount that is zero or negative.
 pub(crate) fn positive_amount(amount: Fen) -> Result<(), Rejection> {
     if amount.0 > 0 {
         return Ok(());
@@ -194,7 +195,8 @@ pub(crate) fn positive_amount(amount: Fen) -> Result<(), Rejection> {
     ))
 }
 
-/// All money of the market fits one number, so neither of these is ever refused.
+/// Adds two amounts. Neither this nor `minus` fails in practice, because the market's total money
+/// fits in a `Fen`.
 pub(crate) fn plus(amount: Fen, more: Fen) -> Result<Fen, Rejection> {
     amount.checked_add(more).ok_or_else(|| overflow(AMOUNT))
 }
@@ -203,7 +205,7 @@ pub(crate) fn minus(amount: Fen, less: Fen) -> Result<Fen, Rejection> {
     amount.checked_sub(less).ok_or_else(|| overflow(AMOUNT))
 }
 
-/// More money in a part of an account's balance.
+/// Returns a posting that adds `amount` to one position of an account's cash balance.
 pub(crate) fn more_in(
     account: AccountId,
     bank: BankId,
@@ -213,7 +215,7 @@ pub(crate) fn more_in(
     Posting::Cash { account, bank, position, amount }
 }
 
-/// Less of it.
+/// Returns a posting that subtracts `amount` from one position of an account's cash balance.
 pub(crate) fn less_in(
     account: AccountId,
     bank: BankId,
@@ -223,12 +225,14 @@ pub(crate) fn less_in(
     more_in(account, bank, position, negative(amount))
 }
 
-/// The postings that move money from `available` to `pending_out`. An amount of zero has none.
+/// Returns the postings that move money from `available` to `pending_out`. A zero amount needs no
+/// postings.
 pub(crate) fn reserve_money(account: AccountId, bank: BankId, amount: Fen) -> Vec<Posting> {
     moved(account, bank, [CashPosition::Available, CashPosition::PendingOut], amount)
 }
 
-/// The postings that move money from `pending_out` to `available`. An amount of zero has none.
+/// Returns the postings that move money from `pending_out` to `available`. A zero amount needs no
+/// postings.
 pub(crate) fn release_money(account: AccountId, bank: BankId, amount: Fen) -> Vec<Posting> {
     moved(account, bank, [CashPosition::PendingOut, CashPosition::Available], amount)
 }
@@ -245,12 +249,12 @@ fn moved(
     }
 }
 
-/// More money in a control account.
+/// Returns a posting that adds `amount` to a control account.
 pub(crate) fn into_control_account(bank: BankId, control: CashControl, amount: Fen) -> Posting {
     Posting::CashControl { bank, control, amount }
 }
 
-/// Less of it.
+/// Returns a posting that subtracts `amount` from a control account.
 pub(crate) fn out_of_control_account(bank: BankId, control: CashControl, amount: Fen) -> Posting {
     into_control_account(bank, control, negative(amount))
 }

@@ -1,5 +1,5 @@
-//! Payments by their banks' own references: one payment is booked once, whoever asks for
-//! it and under whatever request id.
+//! Deduplicates payments by the bank's own reference. A payment is booked only once, even if
+//! different callers submit it under different request ids.
 
 use std::collections::BTreeMap;
 
@@ -21,19 +21,18 @@ use crate::stored::{stored_enum, stored_struct};
 use crate::text;
 use crate::types::{AccountId, BankId, Fen, LedgerTime};
 
-/// Longest reference, in bytes, as it is compared.
+/// Maximum length of a normalized bank reference, in bytes.
 pub const BANK_REFERENCE_LIMIT: usize = 64;
-/// Where a reference is refused.
+/// The request field that a rejection of a reference names.
 const FIELD: &str = "bank_reference";
 
-/// A bank's reference of a payment in the form in which references are compared: without
-/// spaces, in narrow letters and digits, in capitals. Statements, screens and people write
-/// the same one differently.
+/// A bank's payment reference, normalized for comparison: no spaces, half-width characters, upper
+/// case. Statements, screens and people write the same reference in different ways.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BankReference(String);
 
 impl BankReference {
-    /// Reads a reference as somebody wrote it.
+    /// Normalizes and validates a reference.
     ///
     /// # Errors
     /// `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER` of the field `bank_reference`.
@@ -50,7 +49,7 @@ impl BankReference {
         Ok(Self(compared))
     }
 
-    /// The form in which it is compared.
+    /// Returns the normalized reference.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -58,19 +57,20 @@ impl BankReference {
 }
 
 stored_enum! {
-    /// What a payment was booked as.
+    /// The destination to which a payment was booked.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum BookedAs ("booking of a payment") {
-        /// Money of an account.
+        /// A deposit into an account.
         Account = 1 {
             account: AccountId,
         }
-        /// Money whose owner is not known.
+        /// Money held in suspense, because its owner is unknown.
         Suspense = 2 {
-            /// What was neither given to an owner nor sent back under the payment's reference.
+            /// The amount that has been neither allocated to an owner nor returned under the
+            /// payment's reference.
             left: Fen,
         }
-        /// A part of the settlement risk reserve.
+        /// A payment into the settlement risk reserve.
         Reserve = 3 {}
     }
 }
@@ -80,16 +80,16 @@ stored_enum! {
 pub struct Payment {
     /// Number of the event that booked it.
     pub event: u64,
-    /// Ledger time.
+    /// Ledger time of the booking.
     pub booked_at: LedgerTime,
-    /// As what.
+    /// The destination of the money.
     pub booked_as: BookedAs,
 }
 
 stored_struct!(Payment: event, booked_at, booked_as);
 
-/// Names a payment: its bank, and half of the SHA-256 of its reference. Nobody can choose
-/// two references with the same one.
+/// Identifies a payment by its bank and the first 16 bytes of the SHA-256 of its reference, which
+/// makes a collision impractical.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct PaymentKey {
     pub(crate) bank: BankId,
@@ -118,25 +118,26 @@ impl Part for PaymentKey {
     }
 }
 
-/// Every payment whose reference was given. One takes some 80 bytes of a node's memory and 45
-/// on its disk, for ever.
+/// All payments that were booked with a reference. Each permanently takes about 80 bytes of a
+/// node's memory and 45 bytes of its disk.
 pub(crate) type Payments = BTreeMap<PaymentKey, Payment>;
 
 impl Ledger {
-    /// The payment with this reference at a bank, if it is booked.
+    /// Returns the payment that was booked under this reference at a bank, if any.
     #[must_use]
     pub fn payment(&self, bank: BankId, reference: &BankReference) -> Option<Payment> {
         self.payments.get(&PaymentKey::of(bank, reference)).copied()
     }
 
-    /// Whether any payment was booked under a reference: then there are records of a kind
-    /// that earlier programs do not know.
+    /// Returns whether any payment was booked under a reference. If so, the store has a kind of
+    /// record that older releases cannot read.
     #[must_use]
     pub fn has_payments(&self) -> bool {
         !self.payments.is_empty()
     }
 
-    /// Carries out a command that books a payment, or moves what one brought.
+    /// Executes a command that books a referenced payment, or that moves a referenced payment out
+    /// of suspense.
     pub(crate) fn book_payment(
         &mut self,
         entry: &Entry,
@@ -179,7 +180,8 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// A payment that the next event books, unless it is booked.
+    /// Returns the record of a payment that the next event will book. Rejects a reference that is
+    /// already booked.
     fn new_payment(
         &self,
         bank: BankId,
@@ -204,7 +206,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PaymentBooked, FIELD, message))
     }
 
-    /// A payment in suspense, of which so much goes to its owner or back.
+    /// Returns a suspense payment's record after `amount` has been allocated to its owner or
+    /// returned.
     fn less_in_suspense(
         &self,
         bank: BankId,

@@ -1,4 +1,4 @@
-//! Records of banks' own money and of open withdrawals.
+//! Records of banks' control accounts and of open withdrawals.
 
 use super::{ControlAccounts, OpenWithdrawal, OwnMoney, ReportedBalance};
 use crate::codec::{Problem, Reader, Writer};
@@ -11,7 +11,7 @@ stored_struct!(ReportedBalance: as_of, balance, reported_at);
 stored_struct!(OwnMoney: control_accounts, withdrawals, reported);
 stored_struct!(OpenWithdrawal: number, account, bank, amount, requested_at);
 
-/// Its number stands in the key alone.
+/// The withdrawal's number is stored only in the key.
 impl Record for record::Withdrawal {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         let OpenWithdrawal { account, bank, amount, requested_at, .. } =

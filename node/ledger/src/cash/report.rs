@@ -1,4 +1,4 @@
-//! What a bank says that it holds, next to what it must hold.
+//! Banks' balance reports, and their comparison with the expected balance.
 
 use super::ReportedBalance;
 use crate::amount::format_yuan;
@@ -12,7 +12,7 @@ use crate::rules::BALANCES_HAVE_DATES;
 use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
-    /// Keeps a bank's newest report. A report of the same day corrects it.
+    /// Stores a bank's latest report. A second report for the same date replaces the first.
     pub(crate) fn report_balance(
         &mut self,
         actor: &str,

@@ -1,5 +1,5 @@
-//! The settlement risk reserve (结算风险准备金): it pays what the buyer of a held
-//! trade lacks, so that the seller need not wait, and the buyer owes it.
+//! The settlement risk reserve (结算风险准备金). It pays the cash shortfall of a held trade's buyer, so
+//! that the seller need not wait. The buyer then owes the reserve that amount.
 
 use std::ops::Bound;
 
@@ -22,12 +22,12 @@ use crate::types::{
 };
 
 impl Ledger {
-    /// What accounts owe the reserve, by account and bank.
+    /// Iterates over the accounts' cash debts to the reserve, in order of account and bank.
     pub fn claims(&self) -> impl Iterator<Item = (AccountId, BankId, Fen)> {
         self.claims.iter().map(|((account, bank), claim)| (*account, *bank, *claim))
     }
 
-    /// The same from the one behind an account and a bank.
+    /// Like `claims`, but starts after the given account and bank.
     pub fn claims_after(
         &self,
         account: AccountId,
@@ -37,7 +37,7 @@ impl Ledger {
         self.claims.range(behind).map(|((account, bank), claim)| (*account, *bank, *claim))
     }
 
-    /// Whether an account owes the reserve money or allowances.
+    /// Returns whether an account owes the reserve money or allowances.
     pub(crate) fn owes_reserve(&self, account: AccountId) -> bool {
         self.claims_after(account, BankId(0)).next().is_some_and(|(of, ..)| of == account)
             || self.tonnes_owed_by(account).next().is_some()
@@ -156,7 +156,8 @@ impl Ledger {
         }
     }
 
-    /// A trade of a delivered day that is held for cash, with its place.
+    /// Returns the index and content of a trade of a delivered day that is held because the buyer
+    /// is short of cash.
     fn held_for_cash(&self, date: Date, number: TradeNumber) -> Result<(u32, Trade), Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
         let refuse = |reason, problem: &str| {
@@ -186,7 +187,8 @@ impl Ledger {
         }
     }
 
-    /// What the buyer lacks now, and the control accounts of its bank without it.
+    /// Returns the bank's control accounts after the reserve has paid the buyer's current
+    /// shortfall, and that shortfall.
     fn reserve_for(&self, trade: &Trade) -> Result<(ControlAccounts, Fen), Rejection> {
         const FIELD: &str = "trade_number";
         let Trade { number, buyer, buyer_bank: bank, .. } = *trade;
@@ -226,7 +228,7 @@ impl Ledger {
     }
 }
 
-/// What still stands in the way once the money is there.
+/// Builds the rejection for a trade that cannot be delivered even with the reserve's money.
 fn cannot(trade: &Trade, short: HeldReason) -> Rejection {
     let message = match short {
         HeldReason::AccountFrozen => format!(

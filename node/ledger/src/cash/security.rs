@@ -20,13 +20,13 @@ use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, Quantity
 pub struct Security {
     /// The last day to repay. After it, two officers can take the allowances.
     pub repay_by: Date,
-    /// In order of instrument, without zero quantities.
+    /// The locked quantities, in order of instrument and without zeros.
     pub allowances: Vec<(InstrumentCode, Quantity)>,
 }
 
 stored_struct!(Security: repay_by, allowances);
 
-/// What the reserve would give for a trade.
+/// The money or allowances that the reserve would lend for a trade.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Credit {
     ToBuyer(Fen),
@@ -34,13 +34,14 @@ pub(crate) enum Credit {
 }
 
 impl Ledger {
-    /// The security for an account's debt at a bank.
+    /// Returns the security for an account's debt at a bank.
     #[must_use]
     pub fn security(&self, account: AccountId, bank: BankId) -> Option<&Security> {
         self.securities.get(&(account, bank))
     }
 
-    /// An instrument's previous close on a settlement day, and the block band around that close.
+    /// Returns an instrument's previous close on a settlement day, and the price band for block
+    /// trades around that close.
     pub(crate) fn block_band(
         &self,
         date: Date,
@@ -96,7 +97,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// The money owed at all banks plus the allowances owed at their last close, in fen.
+    /// Returns the money owed at all banks plus the value of the allowances owed at their last
+    /// close, in fen.
     fn debt_to_reserve(&self, account: AccountId) -> i128 {
         let claims = self.claims_after(account, BankId(0)).take_while(|(of, ..)| *of == account);
         let lent =
@@ -124,7 +126,7 @@ impl Ledger {
         });
         let at = security.allowances.partition_point(|(code, _)| *code < instrument);
         match security.allowances.get_mut(at).filter(|(code, _)| *code == instrument) {
-            // The sum is at most what was issued.
+            // Cannot overflow: the sum is at most the issued quantity.
             Some((_, locked)) => locked.0 = locked.0.saturating_add(quantity.0),
             None => security.allowances.insert(at, (instrument, quantity)),
         }
@@ -160,8 +162,8 @@ impl Ledger {
         Err(Rejection::new(Reason::CurePeriodOpen, "account_id", message))
     }
 
-    /// Moves as much security as pays the debt at the last close to the reserve's account, which
-    /// can then sell it. The rest is unlocked.
+    /// Moves enough of the security to pay the debt, valued at the last close, to the reserve's
+    /// account, which can then sell it. The rest is unlocked.
     pub(crate) fn take_security(
         &mut self,
         account: AccountId,
@@ -203,7 +205,8 @@ impl Ledger {
     }
 }
 
-/// Unlocked allowances are pending until the next day opens, like any purchase.
+/// Returns the postings that unlock allowances. They are pending until the next day opens, like any
+/// purchase.
 fn unlocked(account: AccountId, instrument: InstrumentCode, quantity: Quantity) -> [Posting; 2] {
     [
         less_of(account, instrument, Position::Pledged, quantity),

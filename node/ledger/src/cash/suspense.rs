@@ -1,5 +1,5 @@
-//! Money that arrived without an owner who is known: taken in, given to its
-//! owner, or sent back.
+//! Suspense: money whose owner is unknown. It is booked on arrival, and later allocated to its
+//! owner or returned.
 
 use super::{
     AMOUNT, ControlAccounts, into_control_account, minus, more_in, out_of_control_account, plus,
@@ -83,7 +83,7 @@ impl Ledger {
         Ok(Receipt::ControlAccounts(bank, control_accounts))
     }
 
-    /// The bank's control accounts with so much less in suspense.
+    /// Returns the bank's control accounts with `amount` taken out of suspense.
     fn without_suspense(&self, bank: BankId, amount: Fen) -> Result<ControlAccounts, Rejection> {
         let control_accounts = self.known_bank(bank, "bank_id")?.own.control_accounts;
         positive_amount(amount)?;

@@ -1,5 +1,5 @@
-//! Withdrawals in two steps: the money is set aside when it is asked for, and
-//! leaves the market when the bank says that it has paid it out.
+//! Two-step withdrawals. The money is reserved when the withdrawal is requested, and leaves the
+//! market when the bank confirms the payout.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,23 +14,23 @@ use crate::rejection::{Reason, Rejection};
 use crate::text;
 use crate::types::{AccountId, BankId, Fen};
 
-/// Open withdrawals of one account, at all banks together.
+/// Maximum number of open withdrawals of one account, across all banks.
 pub const OPEN_WITHDRAWALS_LIMIT: usize = 20;
 
-/// Withdrawals that wait for their bank.
+/// Withdrawals that their bank has not yet confirmed or refused.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OpenWithdrawals {
     by_number: BTreeMap<u64, OpenWithdrawal>,
-    /// Index: numbers by account.
+    /// Index of withdrawal numbers by account.
     by_account: BTreeMap<AccountId, BTreeSet<u64>>,
 }
 
-/// Which open withdrawals to list.
+/// A filter for listing open withdrawals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WithdrawalFilter {
-    /// Only at this bank.
+    /// If set, only withdrawals at this bank are listed.
     pub bank: Option<BankId>,
-    /// Only this account's.
+    /// If set, only this account's withdrawals are listed.
     pub account: Option<AccountId>,
 }
 
@@ -43,7 +43,8 @@ impl OpenWithdrawals {
         self.by_account.get(&account).map_or(0, BTreeSet::len)
     }
 
-    /// In order of number, after one; an account's own are found without a search.
+    /// Returns up to `limit` matching withdrawals with numbers above `after`, in order. A filter by
+    /// account uses the index.
     fn after(&self, filter: WithdrawalFilter, after: u64, limit: usize) -> Vec<OpenWithdrawal> {
         let Some(first) = after.checked_add(1) else { return Vec::new() };
         let wanted =
@@ -93,7 +94,7 @@ impl Removable<record::Withdrawal> for OpenWithdrawals {
 }
 
 impl Ledger {
-    /// Open withdrawals in order of number, from the one after `after`.
+    /// Returns up to `limit` matching open withdrawals with numbers above `after`, in order.
     #[must_use]
     pub fn withdrawals_after(
         &self,
@@ -104,9 +105,9 @@ impl Ledger {
         self.withdrawals.after(filter, after, limit)
     }
 
-    /// Withdrawals ever asked, which is the last number given.
+    /// Returns the number of withdrawals ever requested, which is also the last number assigned.
     pub(crate) fn withdrawals_asked(&self) -> u64 {
-        // Each took a log entry's command: far fewer than fit.
+        // Cannot overflow: each withdrawal needed a command in the log.
         self.banks.iter().fold(0, |sum, (_, bank)| sum.saturating_add(bank.own.withdrawals))
     }
 
@@ -202,8 +203,8 @@ impl Ledger {
         Ok(Receipt::Withdrawal(withdrawal, after))
     }
 
-    /// An open withdrawal at this bank, with the account's balance there. Another
-    /// bank's is unknown here.
+    /// Returns an open withdrawal at `bank` and the account's balance there. Another bank's
+    /// withdrawal is reported as unknown.
     fn open_withdrawal(
         &self,
         bank: BankId,

@@ -1,100 +1,107 @@
-//! What operators, officers and leaders ask of the cluster.
+//! Commands that change the cluster topology. Operators, registry officers and the leader issue
+//! them.
 
 use crate::cluster::voters::VoterSets;
 
-/// A node that is to take part.
+/// A node that is to join the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeDescription {
-    /// Raft id, > 0; never that of another node, not even of a retired one.
+    /// Raft node id, greater than 0. It must differ from the id of every other node, including
+    /// retired nodes.
     pub node_id: u64,
-    /// Name for people, 1 to 64 of `A-Z a-z 0-9 - _`; never that of another node either.
+    /// Display name: 1 to 64 characters from `A-Z a-z 0-9 - _`. It must be unique in the same way
+    /// as the id.
     pub name: String,
     /// One of the cluster's cities.
     pub city: String,
-    /// `host:port` of its peer port, which no other node that takes part has.
+    /// `host:port` of the node's peer port. It must be unique among the nodes that are not retired.
     pub peer_address: String,
-    /// `host:port` of its client port, as its peer port.
+    /// `host:port` of the node's client port. It must be unique among the nodes that are not
+    /// retired.
     pub client_address: String,
-    /// Random id of its data folder; never that of another node.
+    /// Random id of the node's data folder. It must differ from that of every other node.
     pub storage_id: [u8; 16],
 }
 
-/// What became of a cluster that lost a city, as its survivors found it.
+/// The outcome of a failover after the loss of a city, as determined by the surviving nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovery {
-    /// The recovery epoch that begins, one more than the one before.
+    /// The new recovery epoch, which is the previous epoch plus one.
     pub recovery_epoch: u64,
     /// The city that was given up.
     pub lost_city: String,
-    /// Voters elsewhere that go on, at least one; all other nodes are retired.
+    /// The surviving voters outside the lost city. There must be at least one. All other nodes are
+    /// retired.
     pub survivors: Vec<u64>,
     /// Maker and checker, e.g. `operator/op-1`.
     pub approved_by: Vec<String>,
-    /// Last log index that any survivor held.
+    /// The highest log index that any survivor held.
     pub last_log_index: u64,
-    /// Whether the city recovered with a sealed override instead of the right.
+    /// Whether the city failed over with a single-use override, because it was not the recovery
+    /// city.
     pub with_override: bool,
-    /// Whether fewer nodes survived than prove that nothing is lost.
+    /// Whether too few nodes survived to prove that no committed entry was lost.
     pub with_possible_loss: bool,
 }
 
-/// Everything that can be asked of the cluster's own record.
+/// A command that changes the cluster topology.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClusterCommand {
-    /// Adds a node as a learner: it receives the log and does not vote. A retry for the very
-    /// same one changes nothing.
+    /// Adds a node as a learner, which receives the log but does not vote. Repeating the command
+    /// with identical values changes nothing.
     AddLearner(NodeDescription),
-    /// Promotes a learner to voter: in the place of another node of its city, which is
-    /// retired, or in a free one. In a city that is out since version 3 of the rules
-    /// only: it votes when the city returns.
+    /// Promotes a learner to voter. It fills a free voter slot of its city, or replaces another
+    /// voter of that city, which is retired.
+    ///
+    /// Since version 3 of the rules this also works in a city that is out of the quorum. The node
+    /// then votes once the city has rejoined.
     PromoteToVoter {
         node_id: u64,
-        /// Whose place; none for a free one.
+        /// The voter to replace, or `None` to fill a free voter slot.
         replaces: Option<u64>,
     },
-    /// Lets go of a node that does not vote; its id is never used again. A retry
-    /// changes nothing.
+    /// Retires a node that does not vote. Its id is never reused. Repeating the command changes
+    /// nothing.
     RetireNode { node_id: u64 },
-    /// Tells where a node is found from now on.
+    /// Changes a node's addresses.
     MoveNode {
         node_id: u64,
-        /// `host:port` of its peer port.
+        /// The new `host:port` of the node's peer port.
         peer_address: String,
-        /// `host:port` of its client port.
+        /// The new `host:port` of the node's client port.
         client_address: String,
     },
-    /// Takes a city out of the quorum: from now on a commit is durable in one city
-    /// only. Of a city that is on its way back, since version 3 of the rules: it stays
-    /// out. Needs a checker.
+    /// Takes a city out of the quorum, after which commits are durable in only one city. Since
+    /// version 3 of the rules, it also cancels the return of a rejoining city. Needs a checker.
     LeaveCity {
-        /// Which goes.
+        /// The city that leaves the quorum.
         city: String,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Brings a city back into the quorum and promotes its learners: it must have as many
-    /// voters then as the layout says. Needs a checker.
+    /// Brings a city back into the quorum and promotes its learners. The city must then have
+    /// exactly as many voters as the layout requires. Needs a checker.
     ReturnCity {
-        /// Which comes.
+        /// The city that rejoins the quorum.
         city: String,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// The leader's word that the consensus has the voters that were commanded.
+    /// The leader's confirmation that Raft's voters match the desired membership.
     ConfirmVoters {
-        /// As they stand.
+        /// Raft's current voter sets.
         voters: VoterSets,
     },
-    /// Where the leader should stand; none for anywhere.
+    /// Sets the city in which the leader should run. `None` means any city.
     PreferCity { city: Option<String> },
-    /// Gives the right to recover alone to another city. Needs a checker.
+    /// Changes the recovery city, which is the city that may fail over alone. Needs a checker.
     MoveRecoveryRight {
         city: String,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Lets a city recover once without the right, by a secret that is kept
-    /// offline; an earlier one of the city is void. Needs a checker.
+    /// Authorizes a city other than the recovery city to fail over once, using a secret that is
+    /// stored offline. It replaces the city's previous override. Needs a checker.
     IssueOverride {
         city: String,
         /// SHA-256 of the secret.
@@ -102,12 +109,12 @@ pub enum ClusterCommand {
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// What the first leader after a recovery writes. Said again of the epoch that has
-    /// begun, nothing changes.
+    /// Records a failover. The first leader after the failover proposes it. Repeating it for the
+    /// current recovery epoch changes nothing.
     RecordRecovery(Recovery),
-    /// Puts the next version of the rules in force. Needs a checker.
+    /// Activates the next version of the rules. Needs a checker.
     ActivateRules {
-        /// One more than the version in force.
+        /// The version to activate. It must be the current version plus one.
         rules_version: u32,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
@@ -115,7 +122,7 @@ pub enum ClusterCommand {
 }
 
 impl ClusterCommand {
-    /// Whether it takes effect by an approval alone.
+    /// Returns whether the command can take effect only through an approved proposal.
     pub(crate) fn needs_checker(&self) -> bool {
         match self {
             Self::LeaveCity { .. }

@@ -1,9 +1,9 @@
-//! The cluster that keeps this ledger, as the ledger itself records it: which
-//! nodes may vote, which city may recover alone, which rules are in force.
+//! The cluster topology, as recorded in the ledger: the voters, the city that may fail over alone,
+//! and the rules version in force.
 //!
-//! Membership is commanded here and carried out by whoever leads: the leader
-//! brings the voters of the consensus to what [`Topology::voters`] demands and
-//! then confirms it, so that a change survives the leader that began it.
+//! The ledger holds the desired membership, and the leader implements it. The leader changes Raft's
+//! voters to match [`Topology::voters`] and then confirms the change. A membership change therefore
+//! survives the loss of the leader that began it.
 
 mod command;
 mod records;

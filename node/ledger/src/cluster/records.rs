@@ -1,4 +1,5 @@
-//! The record of the cluster. Absent while it is as the genesis made it.
+//! The stored record of the cluster topology. It is absent while the topology equals that of the
+//! genesis.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ fn read_voters(reader: &mut Reader<'_>) -> Result<VoterSets, Problem> {
     Ok(sets.into_iter().map(|set| set.into_iter().collect()).collect())
 }
 
-/// Whatever is a set or a map here was written in order, each of it once.
+/// Checks that a stored set or map is sorted and has no duplicates.
 fn in_order<T, K: Ord>(items: &[T], key: impl Fn(&T) -> K) -> Result<(), Problem> {
     let is_so = items.is_sorted_by(|one, next| key(one) < key(next));
     if is_so { Ok(()) } else { Err("names a node twice or out of order".into()) }
@@ -44,7 +45,7 @@ impl Record for record::Topology {
         Some(())
     }
 
-    /// Replaces what follows from the genesis, which comes first.
+    /// Replaces the topology derived from the genesis record, which is loaded first.
     fn load(self, ledger: &mut Ledger, value: &[u8], _: &[u8; 32]) -> Result<(), Problem> {
         let founded = ledger.topology.as_ref().ok_or("comes without a genesis")?;
         let (layout, seats) = (founded.layout, founded.seats.clone());

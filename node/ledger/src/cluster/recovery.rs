@@ -1,4 +1,4 @@
-//! What the first leader after a recovery writes down.
+//! Records a failover in the cluster topology.
 
 use std::collections::BTreeSet;
 
@@ -9,8 +9,8 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 
 impl Ledger {
-    /// The survivors go on alone; whoever is not among them is retired. Said again
-    /// of the same epoch, it changes nothing.
+    /// Returns the topology after a failover, in which every node that is not a survivor is
+    /// retired. Repeating it for the current recovery epoch changes nothing.
     pub(super) fn recovered(&self, now: &Topology, recovery: &Recovery) -> Changed {
         let lost = &recovery.lost_city;
         leading_city(now, lost)

@@ -1,10 +1,11 @@
-//! A registry made of another one's backup: what it says of itself, and how it is
-//! cut off from the cluster that it is a copy of.
+//! Restoring a registry from another cluster's backup: detaching the ledger from the source
+//! cluster, and recording its origin.
 //!
-//! Until a cluster is founded on it, it refuses everything, as before any genesis.
+//! A detached ledger rejects every command until a new cluster is bootstrapped on it, as a ledger
+//! without a genesis does.
 //!
-//! Genesis and topology go; holdings, answers and events stay. An event, and a record for ever,
-//! name the source.
+//! The genesis and the topology are removed. Holdings, stored responses and events are retained. An
+//! event and a permanent record identify the source.
 
 use crate::cluster::topology::Topology;
 use crate::entry::Genesis;
@@ -16,64 +17,64 @@ use crate::stored::stored_struct;
 use crate::text;
 use crate::types::LedgerTime;
 
-/// What a registry was made of. It stays for ever, as the event does that tells it.
+/// The origin of a restored registry. This record is permanent, like the event that reports the
+/// restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restoration {
-    /// The cluster that may be founded on it, and no other.
+    /// The id of the only cluster that may be bootstrapped on the restored ledger.
     pub cluster_id: String,
-    /// The cluster that was copied.
+    /// The id of the source cluster.
     pub source_cluster_id: String,
-    /// Its recovery epoch.
+    /// The source cluster's recovery epoch.
     pub source_recovery_epoch: u64,
-    /// The last log entry that was taken over.
+    /// Index of the last log entry that was restored.
     pub log_index: u64,
     pub term: u64,
-    /// Of the source, right behind that entry.
+    /// The source's state digest immediately after that log entry.
     pub state_digest: [u8; 32],
-    /// Events of the source.
+    /// Number of events in the source's journal.
     pub events: u64,
-    /// Root of the tree over them.
+    /// Root of the Merkle tree over the source's events.
     pub root_sha256: [u8; 32],
-    /// Version of the rules that were in force.
+    /// The rules version that was in force in the source.
     pub rules_version: u32,
-    /// Every cluster that this ledger was of before, the first one first.
+    /// The ids of all clusters that this ledger has belonged to, oldest first.
     pub former_cluster_ids: Vec<String>,
 }
 
 stored_struct!(Restoration: cluster_id, source_cluster_id, source_recovery_epoch, log_index, term,
     state_digest, events, root_sha256, rules_version, former_cluster_ids);
 
-/// Where and when a ledger is cut off.
+/// The parameters for detaching a restored ledger from its source cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CutOff {
-    /// The cluster that is to be founded on it.
+    /// The id of the cluster that will be bootstrapped on the ledger.
     pub cluster_id: String,
-    /// The last log entry that is applied.
+    /// Index of the last applied log entry.
     pub log_index: u64,
     pub term: u64,
-    /// The log index of the cut itself.
+    /// The log index to which the restore event is attributed.
     pub cut_log_index: u64,
-    /// The clock.
+    /// The current time.
     pub at: LedgerTime,
-    /// Random bytes, as a leader gives an entry.
+    /// Random bytes, like those that a leader adds to each entry.
     pub salt: [u8; 32],
-    /// Who does it, e.g. `node/11`.
+    /// The actor that performs the restore, e.g. `node/11`.
     pub actor: String,
 }
 
 impl Ledger {
-    /// What this registry was made of; none for one that was never restored.
+    /// Returns the origin of this registry, or `None` if it was never restored.
     #[must_use]
     pub fn restoration(&self) -> Option<&Restoration> {
         self.restoration.as_ref()
     }
 
-    /// Cuts the ledger off from its cluster, whose name it keeps. What it holds, its
-    /// answers and its events stay; nothing of the cluster itself does.
+    /// Detaches the ledger from its cluster and records that cluster's id. Holdings, stored
+    /// responses and events are retained. The genesis and the topology are removed.
     ///
     /// # Errors
-    /// When there is no cluster to be cut off from, or the name of the next one is
-    /// that of one before.
+    /// Fails if the ledger has no cluster, or if the new cluster's id was used before.
     pub fn cut_off(&mut self, cut: &CutOff) -> Result<Restoration, Rejection> {
         let (Some(genesis), Some(topology)) = (&*self.genesis, &*self.topology) else {
             let message = "the copy is of a registry that no cluster was founded on";
@@ -103,7 +104,8 @@ impl Ledger {
             former_cluster_ids,
         };
         self.advance_time(cut.at);
-        // The cluster's record is told apart from what its genesis says: both first.
+        // Mark both records before changing either, because the topology's record depends on the
+        // genesis.
         let (genesis, topology) = (self.mark(record::Genesis()), self.mark(record::Topology()));
         *self.genesis.open(&genesis) = None;
         *self.topology.open(&topology) = None;
@@ -123,11 +125,11 @@ impl Ledger {
         Ok(restoration)
     }
 
-    /// The record of a cluster that is founded now: as its genesis says, with the
-    /// rules that were in force before.
+    /// Returns the topology of a newly bootstrapped cluster. It follows the genesis, but a restored
+    /// ledger keeps its rules version.
     ///
     /// # Errors
-    /// When the registry was restored for another cluster.
+    /// Fails if the registry was restored for a different cluster id.
     pub(crate) fn founded_topology(&self, genesis: &Genesis) -> Result<Topology, Rejection> {
         let mut topology = Topology::founded(genesis);
         if let Some(restoration) = &*self.restoration {

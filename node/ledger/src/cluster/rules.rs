@@ -1,4 +1,4 @@
-//! Commands about the cluster: check everything, then change the one record.
+//! Executes cluster commands. Each command is fully validated before the topology record changes.
 
 use std::sync::Arc;
 
@@ -15,12 +15,12 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::{CITY_OUT_PROMOTES_LEARNERS, RETURN_CAN_BE_TAKEN_BACK};
 use crate::text;
 
-/// Longest name of a node, in bytes.
+/// Maximum length of a node's name, in bytes.
 const NAME_LIMIT: usize = 64;
-/// Longest `host:port`, in bytes.
+/// Maximum length of a `host:port` address, in bytes.
 const ADDRESS_LIMIT: usize = 200;
 
-/// What a change is told by: which node, which city, and what else there is to say.
+/// The content of the event that reports a topology change.
 pub(super) struct Told {
     pub(super) change: ClusterChange,
     pub(super) node_id: u64,
@@ -39,18 +39,18 @@ impl Told {
     }
 }
 
-/// The cluster after a command, and what there is to tell of it.
+/// The topology after a command, and the content of the event that reports the change.
 pub(super) type Changed = Result<(Topology, Told), Rejection>;
 
 impl Ledger {
-    /// The cluster's record; none before the genesis.
+    /// Returns the cluster topology, or `None` before the genesis.
     #[must_use]
     pub fn topology(&self) -> Option<&Arc<Topology>> {
         self.topology.as_ref()
     }
 
-    /// The member that such a command would send elsewhere; none when the command would be
-    /// refused, or change nothing.
+    /// Returns the member whose addresses a `MoveNode` command with these values would change, or
+    /// `None` if the command would be rejected or change nothing.
     #[must_use]
     pub fn member_to_move(
         &self,
@@ -123,8 +123,8 @@ impl Ledger {
         }
         let mut after = now.clone();
         if takes_back {
-            // The city may vote again, and the leader has not said so yet: it is out
-            // once the leader confirms that.
+            // The city's nodes may already be Raft voters, although the leader has not confirmed
+            // it. The city is out only after the leader confirms their removal.
             after.in_force = now.voters();
         }
         after.one_city = Some(OneCity {
@@ -159,7 +159,7 @@ impl Ledger {
     }
 }
 
-/// Another change of voters must be confirmed first.
+/// Rejects the command while a membership change is still unconfirmed.
 fn settled(now: &Topology) -> Result<(), Rejection> {
     if !now.is_changing() {
         return Ok(());
@@ -180,7 +180,8 @@ fn known_city<'a>(now: &'a Topology, city: &str) -> Result<&'a usize, Rejection>
     })
 }
 
-/// A city that may be taken out, recover or lead: one of two.
+/// Checks that `city` is one of the two main cities. Only those can leave the quorum, fail over or
+/// host the leader.
 pub(super) fn leading_city(now: &Topology, city: &str) -> Result<(), Rejection> {
     known_city(now, city)?;
     let refuse = |message| Err(Rejection::new(Reason::LayoutForbids, "city", message));
@@ -250,8 +251,8 @@ fn used(other: &ClusterMember, field: &str) -> Rejection {
     Rejection::new(Reason::NodeIdUsed, field, message)
 }
 
-/// Nobody else that takes part is found there. The addresses of a node that was let
-/// go are free: another may stand on its machine.
+/// Checks that no other active node uses these addresses. A retired node's addresses are free,
+/// because another node may run on its machine.
 fn check_free(now: &Topology, node_id: u64, peer: &str, client: &str) -> Result<(), Rejection> {
     for other in now.present().filter(|other| other.node_id != node_id) {
         if other.peer_address == peer {
@@ -282,7 +283,7 @@ fn add_learner(now: &Topology, node: &NodeDescription) -> Changed {
         standing: Standing::Learner,
     };
     match now.members.get(&node.node_id) {
-        // A retry after a lost answer.
+        // A retry after a lost response.
         Some(earlier) if *earlier == member => {}
         Some(earlier) => {
             let state = match earlier.standing {
@@ -372,7 +373,7 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> Changed {
 
 fn retire(now: &Topology, node_id: u64) -> Changed {
     let node = match now.members.get(&node_id) {
-        // A retry after a lost answer.
+        // A retry after a lost response.
         Some(node) if node.standing == Standing::Retired => node,
         _ => present(now, node_id, "node_id")?,
     };
@@ -479,7 +480,7 @@ fn activate(now: &Topology, rules_version: u32, document: &str) -> Changed {
     Ok((after, Told::of_city(ClusterChange::RulesActivated, "", note)))
 }
 
-/// One version after the other.
+/// Checks that `rules_version` is the next version. Versions cannot be skipped.
 fn check_activation(now: &Topology, rules_version: u32, document: &str) -> Result<(), Rejection> {
     text::check_line(document, "document")?;
     if now.rules_version.checked_add(1) == Some(rules_version) {

@@ -1,4 +1,4 @@
-//! The record of the cluster.
+//! The cluster topology: layout, members, voters and failover settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,20 +13,20 @@ use crate::types::LedgerTime;
 pub enum Layout {
     /// Every commit needs a majority in each of two cities.
     DualCity,
-    /// Two cities and a third place with one node, one majority of all.
+    /// Two cities and a witness site with one node. A commit needs a simple majority of all voters.
     Witnessed,
-    /// One set of voters in one city; for comparison runs.
+    /// One set of voters in one city. Used for comparison runs.
     SingleCity,
 }
 
 impl Layout {
-    /// The layout of this name.
+    /// Returns the layout with this name, if any.
     #[must_use]
     pub fn of_name(name: &str) -> Option<Self> {
         [Self::DualCity, Self::Witnessed, Self::SingleCity].into_iter().find(|of| of.name() == name)
     }
 
-    /// Its name in configuration, genesis and status.
+    /// Returns the layout's name, as used in the configuration, the genesis and the status.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -37,62 +37,64 @@ impl Layout {
     }
 }
 
-/// What a node may do.
+/// A node's role in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Standing {
-    /// Votes, unless its city is out.
+    /// The node votes, unless its city is out of the quorum.
     Voter,
-    /// Receives the log and answers reads.
+    /// The node receives the log and serves reads, but does not vote.
     Learner,
-    /// Takes no part any more, and never again.
+    /// The node has been permanently removed from the cluster.
     Retired,
 }
 
 stored_numbers!(Standing, "standing": Voter = 1, Learner = 2, Retired = 3);
 
-/// A node as the cluster knows it.
+/// A node as recorded in the cluster topology.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterMember {
-    /// Raft id, never used again.
+    /// Raft node id. It is never reused.
     pub node_id: u64,
-    /// Name for people; empty for a node of the genesis.
+    /// Display name. Empty for a node of the genesis.
     pub name: String,
     pub city: String,
-    /// `host:port` of its peer port; empty for a node of the genesis.
+    /// `host:port` of the node's peer port. Empty for a node of the genesis.
     pub peer_address: String,
-    /// `host:port` of its client port; empty for a node of the genesis.
+    /// `host:port` of the node's client port. Empty for a node of the genesis.
     pub client_address: String,
-    /// Random id of its data folder: an id that comes back with another one has
-    /// forgotten what it acknowledged, and is refused by its peers.
+    /// Random id of the node's data folder. A node that returns with a different storage id has
+    /// lost the entries that it acknowledged, so its peers refuse it.
     pub storage_id: [u8; 16],
-    /// What it may do.
+    /// The node's role.
     pub standing: Standing,
 }
 
 stored_struct!(ClusterMember: node_id, name, city, peer_address, client_address, storage_id,
     standing);
 
-/// While one city is out, a commit is durable in what is left only.
+/// The state while one city is out of the quorum. Commits are then durable only on the remaining
+/// nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OneCity {
-    /// The city that is out.
+    /// The city that is out of the quorum.
     pub city_out: String,
-    /// Ledger time since when.
+    /// Ledger time at which the city left.
     pub since: LedgerTime,
     /// Reference of the decision.
     pub document: String,
-    /// Whether it is on its way back: it counts again once the leader confirms.
+    /// Whether the city is rejoining. It counts as part of the quorum once the leader confirms the
+    /// new voters.
     pub returning: bool,
 }
 
 stored_struct!(OneCity: city_out, since, document, returning);
 
-/// A permission to recover without the right, good for one recovery epoch.
+/// An authorization to fail over without being the recovery city. It is valid for one failover.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedOverride {
-    /// Which city may use it.
+    /// The city that may use the override.
     pub city: String,
-    /// SHA-256 of the secret that is kept offline.
+    /// SHA-256 of the secret, which is stored offline.
     pub secret_sha256: [u8; 32],
     /// Ledger time when it was issued.
     pub issued_at: LedgerTime,
@@ -100,32 +102,32 @@ pub struct SealedOverride {
 
 stored_struct!(SealedOverride: city, secret_sha256, issued_at);
 
-/// What happened to the cluster.
+/// The kind of a topology change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClusterChange {
     /// A node was added as a learner.
     NodeAdmitted,
     /// A learner was promoted to voter.
     NodeSeated,
-    /// A node was let go.
+    /// A node was retired.
     NodeRetired,
-    /// A node is found elsewhere.
+    /// A node's addresses changed.
     NodeMoved,
-    /// A city is out of the quorum, or stays out: commits are durable in one city only.
+    /// A city left the quorum, or its return was cancelled. Commits are durable in only one city.
     CityLeft,
-    /// A city is to come back.
+    /// A city began to rejoin the quorum.
     CityReturning,
-    /// The voters are those commanded.
+    /// The leader confirmed that Raft's voters match the desired membership.
     VotersConfirmed,
-    /// The leader should stand in this city; in none when it is empty.
+    /// The preferred city for the leader was set. An empty city means no preference.
     CityPreferred,
-    /// The right to recover alone went to this city.
+    /// The recovery city, which may fail over alone, was changed.
     RecoveryRightMoved,
-    /// A city may recover once without the right.
+    /// A city was authorized to fail over once without being the recovery city.
     OverrideIssued,
-    /// The survivors of a lost city went on.
+    /// The surviving nodes failed over after the loss of a city.
     Recovered,
-    /// Other rules are in force.
+    /// A new version of the rules was activated.
     RulesActivated,
 }
 
@@ -135,7 +137,7 @@ stored_numbers!(ClusterChange, "cluster change": NodeAdmitted = 1, NodeSeated = 
     RulesActivated = 12);
 
 impl ClusterChange {
-    /// The code that clients see.
+    /// Returns the code that clients see.
     #[must_use]
     pub fn code(self) -> &'static str {
         match self {
@@ -155,35 +157,35 @@ impl ClusterChange {
     }
 }
 
-/// The cluster as commanded, and how far that is carried out.
+/// The desired cluster topology, and the voters that the leader has confirmed so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topology {
-    /// How the members form quorums; as in the genesis.
+    /// How the members form quorums. Fixed by the genesis.
     pub layout: Layout,
-    /// Each city and how many voters it has when it is complete; as in the genesis.
+    /// The number of voter slots in each city. Fixed by the genesis.
     pub seats: BTreeMap<String, usize>,
-    /// Every node that ever was, by id.
+    /// All nodes by id, including retired nodes.
     pub members: BTreeMap<u64, ClusterMember>,
-    /// Voters that the leader confirmed last. When a return is taken back: those that
-    /// it may have brought about since, until it confirms again.
+    /// The voters that the leader last confirmed. After a city's return is cancelled, and until the
+    /// next confirmation, these are the voters that the return may already have installed.
     pub in_force: VoterSets,
-    /// Set while a city is out.
+    /// Set while a city is out of the quorum.
     pub one_city: Option<OneCity>,
-    /// Raised by every recovery; nodes of another epoch are refused.
+    /// The recovery epoch. Every failover increments it, and nodes of another epoch are refused.
     pub recovery_epoch: u64,
-    /// The city that may recover alone.
+    /// The city that may fail over alone.
     pub recovery_city: String,
-    /// At most one per city.
+    /// The unused failover overrides, at most one per city.
     pub overrides: Vec<SealedOverride>,
-    /// Where the leader should stand.
+    /// The city in which the leader should run.
     pub preferred_city: Option<String>,
     /// Version of the rules in force.
     pub rules_version: u32,
 }
 
 impl Topology {
-    /// The cluster as it was formed. The first city that may lead has the right to
-    /// recover.
+    /// Returns the topology that a genesis defines. The first city that is not the witness site is
+    /// the recovery city.
     #[must_use]
     pub fn founded(genesis: &Genesis) -> Self {
         let layout = Layout::of_name(&genesis.layout).unwrap_or(Layout::SingleCity);
@@ -222,19 +224,19 @@ impl Topology {
         founded
     }
 
-    /// Whether the city is the third place of the witnessed layout: the one with a
-    /// single node.
+    /// Returns whether `city` is the witness site, which is the site with a single node in the
+    /// witnessed layout.
     #[must_use]
     pub fn is_witness(&self, city: &str) -> bool {
         self.layout == Layout::Witnessed && self.seats.get(city) == Some(&1)
     }
 
-    /// Nodes that take part, voting or not.
+    /// Iterates over the voters and learners, skipping retired nodes.
     pub fn present(&self) -> impl Iterator<Item = &ClusterMember> {
         self.members.values().filter(|member| member.standing != Standing::Retired)
     }
 
-    /// The voter sets that are commanded.
+    /// Returns the desired voter sets.
     #[must_use]
     pub fn voters(&self) -> VoterSets {
         let out = self.one_city.as_ref().filter(|one| !one.returning).map(|one| &one.city_out);
@@ -252,19 +254,20 @@ impl Topology {
         }
     }
 
-    /// Whether voters were commanded that the leader has not confirmed yet.
+    /// Returns whether the desired voters differ from the voters that the leader last confirmed.
     #[must_use]
     pub fn is_changing(&self) -> bool {
         self.voters() != self.in_force
     }
 
-    /// Whether the city is out and on its way back.
+    /// Returns whether `city` is rejoining the quorum.
     pub(super) fn is_returning(&self, city: &str) -> bool {
         self.one_city.as_ref().is_some_and(|one| one.returning && one.city_out == city)
     }
 
-    /// Whether these voters are those commanded, or on the way from those in force
-    /// to them. Anything else is an alarm: a city may have dropped out.
+    /// Returns whether `voters` are the desired voters, the last confirmed voters, or the joint
+    /// configuration of both. Any other membership raises an alarm, because a city may have been
+    /// dropped.
     #[must_use]
     pub fn allows(&self, voters: &[BTreeSet<u64>]) -> bool {
         let (voters, commanded) = (sorted(voters), self.voters());
@@ -273,13 +276,13 @@ impl Topology {
             || voters == together(&self.in_force, &commanded)
     }
 
-    /// Voters of a city, whether it is out or not.
+    /// Iterates over a city's voters, even if the city is out of the quorum.
     pub fn voters_of<'a>(&'a self, city: &'a str) -> impl Iterator<Item = &'a ClusterMember> {
         let voters = self.members.values().filter(|member| member.standing == Standing::Voter);
         voters.filter(move |member| member.city == city)
     }
 
-    /// Cities that lack voters, with how many.
+    /// Iterates over the cities that have empty voter slots, with the number of empty slots.
     pub fn incomplete(&self) -> impl Iterator<Item = (&str, usize)> {
         self.seats.iter().filter_map(|(city, seats)| {
             let missing = seats.checked_sub(self.voters_of(city).count())?;
@@ -287,8 +290,8 @@ impl Topology {
         })
     }
 
-    /// The one city in which commits are durable while the other is out; the third place
-    /// when nobody else votes any more.
+    /// Returns the only city in which commits are durable while the other city is out. This is the
+    /// witness site if no other site has voters left.
     #[must_use]
     pub fn durable_city(&self) -> Option<&str> {
         let out = &self.one_city.as_ref()?.city_out;

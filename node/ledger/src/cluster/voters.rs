@@ -1,16 +1,16 @@
-//! Voter sets: a commit and an election need a majority in each.
+//! Voter sets. A commit or an election needs a majority in each set.
 
 use std::collections::BTreeSet;
 
-/// Sets of node ids, in the order of their least id.
+/// Sets of node ids, ordered by their smallest id.
 pub type VoterSets = Vec<BTreeSet<u64>>;
 
-/// The next voter sets on the way from `current` to `goal`; none when there.
+/// Returns the next voter sets in the transition from `current` to `goal`, or `None` if the goal is
+/// reached.
 ///
-/// Two successive memberships of a standing consensus share an identical set, or
-/// are single sets that differ in one node, so that every quorum of one meets
-/// every quorum of the next. Where the goal is not reached so, both stand
-/// together for a time.
+/// Every quorum of one membership must intersect every quorum of the next. This holds if the two
+/// memberships share an identical set, or are single sets that differ in one node. Otherwise the
+/// transition passes through a joint configuration with the sets of both.
 #[must_use]
 pub fn next_voters(current: &[BTreeSet<u64>], goal: &[BTreeSet<u64>]) -> Option<VoterSets> {
     let (current, goal) = (sorted(current), sorted(goal));
@@ -25,7 +25,7 @@ pub fn next_voters(current: &[BTreeSet<u64>], goal: &[BTreeSet<u64>]) -> Option<
     if shares_a_set || differs_in_one { Some(goal) } else { Some(together(&current, &goal)) }
 }
 
-/// All sets of both.
+/// Returns the joint configuration, which has all the sets of both memberships.
 pub(super) fn together(one: &[BTreeSet<u64>], other: &[BTreeSet<u64>]) -> VoterSets {
     let sets: BTreeSet<BTreeSet<u64>> = one.iter().chain(other).cloned().collect();
     sets.into_iter().collect()
@@ -82,7 +82,7 @@ mod tests {
         assert_eq!(way(&[&[1, 2, 3]], &[&[1, 2]]).len(), 1);
     }
 
-    /// Every quorum of a membership meets every quorum of the next one.
+    /// Every quorum of a membership intersects every quorum of the next membership.
     #[test]
     fn quorums_of_successive_memberships_meet() {
         let ids: Vec<u64> = (1..=8).collect();
@@ -104,8 +104,8 @@ mod tests {
             for to in &goals {
                 let mut current = from.clone();
                 while let Some(next) = next_voters(&current, to) {
-                    // A quorum of the next one among those who are not in one of the
-                    // current: if there is none, all meet.
+                    // Two quorums are disjoint only if some split of the nodes gives each
+                    // membership a quorum. Try every split.
                     for mask in 0..256 {
                         let nodes = chosen(mask);
                         let rest = chosen(!mask & 255);

@@ -1,5 +1,5 @@
-//! An account's balances after an earlier event: the present ones with
-//! everything undone that came later.
+//! Reconstructs an account's balances as of a past event, by undoing all later changes from the
+//! current balances.
 
 use std::collections::BTreeMap;
 
@@ -14,31 +14,31 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
 use crate::views::TradeRecord;
 
-/// What an account has, without entries for nothing.
+/// An account's holdings and cash. Zero balances are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AccountBalances {
-    /// By instrument.
+    /// The holdings by instrument.
     pub holdings: BTreeMap<InstrumentCode, Holding>,
-    /// By bank.
+    /// The cash balances by bank.
     pub cash: BTreeMap<BankId, CashBalance>,
 }
 
-/// The present, read at once.
+/// A consistent snapshot of an account's current state.
 pub(super) struct Present {
     pub(super) balances: AccountBalances,
     /// Number of the last event.
     pub(super) last_event: u64,
-    /// Every settlement day, ascending.
+    /// The dates of all settlement days, in ascending order.
     pub(super) dates: Vec<Date>,
-    /// The account's trades of the last of them, which may still settle.
+    /// The account's trades on the last settlement day, whose status may still change.
     pub(super) last_trades: Vec<TradeRecord>,
 }
 
 impl AccountBalances {
-    /// Adds a posting to it.
+    /// Applies a posting to the balances.
     ///
     /// # Errors
-    /// When a sum does not fit its number.
+    /// Fails if a sum overflows.
     pub fn add(&mut self, posting: &Posting) -> Result<(), Rejection> {
         match *posting {
             Posting::Goods { instrument, position, quantity, .. } => {
@@ -94,7 +94,7 @@ fn opposite(mut posting: Posting) -> Posting {
 }
 
 impl Ledger {
-    /// What an account has now, without entries for nothing.
+    /// Returns an account's current balances, omitting those that are zero.
     fn account_balances(&self, account: AccountId) -> Option<AccountBalances> {
         let held = self.balances_at(account)?;
         let holdings = held.holdings().filter(|(_, held)| *held != Holding::default());
@@ -102,8 +102,8 @@ impl Ledger {
         Some(AccountBalances { holdings: holdings.collect(), cash: cash.collect() })
     }
 
-    /// Trades that an account buys or sells in on a day, voided ones left out,
-    /// in order of acceptance.
+    /// Returns the account's purchases and sales on a day, in order of acceptance and without
+    /// voided trades.
     pub(crate) fn own_trades(&self, date: Date, account: AccountId) -> Vec<TradeRecord> {
         self.statement(date, account).map(|statement| statement.lines).unwrap_or_default()
     }
@@ -126,7 +126,8 @@ impl Present {
         read.ok_or_else(|| unknown_account(account).into())
     }
 
-    /// The account's trades of a day; only those of the last one may change.
+    /// Returns the account's trades on a day. The last day's trades come from the snapshot, because
+    /// only they can change.
     pub(super) fn trades<S: Source>(
         &self,
         source: &S,
@@ -146,12 +147,11 @@ pub(super) fn unknown_account(account: AccountId) -> Rejection {
     Rejection::new(Reason::UnknownAccount, "account_id", message)
 }
 
-/// What an account had right after an event; 0 is before the first. Costs as
-/// much as the account did since.
+/// Returns an account's balances immediately after an event. Event 0 means before the first event.
+/// The cost is proportional to the account's activity since that event.
 ///
 /// # Errors
-/// When there is no such account, the event lies in the future, or something
-/// cannot be read.
+/// Fails if the account or the event does not exist, or if the history cannot be read.
 pub fn balances_at<S: Source>(
     source: &S,
     account: AccountId,
@@ -176,8 +176,8 @@ pub fn balances_at<S: Source>(
             None => present.last_event,
         };
         let mut pending = Pending::default();
-        // What became pending before the event matters only when it became
-        // trading after it.
+        // Allowances that became pending before the event matter only if they became tradable after
+        // it.
         let from = if next.is_some() { begin } else { begin.max(event) };
         for number in every(source, Subject::Account(account), from, end)? {
             let postings = own(source.event(number)?.postings, account);

@@ -1,4 +1,4 @@
-//! What an account held at the cut-off of a carry-over.
+//! Computes an account's holdings at the cut-off of a carry-over.
 
 use super::balances::Present;
 use super::days::{Days, Settled, every};
@@ -9,11 +9,11 @@ use crate::compliance::CarryOverStanding;
 use crate::journal::{EventKind, Position, Posting, Subject};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
-/// As [`crate::Ledger::carry_over_standing`], without making others wait for the disk: finished
-/// days are added up one after the other before.
+/// Like [`crate::Ledger::carry_over_standing`], but first loads and sums the evicted days one at a
+/// time, so that other users of the ledger do not wait for the disk.
 ///
 /// # Errors
-/// The same, or when something cannot be read.
+/// Fails in the same cases as the ledger's method, or if a day cannot be read.
 pub fn carry_over_standing<S: Source>(
     source: &S,
     account: AccountId,
@@ -33,12 +33,15 @@ pub fn carry_over_standing<S: Source>(
     Ok(source.ledger(|ledger| ledger.carry_over_standing(account, to))?)
 }
 
-/// Tonnes of all vintages before `to` at the end of the cut-off in Beijing, or now if that is
-/// earlier: pledged, frozen and locked ones too, but none that were applied for. A trade that was
-/// made by the cut-off and delivered later counts as delivered, because it also counts as a sale.
+/// Returns the account's holdings of all vintages before `to` at the end of the cut-off day in
+/// Beijing, or currently if that day has not ended.
+///
+/// Pledged, frozen and locked allowances count. Allowances that are reserved for an application do
+/// not. A trade that was made by the cut-off and delivered later counts as delivered, because it
+/// also counts as a sale.
 ///
 /// # Errors
-/// When there is no such account, or something cannot be read.
+/// Fails if the account does not exist or the history cannot be read.
 pub fn held_for_carry_over<S: Source>(
     source: &S,
     end: End,
@@ -74,7 +77,8 @@ pub fn held_for_carry_over<S: Source>(
     if source.ledger(|ledger| ledger.locks_after(Some(account), 0, 1).is_empty()) {
         return Ok(Quantity(held.max(0)));
     }
-    // What is locked lies among what is applied for.
+    // Add back the locked allowances. They share the `pending_out` position with allowances
+    // reserved for applications.
     for number in every(source, Subject::Account(account), 0, event)? {
         let event = source.event(number)?;
         let (EventKind::LockOffered { .. }
@@ -95,7 +99,8 @@ pub fn held_for_carry_over<S: Source>(
     Ok(Quantity(held.max(0)))
 }
 
-/// The account's postings of the trades that were made by `cut_off` and settled after `event`.
+/// Returns the account's postings for the trades that were made by `cut_off` and settled after
+/// `event`.
 fn delivered_late<S: Source>(
     source: &S,
     account: AccountId,

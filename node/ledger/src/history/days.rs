@@ -1,5 +1,5 @@
-//! Settlement days as stretches of the journal: from a day's opening up to the
-//! next one's. What is bought in a stretch becomes trading where the next begins.
+//! Divides the journal into one range of events per settlement day, from that day's opening to the
+//! next day's opening. Allowances bought in one range become tradable when the next range begins.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,11 @@ use crate::journal::{Event, EventKind, Position, Posting, Subject};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity, TradeNumber, TradeStatus};
 use crate::views::TradeRecord;
 
-/// Numbers of one read of an account's events.
+/// Number of event numbers fetched per read of the index.
 const NUMBERS: usize = 4_096;
 
-/// The days of a ledger; `None` is the stretch before the first one opened.
+/// The settlement days of a ledger, addressed by index. The index `None` is the range before the
+/// first day opened.
 pub(super) struct Days<'a, S> {
     source: &'a S,
     dates: &'a [Date],
@@ -26,20 +27,20 @@ impl<'a, S: Source> Days<'a, S> {
         self.dates.get(at?).copied()
     }
 
-    /// The stretch after one.
+    /// Returns the index of the day after `at`, if there is one.
     pub(super) fn next(&self, at: Option<usize>) -> Option<usize> {
         let next = at.map_or(0, |at| at.saturating_add(1));
         (next < self.dates.len()).then_some(next)
     }
 
-    /// Number of the event that a stretch begins with; 0 before the first day.
+    /// Returns the number of the event that opened a day, or 0 for the range before the first day.
     pub(super) fn opening(&self, at: Option<usize>) -> Result<u64, S::Error> {
         let Some(date) = self.date(at) else { return Ok(0) };
         let first = self.source.about(Subject::Day(date), 0, 1)?;
         first.first().copied().ok_or_else(|| self.source.damaged(format!("no event opened {date}")))
     }
 
-    /// The stretch that an event lies in.
+    /// Returns the index of the day whose range contains `event`.
     pub(super) fn last_opened_through(&self, event: u64) -> Result<Option<usize>, S::Error> {
         let (mut known, mut beyond) = (0, self.dates.len());
         while known < beyond {
@@ -54,7 +55,7 @@ impl<'a, S: Source> Days<'a, S> {
     }
 }
 
-/// Tonnes that wait for the next day to open.
+/// Allowances that are pending until the next day opens, by instrument.
 #[derive(Default)]
 pub(super) struct Pending(BTreeMap<InstrumentCode, i64>);
 
@@ -65,13 +66,13 @@ impl Pending {
                 posting
             {
                 let sum = self.0.entry(*instrument).or_default();
-                // At most what was issued.
+                // Cannot overflow: the sum is at most the issued quantity.
                 *sum = sum.saturating_add(quantity.0);
             }
         }
     }
 
-    /// What the opening of the next day does.
+    /// Returns the postings that make the pending allowances tradable when the next day opens.
     pub(super) fn released(&self, account: AccountId) -> Vec<Posting> {
         let mut postings = Vec::new();
         for (instrument, tonnes) in self.0.iter().filter(|(_, tonnes)| **tonnes != 0) {
@@ -87,8 +88,8 @@ impl Pending {
     }
 }
 
-/// Which events settled or tried a day's trades. Trades in order of acceptance
-/// share what was read for the one before.
+/// Finds the events that accepted, attempted or settled a day's trades. It caches the last event
+/// read, so lookups in order of acceptance are cheap.
 pub(super) struct Settled<'a, S> {
     source: &'a S,
     date: Date,
@@ -96,7 +97,7 @@ pub(super) struct Settled<'a, S> {
     tried: Option<Places>,
 }
 
-/// An event about consecutive places.
+/// An event that covers a range of consecutive sequence numbers.
 struct Places {
     first: u64,
     count: u64,
@@ -125,7 +126,7 @@ impl Places {
     }
 }
 
-/// What became of a trade when it was tried for the first time.
+/// The outcome of the first attempt to deliver a trade.
 #[derive(Clone, Copy)]
 pub(super) struct Tried {
     pub(super) event: u64,
@@ -137,14 +138,15 @@ impl<'a, S: Source> Settled<'a, S> {
         Self { source, date, taken: None, tried: None }
     }
 
-    /// The event that a trade was accepted by, which settled it if it is immediate.
+    /// Returns the event that accepted a trade. For an immediate trade, that event also settled it.
     pub(super) fn taken(&mut self, sequence: u64) -> Result<Option<u64>, S::Error> {
         let places = Subject::PlacesTaken(self.date, sequence);
         Self::look(self.source, &mut self.taken, places, sequence)?;
         Ok(self.taken.as_ref().map(|places| places.event))
     }
 
-    /// What became of a trade when its turn came; none while it has not.
+    /// Returns the outcome of the first attempt to deliver a trade, or `None` if delivery has not
+    /// reached it.
     pub(super) fn tried(&mut self, sequence: u64) -> Result<Option<Tried>, S::Error> {
         let places = Subject::PlacesTried(self.date, sequence);
         Self::look(self.source, &mut self.tried, places, sequence)?;
@@ -173,7 +175,7 @@ impl<'a, S: Source> Settled<'a, S> {
         Ok(())
     }
 
-    /// The event that settled a trade which is settled.
+    /// Returns the event that settled a trade. The trade must be settled.
     pub(super) fn by(&mut self, record: &TradeRecord) -> Result<u64, S::Error> {
         let TradeRecord { sequence, trade, .. } = record;
         let found = if record.immediate {
@@ -191,7 +193,7 @@ impl<'a, S: Source> Settled<'a, S> {
         })
     }
 
-    /// The event that settled a trade that was held.
+    /// Returns the event that settled a held trade.
     fn later(&self, number: TradeNumber, after: u64) -> Result<Option<u64>, S::Error> {
         for event in every(self.source, Subject::Trade(self.date, number), after, u64::MAX)? {
             let what = self.source.event(event)?.what;
@@ -208,7 +210,7 @@ impl<'a, S: Source> Settled<'a, S> {
     }
 }
 
-/// Numbers of all events about a subject after one and through another.
+/// Returns the numbers of all events about `subject` after `after`, up to and including `through`.
 pub(super) fn every<S: Source>(
     source: &S,
     subject: Subject,

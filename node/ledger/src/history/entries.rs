@@ -1,5 +1,5 @@
-//! An account's entries over a period: everything about it that happened, with
-//! its own postings, in pages that do not move while more happens.
+//! An account's statement entries over a period: every event that concerns the account, with the
+//! account's own postings. Pages stay stable while new events are appended.
 
 use super::Source;
 use super::balances::Present;
@@ -9,41 +9,41 @@ use crate::journal::{Event, EventKind, Posting, Subject};
 use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
 use crate::views::TradeRecord;
 
-/// A place among an account's entries: an event, and within it a trade.
+/// A position among an account's entries: an event, and a trade within that event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct EntryPlace {
     /// The event's number.
     pub event: u64,
-    /// Place of the trade in its day; 0 when the entry is about no trade.
+    /// The trade's sequence number in its day, or 0 if the entry is not about a trade.
     pub sequence: u64,
 }
 
 impl EntryPlace {
-    /// Behind everything of an event.
+    /// Returns the position after all entries of an event.
     #[must_use]
     pub fn behind(event: u64) -> Self {
         Self { event, sequence: u64::MAX }
     }
 }
 
-/// What an entry is about.
+/// The subject of an account entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum About {
-    /// What happened; no trade.
+    /// An event that is not about a trade.
     Event(EventKind),
-    /// One trade, as the event left it.
+    /// One trade, with the status that the event gave it.
     Trade(Date, TradeRecord),
-    /// A trade was replaced or taken out; as it was and as it is, where the
-    /// account has a part in it.
+    /// A trade was replaced or voided. Each version is included only if the account is a party to
+    /// it.
     Amended {
         date: Date,
-        /// As it was.
+        /// The trade before the amendment.
         before: Option<Trade>,
-        /// As it is.
+        /// The trade after the amendment.
         after: Option<Trade>,
         reason: String,
     },
-    /// A day opened: what was bought before became trading.
+    /// A day opened, and allowances that were bought earlier became tradable.
     Released(Date),
 }
 
@@ -51,28 +51,28 @@ pub enum About {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountEntry {
     pub place: EntryPlace,
-    /// Position of its event in the replicated log.
+    /// Raft log index of the entry's event.
     pub log_index: u64,
-    /// Ledger time of its event.
+    /// Ledger time of the entry's event.
     pub ledger_time: LedgerTime,
-    /// Who asked for it.
+    /// The actor that caused the event.
     pub actor: String,
-    /// What it is about.
+    /// The subject of the entry.
     pub about: About,
-    /// The account's own postings; none when nothing moved.
+    /// The account's own postings. Empty if no balance changed.
     pub postings: Vec<Posting>,
 }
 
-/// Some entries in order.
+/// One page of an account's entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EntryPage {
-    /// In order of place.
+    /// The entries, in order of position.
     pub entries: Vec<AccountEntry>,
-    /// Whether there are more behind the last of them.
+    /// Whether more entries follow this page.
     pub more: bool,
 }
 
-/// Where an entry stands, before what it says is read.
+/// The position and kind of an entry whose content has not been read yet.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Found {
     place: EntryPlace,
@@ -81,17 +81,18 @@ struct Found {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Of {
-    /// Everything of the account in the event.
+    /// Everything in the event that concerns the account.
     Event,
-    /// The trade at the place, with the status that the event gave it.
+    /// The trade with this sequence number, and the status that the event gave it.
     Trade(TradeStatus),
     Opening,
 }
 
-/// An account's entries after a place and through an event, `limit` of them at most.
+/// Returns up to `limit` of an account's entries after the position `after`, up to and including
+/// the event `through`.
 ///
 /// # Errors
-/// When there is no such account or something cannot be read.
+/// Fails if the account does not exist or the history cannot be read.
 pub fn entries_after<S: Source>(
     source: &S,
     account: AccountId,
@@ -136,7 +137,8 @@ struct Walk<'a, S> {
 }
 
 impl<'a, S: Source> Walk<'a, S> {
-    /// The entries of a stretch behind a place, each read when it is asked for.
+    /// Iterates over the entries in one day's range of events that follow `after`. Each entry is
+    /// read lazily.
     fn stretch(
         &self,
         at: Option<usize>,
@@ -146,7 +148,8 @@ impl<'a, S: Source> Walk<'a, S> {
     ) -> Result<impl Iterator<Item = Result<AccountEntry, S::Error>> + use<'_, 'a, S>, S::Error>
     {
         let mut found = Vec::new();
-        // An event with many trades may have been left in its middle.
+        // Include the event of `after`, because the previous page may have ended in the middle of
+        // its trades.
         let from = begin.max(after.event.saturating_sub(1));
         for subject in [Subject::Account(self.account), Subject::TradesOf(self.account)] {
             for event in every(self.source, subject, from, end)? {
@@ -231,7 +234,7 @@ impl<'a, S: Source> Walk<'a, S> {
         Ok(entries)
     }
 
-    /// What an event that names the account says about it.
+    /// Returns the entries for the account in an event that names it.
     fn about(&self, event: &Event) -> Vec<(u64, About, Vec<Posting>)> {
         let (account, what) = (self.account, &event.what);
         let moved = own(event.postings.clone(), account);
@@ -264,7 +267,7 @@ impl<'a, S: Source> Walk<'a, S> {
         vec![(0, about, moved)]
     }
 
-    /// A trade as an event left it, and what that moved.
+    /// Returns a trade with the status that an event gave it, and the account's resulting postings.
     fn left(&self, date: Date, record: &TradeRecord, status: TradeStatus) -> (About, Vec<Posting>) {
         let moved = status.is_settled();
         let postings = if moved { legs(&record.trade, self.account) } else { Vec::new() };
@@ -277,7 +280,7 @@ impl<'a, S: Source> Walk<'a, S> {
         parties.contains(&self.account).then_some(record)
     }
 
-    /// What became trading when this stretch began.
+    /// Returns the postings that made pending allowances tradable when this day opened.
     fn released(&self, at: Option<usize>) -> Result<Vec<Posting>, S::Error> {
         let before = at.and_then(|at| at.checked_sub(1));
         let (begin, end) = (self.days.opening(before)?, self.days.opening(at)?.saturating_sub(1));
@@ -295,7 +298,7 @@ impl<'a, S: Source> Walk<'a, S> {
     }
 }
 
-/// Where a trade was delivered or held for the first time.
+/// Finds the entry in which a trade was first delivered or held.
 fn first_result<S: Source>(
     settled: &mut Settled<'_, S>,
     record: &TradeRecord,

@@ -1,12 +1,12 @@
-//! What a trade that settles does to one of its parties.
+//! The postings that a settled trade causes for one of its parties.
 
 use crate::journal::{CashPosition, Position, Posting};
 use crate::types::{AccountId, Fen, Quantity, Trade};
 
-/// The account's own postings of a trade; none for who has no part in it.
+/// Returns the account's postings for a trade. Empty if the account is not a party.
 pub(super) fn legs(trade: &Trade, account: AccountId) -> Vec<Posting> {
     let instrument = trade.instrument;
-    // Checked when the trade was accepted.
+    // Cannot overflow: the amount was checked when the trade was accepted.
     let amount = trade.amount().unwrap_or_default();
     let less = |number: i64| number.saturating_neg();
     let mut legs = Vec::with_capacity(2);
@@ -25,7 +25,7 @@ pub(super) fn legs(trade: &Trade, account: AccountId) -> Vec<Posting> {
     legs
 }
 
-/// Those of an event's postings that are the account's.
+/// Returns the postings that belong to `account`.
 pub(super) fn own(postings: Vec<Posting>, account: AccountId) -> Vec<Posting> {
     let mut postings = postings;
     postings.retain(|posting| match posting {

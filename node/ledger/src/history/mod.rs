@@ -1,9 +1,9 @@
-//! What was: balances at an earlier position, an account's entries over a
-//! period, one trade from its acceptance on.
+//! Historical queries: balances at a past position, an account's entries over a period, and the
+//! history of one trade.
 //!
-//! All of it follows from the present and from the events, found by their
-//! subjects; nothing is kept for it. An account's trades are not in its events:
-//! they follow from the days' trades and from when each of them settled.
+//! Everything is derived from the current state and from the events, which are indexed by subject.
+//! No extra state is stored. An account's trades are not listed in its events. They are derived
+//! from each day's trades and from the events that settled them.
 
 mod balances;
 mod carry_over;
@@ -24,40 +24,41 @@ pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use moment::{Edge, End, Moment, through};
 pub use trade::{TradeStep, trade_events, trade_steps};
 
-/// Where histories are read: a ledger, and the events that led to it. The ledger
-/// may move on between two looks, and its events with it.
+/// Access to a ledger and its events for historical queries. The ledger and the events may advance
+/// between two calls.
 pub trait Source {
-    /// Why it cannot be read, or why there is no answer.
+    /// A read error, or a rejection of the query.
     type Error: From<Rejection>;
 
-    /// Looks at the ledger as it is now.
+    /// Calls `look` with the current ledger.
     fn ledger<T>(&self, look: impl FnOnce(&Ledger) -> T) -> T;
 
-    /// One event.
+    /// Reads one event.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// Fails if the event cannot be read.
     fn event(&self, ordinal: u64) -> Result<Event, Self::Error>;
 
-    /// Numbers of the events about a subject after one of them, oldest first.
+    /// Returns the numbers of up to `limit` events about `subject` after the event `after`, oldest
+    /// first.
     ///
     /// # Errors
-    /// When they cannot be read.
+    /// Fails if the index cannot be read.
     fn about(&self, subject: Subject, after: u64, limit: usize) -> Result<Vec<u64>, Self::Error>;
 
-    /// Number of the event about the greatest place of a day that is not
-    /// greater than the subject's own.
+    /// Returns the event whose range of trades starts at the greatest sequence number that does not
+    /// exceed the one in `places`, on the same day.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// Fails if the index cannot be read.
     fn covering(&self, places: Subject) -> Result<Option<u64>, Self::Error>;
 
-    /// Ledger and events do not fit each other.
+    /// Builds the error for an inconsistency between the ledger and its events.
     fn damaged(&self, what: String) -> Self::Error;
 }
 
-/// Has a day's trades at hand before the ledger is looked at: others wait for the ledger,
-/// and must not wait for the disk.
+/// Loads an evicted day into the cache before the ledger is accessed, so that other users of the
+/// ledger do not wait for the disk.
 fn fetch<S: Source>(source: &S, date: Date) -> Result<(), S::Error> {
     match source.ledger(|ledger| ledger.put_away_day(date)) {
         Some(day) => day.fetch().map_err(|corrupt| source.damaged(corrupt.to_string())),

@@ -1,5 +1,5 @@
-//! Positions in the registry's life: by event, by log index, by settlement day
-//! and by calendar date, each resolved to the number of an event.
+//! Resolves a point in the registry's history to an event number. The point is given as an event, a
+//! log index, a settlement day or a calendar date.
 
 use super::Source;
 use super::days::Days;
@@ -8,45 +8,44 @@ use crate::journal::Event;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{Date, LedgerTime};
 
-/// A position as people name it.
+/// A point in the registry's history, as a caller specifies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// Right after an event; 0 is before the first.
+    /// Immediately after an event. Event 0 means before the first event.
     Event(u64),
-    /// Right after an entry of the replicated log.
+    /// Immediately after an entry of the Raft log.
     LogIndex(u64),
-    /// A settlement day: from its opening up to where the next one opens.
+    /// A settlement day, from its opening until the next day opens.
     SettlementDay(Date),
-    /// A calendar day by ledger time, in Beijing.
+    /// A calendar day in Beijing, by ledger time.
     Date(Date),
 }
 
-/// How far the registry had come when it was asked.
+/// The registry's latest position at the time of a query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct End {
-    /// Number of its last event.
+    /// Number of the last event.
     pub event: u64,
-    /// Its place in the replicated log.
+    /// The last applied index of the Raft log.
     pub log_index: u64,
     /// Ledger time.
     pub now: LedgerTime,
 }
 
-/// Which end of a day is meant.
+/// Selects the start or the end of a day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edge {
-    /// Before anything of the day.
+    /// Before the day's first event.
     Opening,
-    /// After everything of the day, so far.
+    /// After the day's last event so far.
     Closing,
 }
 
-/// Number of the last event that happened by a moment; at most the end's.
-/// `field` is named by refusals.
+/// Returns the number of the last event at or before `moment`, which is at most `end.event`.
+/// Rejections name `field`.
 ///
 /// # Errors
-/// `POSITION_AHEAD`, `POSITION_BEFORE_RECORDS`, `UNKNOWN_DAY`, or when something
-/// cannot be read.
+/// `POSITION_AHEAD`, `POSITION_BEFORE_RECORDS`, `UNKNOWN_DAY`, or a read error.
 pub fn through<S: Source>(
     source: &S,
     end: End,
@@ -111,8 +110,8 @@ fn settlement_day<S: Source>(
     }
 }
 
-/// Number of the last event for which something holds that holds up to some
-/// event and not after it.
+/// Finds the last event for which `holds` is true, by binary search. `holds` must be true up to
+/// some event and false after it.
 fn last_where<S: Source>(
     source: &S,
     last: u64,

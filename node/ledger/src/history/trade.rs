@@ -1,4 +1,4 @@
-//! One trade's life: taken, amended, delivered or held, tried again, ended.
+//! The history of one trade: its acceptance, amendments, delivery attempts and final outcome.
 
 use super::days::{Settled, every};
 use super::{Source, fetch};
@@ -7,26 +7,26 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::{Date, LedgerTime, Trade, TradeNumber, TradeStatus};
 use crate::views::TradeRecord;
 
-/// Where a trade stood after an event about it.
+/// A trade's state after one event that concerns it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TradeStep {
     /// The event's number.
     pub event: u64,
-    /// Its position in the replicated log.
+    /// The event's index in the Raft log.
     pub log_index: u64,
-    /// Its ledger time.
+    /// The event's ledger time.
     pub ledger_time: LedgerTime,
-    /// Who asked for it.
+    /// The actor that caused the event.
     pub actor: String,
-    /// The trade as it was then.
+    /// The trade's content and status after the event.
     pub trade: TradeRecord,
 }
 
-/// Numbers of the events about a trade, oldest first. It is settled by one of
-/// them at most.
+/// Returns the numbers of the events about a trade, oldest first. At most one of them settles the
+/// trade.
 ///
 /// # Errors
-/// `UNKNOWN_DAY`, `UNKNOWN_TRADE`, or when something cannot be read.
+/// `UNKNOWN_DAY`, `UNKNOWN_TRADE`, or a read error.
 pub fn trade_events<S: Source>(
     source: &S,
     date: Date,
@@ -44,10 +44,10 @@ pub fn trade_events<S: Source>(
     Ok(events)
 }
 
-/// A trade after each event about it, oldest first.
+/// Returns a trade's state after each event that concerns it, oldest first.
 ///
 /// # Errors
-/// As [`trade_events`].
+/// Fails in the same cases as [`trade_events`].
 pub fn trade_steps<S: Source>(
     source: &S,
     date: Date,
@@ -57,7 +57,7 @@ pub fn trade_steps<S: Source>(
     let numbers = trade_events(source, date, number)?;
     let events = numbers.iter().map(|event| source.event(*event));
     let events = events.collect::<Result<Vec<_>, _>>()?;
-    // As it was when it was taken.
+    // Start with the trade as it was accepted, before any amendment.
     let mut trade = events.iter().find_map(before).unwrap_or(record.trade);
     let mut steps = Vec::with_capacity(events.len());
     for event in events {

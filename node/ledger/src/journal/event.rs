@@ -1,4 +1,4 @@
-//! What happened: one event for everything that changed the registry.
+//! The journal's events. Every change of the registry produces an event.
 
 use crate::cluster::ClusterChange;
 use crate::codec::{CorruptRecord, Problem, Reader, Writer};
@@ -23,37 +23,37 @@ use crate::types::{
     PledgeId, Price, ProposalId, Quantity, Trade, TradeNumber, TradeStatus,
 };
 
-/// First byte of an event.
+/// The format tag (first byte) of an event without a salt.
 const PLAIN: u8 = 1;
-/// The same of one that ends with its salt.
+/// The format tag of an event that ends with a salt.
 const SALTED: u8 = 2;
 
-/// One event. Events are numbered from 1 without gaps, the same on every node,
-/// and never change; a rejection makes none.
+/// One event of the journal. Events are numbered from 1 without gaps, are identical on every node,
+/// and never change. A rejected command produces no event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
     pub ordinal: u64,
-    /// Position in the replicated log.
+    /// Index of the Raft log entry that caused the event.
     pub log_index: u64,
-    /// Ledger time when it happened.
+    /// Ledger time of the event.
     pub ledger_time: LedgerTime,
-    /// Who asked for it.
+    /// The actor whose command caused the event.
     pub actor: String,
-    /// What happened.
+    /// The kind of event and its details.
     pub what: EventKind,
-    /// What it changed in positions and balances. The postings of trades are
-    /// not repeated here: they follow from the trades.
+    /// The changes to positions and balances. The postings of trades are omitted, because they can
+    /// be derived from the trades.
     pub postings: Vec<Posting>,
-    /// Bytes that nobody can guess who may not see the event; none before version 5 of
-    /// the rules.
+    /// Unpredictable bytes that prevent guessing the event's content from its hash. `None` before
+    /// version 5 of the rules.
     pub salt: Option<[u8; SALT_BYTES]>,
 }
 
 stored_enum! {
-    /// What happened.
+    /// The kind of an event, with its details.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum EventKind ("event") {
-        /// A legal entity got its account.
+        /// An account was opened.
         AccountOpened = 1 {
             account: AccountId,
             /// Unified social credit code.
@@ -62,7 +62,7 @@ stored_enum! {
             name: String,
             kind: AccountKind,
         }
-        /// An account is kept from something; the restriction has this event's number.
+        /// An account was restricted. The restriction's id is this event's number.
         AccountRestricted = 28 {
             account: AccountId,
             by: Authority,
@@ -70,45 +70,47 @@ stored_enum! {
             reason: String,
             document: String,
         }
-        /// A restriction ended.
+        /// A restriction was lifted.
         RestrictionLifted = 29 {
             account: AccountId,
             restriction: u64,
             document: String,
         }
-        /// What one person may commit of an account in a day.
+        /// The daily limits for an account's representatives were set.
         LimitsSet = 35 {
             account: AccountId,
-            /// None when it has none of its own any more.
+            /// The new limits, or `None` if the account's own limits were removed.
             limits: Option<Allowance>,
             document: String,
         }
-        /// An account ended.
+        /// An account was closed.
         AccountClosed = 36 {
             account: AccountId,
             successor: Option<AccountId>,
             document: String,
         }
-        /// The transfer of the event before entered the public register.
+        /// The transfer in the previous event was entered in the public register of
+        /// reorganisations.
         Reorganised = 37 {
             reorganisation: u64,
             from: AccountId,
             to: AccountId,
-            /// The one that decided.
+            /// The province that made the decision.
             province: Option<ProvinceCode>,
-            /// Who answers for the giver's obligations.
+            /// The account that is liable for the obligations of `from`.
             liable: Option<AccountId>,
         }
-        /// The pledgor paid on what the pledgee claims; with nothing left a release follows.
+        /// The pledgor paid all or part of the pledgee's claim. If nothing remains, a release event
+        /// follows.
         ClaimPaid = 72 {
             pledge: PledgeRef,
             amount: Fen,
-            /// What is still claimed.
+            /// The remaining claim.
             left: Fen,
         }
-        /// Books kept elsewhere were taken over.
+        /// Accounts were imported with their opening balances.
         AccountsLoaded = 2 {
-            /// Number of the first account; the others follow.
+            /// Number of the first account. The other accounts are numbered consecutively.
             first: AccountId,
             count: u32,
             /// SHA-256 over the accounts' records, see `docs/formats.md`.
@@ -116,343 +118,348 @@ stored_enum! {
             /// Reference of the decision.
             document: String,
         }
-        /// Tonnes went from one free position to the other.
+        /// Allowances moved between the two free positions of an account.
         HoldingMoved = 3 {}
         /// A settlement bank was admitted.
         BankOpened = 4 {
             bank: BankId,
             name: String,
         }
-        /// Money arrived.
+        /// Money was deposited into an account.
         Deposited = 5 {}
-        /// An instrument became known.
+        /// An instrument was registered.
         InstrumentRegistered = 6 {
             instrument: InstrumentCode,
             /// Base of the first price limits.
             reference_price: Price,
         }
-        /// Units were created.
+        /// Allowances were issued.
         Issued = 7 {
             /// Reference of the decision.
             document: String,
         }
         /// The list of holidays was replaced.
         HolidaysSet = 8 {
-            /// All of them, ascending.
+            /// All holidays, in ascending order.
             dates: Vec<Date>,
         }
-        /// A settlement day began; everything pending in became trading.
+        /// A settlement day opened. All pending purchases became tradable.
         DayOpened = 9 {
             date: Date,
-            /// Time for top-ups, ms.
+            /// The time allowed for top-ups, in milliseconds.
             topup_window_ms: i64,
         }
-        /// A chunk of the day's stream was taken.
+        /// A chunk of the day's trades was accepted.
         TradesAccepted = 10 {
             date: Date,
             /// The chunk's number.
             chunk: u32,
-            /// Place of its first trade in the day's order, from 1.
+            /// Sequence number of the chunk's first trade within the day, counted from 1.
             first_sequence: u64,
-            /// How many trades.
+            /// Number of trades in the chunk.
             count: u32,
-            /// The manifest's hash if the stream ended here.
+            /// The hash of the stream so far. A manifest would have this hash if the stream ended
+            /// here.
             trades_sha256: [u8; 32],
         }
-        /// The manifest agreed with the stream.
+        /// The manifest matched the day's stream of trades, which is now closed.
         DayClosed = 11 {
             date: Date,
-            /// Trades of the stream.
+            /// Number of trades in the stream.
             trade_count: u64,
-            /// Their tonnes.
+            /// Total quantity of the trades.
             quantity: Quantity,
-            /// Their fen.
+            /// Total amount of the trades.
             amount: Fen,
             /// The manifest's hash.
             trades_sha256: [u8; 32],
-            /// The closing prices that are settled by this.
+            /// The closing prices that this event settles.
             closes: Vec<(InstrumentCode, Price)>,
         }
-        /// What everybody owes was computed.
+        /// The day's net obligations were computed.
         DayCleared = 12 {
             date: Date,
             /// Hash of the clearing.
             clearing_sha256: [u8; 32],
         }
-        /// The exchange agreed with the clearing.
+        /// The exchange confirmed the clearing.
         ClearingConfirmed = 13 {
             date: Date,
         }
-        /// The exchange did not agree with the clearing.
+        /// The exchange disputed the clearing.
         ClearingDisputed = 14 {
             date: Date,
             /// The exchange's own hash.
             clearing_sha256: [u8; 32],
         }
-        /// A trade of a disputed day was replaced or taken out.
+        /// A trade of a disputed day was replaced or voided.
         TradeAmended = 15 {
             date: Date,
-            /// As it was.
+            /// The trade before the amendment.
             before: Trade,
-            /// As it is; none when it was taken out.
+            /// The trade after the amendment, or `None` if it was voided.
             after: Option<Trade>,
             reason: String,
         }
-        /// Trades of the stream were tried in turn; all delivered but those held.
+        /// Delivery was attempted for a range of the stream's trades. All were delivered, except
+        /// those in `held`.
         TradesDelivered = 16 {
             date: Date,
-            /// Place of the first, from 1.
+            /// Sequence number of the first trade, counted from 1.
             first_sequence: u64,
-            /// How many places; voided trades among them were passed over.
+            /// Length of the range. It includes voided trades, which were skipped.
             count: u32,
-            /// Places of those that could not deliver, and why.
+            /// The sequence numbers and statuses of the trades that could not be delivered.
             held: Vec<(u64, TradeStatus)>,
         }
-        /// Held trades were tried again, or ended.
+        /// Held trades were retried or marked as failed.
         HeldTradesTried = 17 {
             date: Date,
-            /// How each stands now.
+            /// The new status of each trade.
             results: Vec<(TradeNumber, TradeStatus)>,
         }
-        /// Single trades were delivered at once on the exchange's request.
+        /// Single trades were settled immediately at the exchange's request.
         TradesSettled = 18 {
             date: Date,
-            /// Place of the first in the day's order, from 1.
+            /// Sequence number of the first trade within the day, counted from 1.
             first_sequence: u64,
             count: u32,
-            /// Over the trades, as a manifest's.
+            /// SHA-256 of the trades, computed as for a manifest.
             trades_sha256: [u8; 32],
         }
-        /// Statements were sent to the day's entities.
+        /// The day's statements were sent to its participants.
         StatementsIssued = 19 {
             date: Date,
         }
-        /// An entity objected to its statement.
+        /// An account holder objected to its statement.
         ObjectionRaised = 20 {
             date: Date,
             account: AccountId,
-            /// What it wrote.
+            /// The text of the objection.
             text: String,
         }
-        /// The registry answered an objection.
+        /// The registry resolved an objection.
         ObjectionResolved = 21 {
             date: Date,
             account: AccountId,
-            /// What it wrote.
+            /// The text of the resolution.
             resolution: String,
         }
-        /// Nothing of the day can change any more.
+        /// The day became final. Its trades and their statuses cannot change again.
         DayFinal = 22 {
             date: Date,
         }
-        /// A day was stopped.
+        /// A day was suspended.
         DaySuspended = 23 {
             date: Date,
         }
-        /// A stopped day goes on.
+        /// A suspended day was resumed.
         DayResumed = 24 {
             date: Date,
         }
-        /// The cluster was formed.
+        /// The cluster was bootstrapped.
         Founded = 25 {
             cluster_id: String,
-            /// Its layout.
+            /// The name of the cluster's layout.
             layout: String,
         }
-        /// An account's holder has another name or credit code.
+        /// The name or credit code of an account's holder changed.
         AccountChanged = 26 {
             account: AccountId,
-            /// As it is now.
+            /// The new credit code.
             uscc: String,
-            /// As it is now.
+            /// The new name.
             name: String,
-            /// As it was: books that were loaded have only a hash of it.
+            /// The previous credit code. It is included because the event of an imported account
+            /// contains only a hash.
             former_uscc: String,
-            /// As it was.
+            /// The previous name.
             former_name: String,
             /// Reference of the new licence.
             document: String,
         }
-        /// A command waits for a checker.
+        /// A command was proposed and is waiting for a checker.
         Proposed = 30 {
             proposal: ProposalId,
-            /// Of its content.
+            /// SHA-256 of the proposal's content.
             content_sha256: [u8; 32],
-            /// Until when it can be approved.
+            /// The deadline for approval.
             expires_at: LedgerTime,
         }
-        /// A proposed command was carried out, by the events before this one.
+        /// A proposal was approved. The preceding events record the effects of its command.
         Approved = 31 {
             proposal: ProposalId,
-            /// Who proposed it.
+            /// The actor that submitted the proposal.
             maker: String,
         }
-        /// A checker said no.
+        /// A checker declined a proposal.
         Declined = 32 {
             proposal: ProposalId,
             reason: String,
         }
-        /// The maker took it back.
+        /// The maker withdrew a proposal.
         ProposalWithdrawn = 33 {
             proposal: ProposalId,
         }
-        /// Nobody approved it in time.
+        /// A proposal expired without approval.
         ProposalExpired = 34 {
             proposal: ProposalId,
         }
-        /// A pledgor offered tonnes; they are held.
+        /// A pledgor offered collateral, which is now reserved.
         PledgeProposed = 40 {
             pledge: PledgeId,
-            /// Whose tonnes.
+            /// The account that owns the collateral.
             pledgor: AccountId,
-            /// To whom.
+            /// The bank to which the collateral is offered.
             pledgee: BankId,
             instrument: InstrumentCode,
             quantity: Quantity,
-            /// Where they came from.
+            /// The position from which the collateral was taken.
             from: FreePosition,
             /// The contract.
             terms: Box<PledgeTerms>,
-            /// Until when it can be accepted.
+            /// The deadline for accepting the offer.
             expires_at: LedgerTime,
         }
-        /// The pledgee agreed.
+        /// The pledgee accepted the offer.
         PledgeAccepted = 41 {
             pledge: PledgeRef,
         }
-        /// One of the two said no, or a court's freeze came first.
+        /// The offer of a pledge was declined, or a court freeze took priority over it.
         PledgeDeclined = 42 {
             pledge: PledgeRef,
         }
-        /// Nobody accepted it in time.
+        /// The offer of a pledge expired without being accepted.
         PledgeExpired = 43 {
             pledge: PledgeRef,
         }
-        /// Recognised from now on.
+        /// The pledge became active.
         PledgeActivated = 44 {
             pledge: PledgeRef,
-            /// Reference in the movable-property registration.
+            /// The filing reference in the movable-property register.
             filing_reference: String,
         }
-        /// The pledgor pledged more.
+        /// The pledgor added collateral.
         PledgeAdded = 45 {
             pledge: PledgeRef,
-            /// How many tonnes more.
+            /// The quantity added.
             quantity: Quantity,
         }
-        /// Tonnes went back to the pledgor.
+        /// Collateral was released to the pledgor.
         PledgeReleased = 46 {
             pledge: PledgeRef,
             quantity: Quantity,
-            /// What it still holds; with nothing left it has ended.
+            /// The remaining collateral. The pledge has ended if this is 0.
             left: Quantity,
-            /// Reference of a court's order; empty when the pledgee released it.
+            /// Reference of a court's order. Empty if the pledgee released the collateral.
             document: String,
         }
-        /// The settled close is below the warning line.
+        /// A margin call was issued, because the settled close is below the warning line.
         MarginCalled = 47 {
             pledge: PledgeRef,
-            /// The close.
+            /// The closing price.
             price: Price,
             date: Date,
-            /// Until when it can be cured.
+            /// The deadline for curing the margin call.
             cure_deadline: LedgerTime,
         }
-        /// Cured by more tonnes or by the price.
+        /// A margin call was cured by more collateral or by a higher price.
         MarginCured = 48 {
             pledge: PledgeRef,
-            /// The close that it was held against.
+            /// The closing price at which the collateral was valued.
             price: Price,
             date: Date,
         }
         /// The pledgee declared the default.
         PledgeDefaulted = 49 {
             pledge: PledgeRef,
-            /// What is owed.
+            /// The amount owed.
             claim: Fen,
             /// Hash of the evidence.
             evidence_sha256: [u8; 32],
         }
-        /// The tonnes may be sold.
+        /// Enforcement began, so the collateral may be sold.
         PledgeEnforcing = 50 {
             pledge: PledgeRef,
             /// Reference of the agreement or the judgment.
             document: String,
         }
-        /// Pledged tonnes were sold: the next event settles the trade.
+        /// Collateral was sold. The next event settles the trade.
         PledgedSold = 51 {
             pledge: PledgeRef,
             /// The trade's day.
             date: Date,
             trade: TradeNumber,
             quantity: Quantity,
-            /// What the pledge still holds.
+            /// The remaining collateral.
             left: Quantity,
         }
-        /// The pledgee got its part of what the sale has brought.
+        /// The pledgee received its share of the sale's proceeds.
         ProceedsPaid = 52 {
             pledge: PledgeRef,
             amount: Fen,
-            /// Whether the pledge has ended; what was left of it went back.
+            /// Whether the pledge has ended. If so, the remaining collateral was returned to the
+            /// pledgor.
             disposed: bool,
         }
-        /// The pledgor offered other tonnes; they are held.
+        /// The pledgor offered substitute collateral, which is now reserved.
         SubstitutionOffered = 53 {
             pledge: PledgeRef,
-            /// What was offered.
+            /// The offered collateral.
             substitution: Box<Substitution>,
         }
-        /// The pledgee took the other tonnes; the first ones went back.
+        /// The pledgee accepted the substitute collateral, and the original collateral was
+        /// released.
         Substituted = 54 {
             pledge: PledgeRef,
-            /// What went back.
+            /// The instrument of the released collateral.
             instrument: InstrumentCode,
             quantity: Quantity,
         }
-        /// The other tonnes went back.
+        /// An offer of substitute collateral ended, and that collateral was returned.
         SubstitutionEnded = 55 {
             pledge: PledgeRef,
         }
-        /// A pledgee took proceeds out of the market.
+        /// A pledgee withdrew proceeds from the market.
         ProceedsTaken = 56 {}
-        /// A court's freeze began.
+        /// A court freeze took effect.
         Frozen = 57 {
             freeze: FreezeId,
-            /// What is frozen.
+            /// The target of the freeze.
             target: FreezeTarget,
             account: AccountId,
-            /// Which court.
+            /// The court that ordered the freeze.
             court: String,
-            /// Reference of its order.
+            /// Reference of the court's order.
             document: String,
-            /// Pledges under its stay.
+            /// The pledges that the freeze stays.
             stayed: Vec<PledgeRef>,
         }
         /// A freeze was lifted.
         FreezeLifted = 58 {
             freeze: FreezeId,
-            /// Whose it was.
+            /// The account to which the freeze applied.
             account: AccountId,
             /// Reference of the order.
             document: String,
-            /// Pledges that were under its stay.
+            /// The pledges that the freeze had stayed.
             stayed: Vec<PledgeRef>,
         }
-        /// Until when an instrument can meet obligations.
+        /// The last day on which an instrument can be used for compliance obligations was set.
         UsableUntilSet = 59 {
             instrument: InstrumentCode,
-            /// The last day; none when that is open.
+            /// The last usable day, or `None` for no limit.
             usable_until: Option<Date>,
         }
-        /// An account's money waits to leave the market.
+        /// A withdrawal was requested, and its money is reserved.
         WithdrawalRequested = 60 {
             withdrawal: u64,
         }
-        /// The bank has paid a withdrawal out.
+        /// The bank paid out a withdrawal.
         WithdrawalConfirmed = 61 {
             withdrawal: u64,
         }
-        /// The bank does not pay a withdrawal out; the money is available again.
+        /// The bank refused a withdrawal. The money is available again.
         WithdrawalRejected = 62 {
             withdrawal: u64,
             reason: String,
@@ -462,101 +469,102 @@ stored_enum! {
             /// Reference of the tariff or the bill.
             document: String,
         }
-        /// Money arrived and nobody knows whose it is.
+        /// Money whose owner is unknown was booked into suspense.
         SuspenseDeposited = 64 {
-            /// What the bank says of the payment.
+            /// The bank's description of the payment.
             reference: String,
         }
-        /// The owner of money in suspense was found.
+        /// Money in suspense was allocated to its owner.
         SuspenseAllocated = 65 {
             /// Reference of the finding.
             document: String,
         }
-        /// Money in suspense went back where it came from.
+        /// Money in suspense was returned to its sender.
         SuspenseReturned = 66 {
             /// Reference of the decision.
             document: String,
         }
-        /// The settlement risk reserve was filled up.
+        /// Money was added to the settlement risk reserve.
         ReserveFunded = 67 {
             /// Reference of the decision.
             document: String,
         }
-        /// The reserve paid what a trade's buyer lacked, and the trade delivered.
+        /// The reserve paid a buyer's shortfall, and the trade was delivered.
         ReserveUsed = 68 {
             date: Date,
-            /// Which trade; its own postings follow from it.
+            /// The trade. Its own postings are not listed, because they can be derived from it.
             trade: TradeNumber,
-            /// All that the buyer owes the reserve at this bank now.
+            /// The buyer's total debt to the reserve at this bank afterwards.
             claim: Fen,
             /// Reference of the decision.
             document: String,
         }
-        /// An account paid back what it owed the reserve, or a part of it.
+        /// An account repaid all or part of its debt to the reserve.
         ReserveRepaid = 69 {
-            /// What it still owes at this bank.
+            /// The remaining debt at this bank.
             claim: Fen,
         }
-        /// A bank said what it holds.
+        /// A bank reported its balance.
         BalanceReported = 70 {
             bank: BankId,
-            /// At the end of which day.
+            /// The date to whose end the balance refers.
             as_of: Date,
             balance: Fen,
         }
-        /// The event before this one is about a payment, which its bank calls this.
+        /// Records the bank's reference for the payment in the previous event.
         PaymentReferenced = 71 {
             bank: BankId,
-            /// As references are compared.
+            /// The normalized reference.
             reference: String,
         }
-        /// An account came to a province.
+        /// An account was assigned to a province.
         ProvinceAssigned = 90 {
             account: AccountId,
             province: ProvinceCode,
             /// Reference of the decision.
             document: String,
         }
-        /// A province's tonnes went to a firm, or some were recalled.
+        /// A province allocated allowances to a firm, or recalled some.
         Allocated = 91 {
-            /// The entry's number.
+            /// The allocation's number.
             allocation: u64,
-            /// Whose decision it is.
+            /// The province that made the decision.
             province: ProvinceCode,
-            /// What it is.
+            /// The kind of allocation.
             kind: AllocationKind,
             /// Reference of the decision.
             document: String,
         }
-        /// A firm's emissions were verified.
+        /// A firm's verified emissions were recorded.
         EmissionsRecorded = 92 {
-            /// The entry's number.
+            /// The number of the emissions entry.
             emissions: u64,
             account: AccountId,
             year: ComplianceYear,
             verified: Quantity,
-            /// Of the verification report.
+            /// SHA-256 of the verification report.
             report_sha256: [u8; 32],
         }
-        /// Another entry of verified emissions counts now.
+        /// A firm's verified emissions were corrected by a new entry.
         EmissionsCorrected = 93 {
-            /// The entry's number.
+            /// The number of the emissions entry.
             emissions: u64,
-            /// The entry that it replaces.
+            /// The number of the entry that is replaced.
             corrects: u64,
             account: AccountId,
             verified: Quantity,
-            /// Of the verification report.
+            /// SHA-256 of the verification report.
             report_sha256: [u8; 32],
             /// Reference of the decision.
             document: String,
         }
-        /// A parameter got a value from a day on.
+        /// A parameter was set, effective from a given day.
         ParameterSet = 27 {
             /// The row's number.
             parameter: u64,
             name: ParameterName,
-            /// Its scope; without either, all.
+            /// The instrument to which the value applies. If this and `year` are both `None`, the
+            /// value applies generally.
             instrument: Option<InstrumentCode>,
             year: Option<ComplianceYear>,
             value: String,
@@ -564,35 +572,36 @@ stored_enum! {
             /// Reference of the authority's notice.
             document: String,
         }
-        /// A firm asked another holder for allowances to surrender.
+        /// A firm asked another holder (the helper) to surrender allowances on its behalf.
         HelpAsked = 101 {
             /// The application's number.
             surrender: u64,
-            /// Who owes.
+            /// The firm that has the obligation.
             account: AccountId,
             helper: AccountId,
-            /// Who decides.
+            /// The province that decides on the application.
             province: ProvinceCode,
             year: ComplianceYear,
             instrument: InstrumentCode,
             quantity: Quantity,
         }
-        /// The helper's tonnes wait to be surrendered.
+        /// The helper's allowances were reserved for the surrender.
         HelpGiven = 102 {
             surrender: u64,
-            /// Who owes.
+            /// The firm that has the obligation.
             account: AccountId,
         }
-        /// They are surrendered for good.
+        /// The surrender was approved, and the helper's allowances were retired.
         HelpApproved = 103 {
             surrender: u64,
-            /// Who owed.
+            /// The firm that had the obligation.
             account: AccountId,
         }
-        /// The firm, its helper or its province said no; what was given the helper has back.
+        /// The firm, its helper or its province declined the surrender. Any reserved allowances
+        /// were returned to the helper.
         HelpDeclined = 104 {
             surrender: u64,
-            /// Who owes.
+            /// The firm that has the obligation.
             account: AccountId,
             helper: AccountId,
             reason: String,
@@ -600,137 +609,138 @@ stored_enum! {
         /// A firm's withheld allocation was surrendered from its province's account.
         SurrenderEntrusted = 105 {
             surrender: u64,
-            /// Who owed.
+            /// The firm that had the obligation.
             account: AccountId,
             province: ProvinceCode,
             year: ComplianceYear,
             instrument: InstrumentCode,
-            /// What was surrendered.
+            /// The quantity surrendered.
             quantity: Quantity,
-            /// The true-up by which the firm got the rest; 0 without a rest.
+            /// The number of the true-up allocation that gave the firm the remainder, or 0 if there
+            /// was no remainder.
             allocation: u64,
             /// Reference of the province's decision.
             document: String,
         }
-        /// Tonnes wait to be surrendered.
+        /// A firm applied to surrender allowances, which are now reserved.
         SurrenderApplied = 94 {
             /// The application's number.
             surrender: u64,
-            /// Who decides.
+            /// The province that decides on the application.
             province: ProvinceCode,
             year: ComplianceYear,
         }
-        /// They are surrendered for good.
+        /// A surrender was approved, and its allowances were retired.
         SurrenderApproved = 95 {
             /// The application's number.
             surrender: u64,
         }
-        /// They are not; the firm has them back.
+        /// A surrender was declined, and its allowances were returned to the firm.
         SurrenderDeclined = 96 {
             /// The application's number.
             surrender: u64,
             reason: String,
         }
-        /// Tonnes of an old vintage became those of a later one.
+        /// Allowances of an older vintage were converted to a later vintage.
         CarriedOver = 97 {
-            /// The entry's number.
+            /// The carry-over's number.
             carry_over: u64,
             /// First day whose trades count.
             sold_from: Date,
-            /// Last of them.
+            /// Last day whose trades count.
             sold_to: Date,
-            /// Older vintages sold less bought on those days.
+            /// Sales minus purchases of older vintages on those days.
             net_sold: Quantity,
             /// Reference of the decision.
             document: String,
         }
-        /// A holder gave tonnes up for good.
+        /// A holder voluntarily cancelled allowances.
         UnitsCancelled = 98 {
-            /// The entry's number.
+            /// The cancellation's number.
             cancellation: u64,
-            /// On whose behalf.
+            /// The party on whose behalf the allowances were cancelled.
             beneficiary: String,
-            /// What for.
+            /// The purpose of the cancellation.
             reason: String,
         }
-        /// Tonnes changed hands without a trade.
+        /// Allowances were transferred without a trade.
         Transferred = 99 {
             cause: TransferCause,
             /// Reference of the decision.
             document: String,
-            /// Of the document.
+            /// SHA-256 of the document.
             document_sha256: [u8; 32],
         }
-        /// A court took tonnes that it had frozen.
+        /// Frozen allowances were transferred by order of a court.
         FreezeExecuted = 100 {
-            /// Out of which freeze.
+            /// The freeze that held the allowances.
             freeze: FreezeId,
-            /// Whose they were.
+            /// The account that owned the allowances.
             account: AccountId,
             /// Reference of the order.
             document: String,
-            /// Of the document.
+            /// SHA-256 of the document.
             document_sha256: [u8; 32],
         }
 
-        /// A platform may credit more to its persons.
+        /// A platform's quota for crediting its users was increased.
         InclusiveQuotaGranted = 120 {
-            /// Which; its first quota admits it.
+            /// The platform. Its first quota admits it to the registry.
             platform: PlatformId,
-            /// Its name in certificates.
+            /// The platform's name in TLS certificates.
             name: String,
-            /// How much more.
+            /// The increase of the quota.
             grams: Grams,
             /// Reference of the decision.
             document: String,
         }
-        /// Persons got accounts.
+        /// Accounts were opened for a platform's users.
         InclusiveAccountsOpened = 121 {
-            /// Whose persons.
+            /// The platform to which the users belong.
             platform: PlatformId,
-            /// Number of the first account; the others follow.
+            /// Number of the first account. The other accounts are numbered consecutively.
             first: InclusiveAccountId,
             count: u32,
             /// SHA-256 over the persons' ids, 16 bytes each.
             owners_sha256: [u8; 32],
         }
-        /// Persons were credited.
+        /// A batch of credits was booked to users' accounts.
         InclusiveCredited = 122 {
-            /// Whose persons.
+            /// The platform to which the users belong.
             platform: PlatformId,
             /// Number of the batch.
             batch: u64,
-            /// How many lines.
+            /// Number of lines in the batch.
             count: u32,
-            /// Their sum.
+            /// Total grams of all lines.
             grams: Grams,
-            /// Over the lines, see `docs/formats.md`.
+            /// SHA-256 of the lines, as specified in `docs/formats.md`.
             lines_sha256: [u8; 32],
         }
-        /// A person's grams were burned for good into a voucher.
+        /// A user's credits were permanently converted into a voucher.
         VoucherIssued = 123 {
             voucher: VoucherId,
-            /// Whose grams.
+            /// The account from which the credits were taken.
             account: InclusiveAccountId,
-            /// Whose person.
+            /// The platform to which the user belongs.
             platform: PlatformId,
-            /// Where it counts.
+            /// The bank at which the voucher can be redeemed.
             bank: BankId,
-            /// What was burned.
+            /// The credits that were converted.
             grams: Grams,
-            /// What it is worth.
+            /// The value of the voucher.
             amount: Fen,
-            /// From then on it cannot be redeemed.
+            /// The time from which the voucher cannot be redeemed.
             expires_at: LedgerTime,
         }
-        /// Its bank took a voucher.
+        /// A voucher was redeemed at its bank.
         VoucherRedeemed = 124 {
             voucher: VoucherId,
             bank: BankId,
         }
-        /// Vouchers had their time.
+        /// Vouchers expired.
         VouchersExpired = 125 {
-            /// In the order of their ends.
+            /// The vouchers, in order of expiry.
             vouchers: Vec<VoucherId>,
         }
         /// A seller offered a repo.
@@ -738,7 +748,7 @@ stored_enum! {
             repo: RepoId,
             /// The contract.
             terms: RepoTerms,
-            /// From then on the buyer cannot accept.
+            /// The time from which the buyer cannot accept.
             expires_at: LedgerTime,
         }
         /// The buyer accepted, and the opening leg was delivered.
@@ -747,7 +757,7 @@ stored_enum! {
             seller: AccountId,
             buyer: AccountId,
         }
-        /// A party said no before the opening.
+        /// A party declined the repo before it opened.
         RepoDeclined = 132 {
             repo: RepoId,
             seller: AccountId,
@@ -760,34 +770,35 @@ stored_enum! {
             seller: AccountId,
             buyer: AccountId,
         }
-        /// The return fell due and could not be delivered; its grace runs.
+        /// The return leg fell due and could not be delivered. The grace period is running.
         RepoReturnMissed = 134 {
             repo: RepoId,
             seller: AccountId,
             buyer: AccountId,
-            /// What was short.
+            /// The shortage that prevented delivery.
             reason: RepoShortage,
         }
-        /// The grace is over and the return could not be delivered.
+        /// The grace period ended, and the return leg could not be delivered.
         RepoFailed = 135 {
             repo: RepoId,
             seller: AccountId,
             buyer: AccountId,
-            /// What was short.
+            /// The shortage that prevented delivery.
             reason: RepoShortage,
         }
-        /// The buyer did not answer in time.
+        /// The buyer did not respond to the offer in time.
         RepoExpired = 136 {
             repo: RepoId,
             seller: AccountId,
             buyer: AccountId,
         }
-        /// The registry's own money went into the reserve, for the cover that follows.
+        /// The registry's own money was moved into the reserve, for the cover in the following
+        /// events.
         ReserveToppedUp = 73 {
             date: Date,
             trade: TradeNumber,
         }
-        /// What a seller lacked came into its trading position.
+        /// A seller's shortfall was covered by adding allowances to its trading position.
         TonnesCovered = 74 {
             date: Date,
             trade: TradeNumber,
@@ -795,39 +806,39 @@ stored_enum! {
             instrument: InstrumentCode,
             owed: Quantity,
         }
-        /// A seller gave tonnes back to the reserve.
+        /// A seller returned allowances to the reserve.
         TonnesReturned = 75 {
             account: AccountId,
             instrument: InstrumentCode,
             owed: Quantity,
         }
-        /// Fees, or money of the reserve, left the market.
+        /// Fees or the reserve's money were paid out of the market.
         PaidOut = 76 {
             document: String,
         }
-        /// An account paid for its trades up to a day.
+        /// An account paid the fees for its trades up to and including a day.
         TradingFeesCharged = 77 {
             account: AccountId,
             through: Date,
             fee: Fen,
         }
-        /// A notice was entered, or replaced the one with its number.
+        /// An auction notice was recorded, or replaced the notice with the same number.
         AuctionAnnounced = 78 {
             auction: u32,
             notice: Box<AuctionNotice>,
         }
-        /// An instrument got the base of its limits after a gap.
+        /// The base of an instrument's price limits was set after a gap in trading.
         PreviousCloseSet = 79 {
             date: Date,
             instrument: InstrumentCode,
             price: Price,
             document: String,
         }
-        /// What was traded before the first day was entered.
+        /// The trading totals from before the first settlement day were recorded.
         EarlierTotalsSet = 80 {
             totals: Box<EarlierTotals>,
         }
-        /// A holder set tonnes aside for a clearing house.
+        /// A holder offered to lock allowances for a clearing house, and they are now reserved.
         LockOffered = 81 {
             lock: u64,
             account: AccountId,
@@ -836,20 +847,21 @@ stored_enum! {
             quantity: Quantity,
             reference: String,
         }
-        /// From now on the house alone decides.
+        /// The clearing house accepted a lock. Only the house can now release or take the
+        /// allowances.
         LockAccepted = 82 {
             lock: u64,
             account: AccountId,
             house: AccountId,
         }
-        /// Locked or offered tonnes went back.
+        /// Locked or offered allowances were returned to the holder.
         LockReleased = 83 {
             lock: u64,
             account: AccountId,
             house: AccountId,
             left: Quantity,
         }
-        /// The house took locked tonnes; who got them is in the postings.
+        /// The clearing house took locked allowances. The postings show the recipient.
         LockTaken = 84 {
             lock: u64,
             account: AccountId,
@@ -857,19 +869,20 @@ stored_enum! {
             left: Quantity,
             document: String,
         }
-        /// A firm let a bank see its emissions until a day, or no longer.
+        /// A firm allowed a bank to see its emissions until a date, or withdrew that consent.
         ConsentSet = 85 {
             account: AccountId,
             bank: BankId,
             until: Option<Date>,
         }
-        /// The other registry froze an item; a refused one is released next.
+        /// The CCER registry froze an item for use as an offset. If the item was refused, the next
+        /// event releases it.
         OffsetReceived = 106 {
             offset: u64,
             item: Box<OffsetItem>,
             refusal: Option<OffsetRefusal>,
         }
-        /// A firm asked to surrender a part of an offset.
+        /// A firm applied to surrender all or part of an offset.
         OffsetApplied = 107 {
             surrender: u64,
             offset: u64,
@@ -878,7 +891,9 @@ stored_enum! {
             year: ComplianceYear,
             quantity: Quantity,
         }
-        /// The other registry is to cancel or release; with a surrender, its province decided.
+        /// An instruction to cancel or release offsets was created for the CCER registry. If
+        /// `surrender` is set, the instruction follows from the province's decision on that
+        /// surrender.
         OffsetInstructed = 108 {
             instruction: u64,
             offset: u64,
@@ -889,18 +904,19 @@ stored_enum! {
             surrender: Option<u64>,
             reason: String,
         }
-        /// The other registry answered; a surrender that waited for it is decided.
+        /// The CCER registry responded to an instruction. A surrender that was waiting for the
+        /// response is now decided.
         OffsetAnswered = 109 {
             instruction: u64,
             account: Option<AccountId>,
             is_refused: bool,
             answer: String,
         }
-        /// A firm got its limit.
+        /// A firm's carry-over limit was fixed.
         CarryOverLimitFixed = 110 {
             limit: Box<CarryOverLimit>,
         }
-        /// Tonnes were set aside for a carry-over.
+        /// A firm applied for a carry-over, and the allowances are now reserved.
         CarryOverApplied = 111 {
             application: u64,
             account: AccountId,
@@ -908,72 +924,74 @@ stored_enum! {
             to: InstrumentCode,
             quantity: Quantity,
         }
-        /// They became those of the later vintage.
+        /// A carry-over application was processed, and its allowances were converted to the later
+        /// vintage.
         CarryOverProcessed = 112 {
             application: u64,
             carry_over: u64,
             document: String,
         }
-        /// They went back.
+        /// A carry-over application was declined, and its allowances were returned.
         CarryOverDeclined = 113 {
             application: u64,
             reason: String,
         }
-        /// The cluster that keeps this ledger changed.
+        /// The cluster topology changed.
         ClusterChanged = 140 {
             change: ClusterChange,
-            /// Which node; 0 for none.
+            /// The affected node, or 0 if the change is not about a node.
             node_id: u64,
-            /// Which city; empty for none.
+            /// The affected city, or empty if the change is not about a city.
             city: String,
-            /// The recovery epoch since.
+            /// The recovery epoch after the change.
             recovery_epoch: u64,
-            /// What else there is to say.
+            /// Further details, as free text.
             note: String,
         }
-        /// The registry was made of another cluster's backup: the events before
-        /// are of that cluster, and the next one founds its own.
+        /// The registry was restored from another cluster's backup. Earlier events belong to that
+        /// cluster, and the next event bootstraps the new cluster.
         Restored = 141 {
-            /// The cluster that was copied.
+            /// The id of the source cluster.
             source_cluster_id: String,
-            /// Its recovery epoch.
+            /// The source cluster's recovery epoch.
             source_recovery_epoch: u64,
-            /// The last log entry that was taken over.
+            /// Index of the last log entry that was restored.
             log_index: u64,
             term: u64,
-            /// Of the source there.
+            /// The source's state digest after that log entry.
             state_digest: [u8; 32],
-            /// Root of the tree over the events before.
+            /// Root of the Merkle tree over all earlier events.
             root_sha256: [u8; 32],
-            /// The cluster that may be founded on it.
+            /// The id of the cluster that may be bootstrapped on the restored ledger.
             cluster_id: String,
         }
-        /// Checkpoints are signed as this text says, from here on.
+        /// A new signing policy was set. It applies to log checkpoints from this event on.
         PolicySet = 150 {
             policy: String,
         }
-        /// A pledge stands so.
+        /// Certifies the current state of a pledge.
         PledgeCertified = 151 {
             pledge: PledgeRef,
             version: u32,
             state: PledgeState,
             instrument: InstrumentCode,
             quantity: Quantity,
-            /// Freezes by courts.
+            /// Number of court freezes that stay the pledge.
             stays: u32,
             filing_reference: String,
-            /// 0 before the activation.
+            /// The log index at which the pledge became active, or 0 if it has not.
             activated_log_index: u64,
             pledgor_uscc: String,
             pledgor_name: String,
             pledgee_name: String,
         }
-        /// A policy's event was signed under the policy before.
+        /// A log checkpoint that includes a new policy's event was signed under the previous
+        /// policy.
         PolicyHandedOver = 152 {
             policy_event: u64,
             checkpoint: String,
         }
-        /// A firm has met a year's obligation.
+        /// Certifies that a firm has fulfilled a year's obligation.
         ComplianceCertified = 153 {
             account: AccountId,
             uscc: String,
@@ -981,10 +999,10 @@ stored_enum! {
             year: ComplianceYear,
             verified: Quantity,
             surrendered: Vec<(InstrumentCode, Quantity)>,
-            /// What of it was applied for by the deadline.
+            /// The part of the surrendered quantity that was applied for by the deadline.
             in_time: Quantity,
         }
-        /// Tonnes were cancelled for somebody.
+        /// Certifies that allowances were cancelled on behalf of a beneficiary.
         CancellationCertified = 154 {
             account: AccountId,
             uscc: String,
@@ -996,7 +1014,7 @@ stored_enum! {
             reason: String,
             cancelled_at: LedgerTime,
         }
-        /// Tonnes were surrendered for a firm's year.
+        /// Certifies that allowances were surrendered for a firm's compliance year.
         SurrenderCertified = 155 {
             account: AccountId,
             uscc: String,
@@ -1007,49 +1025,51 @@ stored_enum! {
             quantity: Quantity,
             approved_at: LedgerTime,
         }
-        /// An account's period sums up so.
+        /// Certifies an account's statement totals for a period.
         StatementCertified = 156 {
             account: AccountId,
             uscc: String,
             name: String,
             figures: Box<StatementFigures>,
         }
-        /// A participant may sign with a key.
+        /// A participant's signing key was registered.
         SigningKeyRegistered = 157 {
             holder: String,
             key: [u8; 32],
             document: String,
         }
-        /// Not any more.
+        /// A participant's signing key was revoked.
         SigningKeyRevoked = 158 {
             holder: String,
             key: [u8; 32],
             document: String,
         }
-        /// A role must sign from a day on, or no longer.
+        /// A role was required to sign its requests from a given day, or that requirement was
+        /// removed.
         SignaturesDemanded = 159 {
             role: SigningRole,
             from: Option<Date>,
             document: String,
         }
-        /// The actor signed the request that the next events came of.
+        /// The actor signed the request that caused the following events.
         RequestSigned = 160 {
             operation: u32,
-            /// Empty for a chunk of trades.
+            /// The signed request. Empty for a chunk of trades.
             request: Vec<u8>,
             request_sha256: [u8; 32],
             key: [u8; 32],
             signature: Box<[u8; 64]>,
         }
-        /// The postings are the opposite of those of an earlier deposit, fee or issuance.
+        /// An earlier deposit, fee or issuance was reversed. The postings are the opposite of the
+        /// original postings.
         Reversed = 170 {
             event: u64,
             document: String,
         }
-        /// Allowances that were surrendered beyond the corrected emissions went back.
+        /// Allowances that were surrendered in excess of the corrected emissions were returned.
         ExcessReturned = 171 {
             surrender: u64,
-            /// The firm whose obligation it is.
+            /// The firm that has the obligation.
             account: AccountId,
             document: String,
         }
@@ -1074,7 +1094,7 @@ stored_enum! {
             claim: Fen,
             document: String,
         }
-        /// A day's top-up window ends earlier.
+        /// A day's top-up window was shortened.
         TopupsShortened = 175 {
             date: Date,
             deadline: LedgerTime,
@@ -1082,7 +1102,7 @@ stored_enum! {
             parties: Vec<AccountId>,
             document: String,
         }
-        /// A pledge has a maximum secured amount.
+        /// The maximum secured amount of a pledge was set.
         PledgeCeilingSet = 176 {
             pledge: PledgeRef,
             ceiling: Fen,
@@ -1100,13 +1120,13 @@ stored_enum! {
             sectors: Vec<Sector>,
             document: String,
         }
-        /// These identities, and no others, belong to one person.
+        /// A person was registered with the complete list of their identities.
         PersonRegistered = 179 {
             person: String,
             identities: Vec<String>,
             document: String,
         }
-        /// A freeze ends when this day ends in Beijing.
+        /// A freeze's expiry was set. The freeze ends at the end of that day in Beijing.
         FreezeExpirySet = 180 {
             freeze: FreezeId,
             account: AccountId,
@@ -1114,7 +1134,7 @@ stored_enum! {
             /// The court's renewal. It is empty if the order of the freeze stated the day.
             document: String,
         }
-        /// A freeze queues behind other freezes for allowances or for money.
+        /// A freeze was queued after other freezes on the same allowances or money.
         FreezeQueued = 181 {
             freeze: FreezeId,
             account: AccountId,
@@ -1130,7 +1150,7 @@ stored_enum! {
         FreezeExpired = 183 {
             freeze: FreezeId,
             account: AccountId,
-            /// Pledges that were under its stay.
+            /// The pledges that the freeze had stayed.
             stayed: Vec<PledgeRef>,
         }
         /// Frozen money left the market, as a court ordered.
@@ -1147,13 +1167,13 @@ stored_enum! {
             account: AccountId,
             bank: BankId,
         }
-        /// The bank can pay a withdrawal again, because the account is no longer frozen.
+        /// The bank may pay a held withdrawal, because the account's freeze has ended.
         WithdrawalResumed = 186 {
             withdrawal: u64,
             account: AccountId,
             bank: BankId,
         }
-        /// The allowances and the money of a settled trade went back.
+        /// A settled trade was reversed, and its allowances and money were returned.
         TradeReversed = 187 {
             date: Date,
             trade: TradeNumber,
@@ -1168,7 +1188,7 @@ stored_enum! {
             instrument: InstrumentCode,
             repay_by: Date,
         }
-        /// A debt of allowances has ended, and its security is unlocked.
+        /// A debt of allowances was settled, and the proceeds that secured it were unlocked.
         ProceedsUnlocked = 189 {
             account: AccountId,
             bank: BankId,
@@ -1183,7 +1203,7 @@ stored_enum! {
             owed: Quantity,
             document: String,
         }
-        /// This quantity is still to be recalled from an account. Zero ends the claim.
+        /// The quantity that remains to be recalled from an account was set. Zero ends the claim.
         PendingRecallSet = 191 {
             account: AccountId,
             instrument: InstrumentCode,
@@ -1194,7 +1214,7 @@ stored_enum! {
 }
 
 impl Event {
-    /// The event's canonical bytes: what its leaf in the tree is the hash of.
+    /// Returns the event's canonical bytes. Its leaf in the Merkle tree is the hash of these bytes.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut writer = Writer::new();
@@ -1211,10 +1231,10 @@ impl Event {
         writer.finish()
     }
 
-    /// Reads an event back.
+    /// Decodes an event from its canonical bytes.
     ///
     /// # Errors
-    /// When the bytes are not those of an event.
+    /// Fails if the bytes are not a valid event.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CorruptRecord> {
         Self::read(bytes).map_err(|problem| CorruptRecord { key: "event".to_owned(), problem })
     }

@@ -1,13 +1,13 @@
-//! Where the events about single trades are found again: an account's and a
-//! trade's history would else have to look through whole days.
+//! Index subjects for the events about individual trades. Without them, the history of an account
+//! or a trade would have to scan whole days.
 
 use super::{EventKind, Subject};
 use crate::ledger::Ledger;
 use crate::types::{Date, Trade, TradeNumber};
 
 impl Ledger {
-    /// The trades that an event is about, beside [`super::Event::subjects`].
-    /// Thousands of trades that were taken or tried together are one subject.
+    /// Returns the trade-related subjects of an event, in addition to [`super::Event::subjects`]. A
+    /// range of trades that were accepted or delivered together is one subject.
     pub(super) fn trade_subjects(&self, what: &EventKind) -> Vec<Subject> {
         let mut subjects = Vec::new();
         if let EventKind::TradesAccepted { date, first_sequence, .. }

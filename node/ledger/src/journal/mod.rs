@@ -1,7 +1,7 @@
-//! The journal: every change of the registry as an event, for ever.
+//! The journal: a permanent record of every change of the registry, as events.
 //!
-//! The ledger keeps the Merkle tree over all events, which is part of its
-//! state; the events themselves go to the store and are not kept in memory.
+//! The ledger's state includes the Merkle tree over all events. The events themselves are handed to
+//! the store and are not retained in memory.
 
 mod event;
 mod index;
@@ -25,32 +25,32 @@ pub use posting::{CashControl, CashPosition, GoodsControl, Position, Posting};
 pub use subject::Subject;
 pub use tree::{Tree, leaf_hash};
 
-/// What the ledger knows of its events.
+/// The Merkle tree, and the events that have not been handed to the store yet.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Journal {
     tree: Recorded<Tree>,
-    /// Of the log entry that is being applied.
+    /// The events of the log entry that is being applied.
     open: Vec<Event>,
-    /// Sealed and not taken yet.
+    /// Events that are in the tree, and that `take_events` has not returned yet.
     sealed: Vec<SealedEvent>,
     actor: String,
     log_index: u64,
     salt: Salt,
 }
 
-/// An event with its number in the tree.
+/// An encoded event that has been added to the Merkle tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedEvent {
-    /// From 1.
+    /// The event's number, counted from 1.
     pub ordinal: u64,
-    /// Its canonical bytes.
+    /// The event's canonical bytes.
     pub bytes: Vec<u8>,
-    /// Whose history it belongs to.
+    /// The subjects under which the store indexes the event.
     pub subjects: Vec<Subject>,
 }
 
 impl Ledger {
-    /// The tree over all sealed events.
+    /// Returns the Merkle tree over all sealed events.
     #[must_use]
     pub fn journal(&self) -> &Tree {
         &self.journal.tree
@@ -61,7 +61,7 @@ impl Ledger {
         std::mem::take(&mut self.journal.sealed)
     }
 
-    /// Notes who is behind the events of a command.
+    /// Sets the actor, log index and salt for the events of the entry's command.
     pub(crate) fn attribute_events(&mut self, entry: &Entry) {
         self.attribute_events_to(&entry.actor, entry.log_index, &entry.salt);
     }
@@ -72,8 +72,7 @@ impl Ledger {
         self.journal.salt.set(salt);
     }
 
-    /// Writes down what has just been done. Everything that changes the
-    /// registry ends with this.
+    /// Records an event. Every change of the registry ends with a call to this function.
     pub(crate) fn record(&mut self, what: EventKind, postings: Vec<Posting>) {
         let (now, ordinal) = (self.now(), self.next_event());
         let is_salted = self.rules_version() >= SALTED_EVENTS;
@@ -89,20 +88,20 @@ impl Ledger {
         });
     }
 
-    /// Takes back what was just written down, for nothing came of it.
+    /// Removes the last recorded event, because its command had no effect.
     pub(crate) fn unrecord(&mut self) {
         self.journal.open.pop();
     }
 
-    /// Number of the event that will be written down next.
+    /// Returns the number of the next event.
     #[must_use]
     pub fn next_event(&self) -> u64 {
         let open = u64::try_from(self.journal.open.len()).unwrap_or(u64::MAX);
         self.journal.tree.leaves().saturating_add(open).saturating_add(1)
     }
 
-    /// Writes down one more single trade; those of one log entry that follow
-    /// each other are one event.
+    /// Records an immediately settled trade. Consecutive trades of the same actor and log entry are
+    /// merged into one event.
     pub(crate) fn record_settled_trade(&mut self, date: Date, sequence: u64) {
         let Journal { open, actor, .. } = &mut self.journal;
         let last = open.last_mut().filter(|event| event.actor == *actor);
@@ -116,7 +115,7 @@ impl Ledger {
             *count = count.saturating_add(1);
             return;
         }
-        // Hashed once the last of them is there.
+        // The hash is computed in `seal_events`, after the last trade has been added.
         let (first_sequence, count, trades_sha256) = (sequence, 1, [0; 32]);
         self.record(
             EventKind::TradesSettled { date, first_sequence, count, trades_sha256 },
@@ -154,7 +153,7 @@ impl Ledger {
     }
 }
 
-/// Absent before the first event.
+/// The record is absent until the first event.
 impl Record for record::Journal {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         let tree = ledger.journal();

@@ -1,75 +1,77 @@
-//! Double entry: every change of goods or money is a list of postings that sum
-//! to zero, per instrument and per bank.
+//! Double-entry postings. Every change of allowances or money is a list of postings that sum to
+//! zero per instrument and per bank.
 
 use crate::stored::{stored_enum, stored_numbers};
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
-/// A part of what an account holds of one instrument.
+/// One part of an account's holding of an instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Position {
-    /// 登记可用
+    /// Available in the registry account (登记可用).
     Registered,
-    /// 交易可用
+    /// Available for trading (交易可用).
     Trading,
-    /// Bought today.
+    /// Bought today, and tradable when the next settlement day opens.
     PendingIn,
     /// Pledged to a bank.
     Pledged,
     /// Frozen by a court.
     Frozen,
-    /// Awaits the approval of a surrender or a cancellation.
+    /// Reserved for a pending surrender or carry-over, or locked for a clearing house.
     PendingOut,
 }
 
 stored_numbers!(Position, "position":
     Registered = 1, Trading = 2, PendingIn = 3, Pledged = 4, Frozen = 5, PendingOut = 6);
 
-/// A control account of an instrument: where its tonnes come from and go to.
+/// An instrument's control account: the source of issued allowances, or the destination of retired
+/// allowances.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum GoodsControl {
-    /// Created; what was issued is posted here as less than nothing.
+    /// The source of issued allowances. An issuance is posted here as a negative quantity.
     Issued,
-    /// Met obligations.
+    /// Surrendered for compliance obligations.
     Surrendered,
-    /// Given up voluntarily.
+    /// Cancelled voluntarily.
     Cancelled,
-    /// Turned into a later vintage.
+    /// Carried over into a later vintage.
     CarriedOut,
-    /// Taken back by allocation.
+    /// Recalled from an allocation.
     Recalled,
 }
 
 stored_numbers!(GoodsControl, "goods control account":
     Issued = 1, Surrendered = 10, Cancelled = 11, CarriedOut = 12, Recalled = 13);
 
-/// A part of an account's money at one bank.
+/// One part of an account's cash balance at a bank.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CashPosition {
-    /// Can pay for purchases.
+    /// Available for purchases and withdrawals.
     Available,
-    /// Withdrawal asked.
+    /// Reserved for a withdrawal, frozen by a court, or locked as security.
     PendingOut,
 }
 
 stored_numbers!(CashPosition, "cash position": Available = 1, PendingOut = 2);
 
-/// A control account at a bank: where money is, comes from and goes to.
+/// A control account at a bank: a source or destination of money, or money that belongs to no
+/// account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CashControl {
-    /// Paid in from outside the market, as less than nothing.
+    /// The source of money from outside the market. A deposit is posted here as a negative amount.
     Deposited,
-    /// Received from the other settlement banks, as less than nothing; over all
-    /// banks these sum to zero.
+    /// Money received from the other settlement banks, posted as a negative amount. The sum over
+    /// all banks is zero.
     Interbank,
     /// Fees that accounts paid.
     Fees,
     /// The settlement risk reserve (结算风险准备金).
     Reserve,
-    /// Arrived without an owner who is known.
+    /// Money received whose owner is unknown.
     Suspense,
     /// Paid out of the market.
     Withdrawn,
-    /// What sales of pledged tonnes have brought the bank as their pledgee.
+    /// The proceeds that the bank has received as pledgee from sales of collateral.
     Proceeds,
 }
 
@@ -78,39 +80,39 @@ stored_numbers!(CashControl, "cash control account":
     Proceeds = 7);
 
 stored_enum! {
-    /// One line of an event: more, or with a minus less, of something somewhere.
+    /// One line of an event: a signed change of one balance.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum Posting ("posting") {
-        /// Tonnes in an account.
+        /// A change of an account's allowances.
         Goods = 1 {
             account: AccountId,
             instrument: InstrumentCode,
             position: Position,
-            /// How many more.
+            /// The change in quantity. Negative for a decrease.
             quantity: Quantity,
         }
-        /// Tonnes in a control account.
+        /// A change of an instrument's control account.
         GoodsControl = 2 {
             instrument: InstrumentCode,
             control: GoodsControl,
-            /// How many more.
+            /// The change in quantity. Negative for a decrease.
             quantity: Quantity,
         }
-        /// Money of an account.
+        /// A change of an account's cash.
         Cash = 3 {
             account: AccountId,
             bank: BankId,
-            /// In which part.
+            /// The part of the balance that changes.
             position: CashPosition,
-            /// How much more.
+            /// The change in amount. Negative for a decrease.
             amount: Fen,
         }
-        /// Money in a control account.
+        /// A change of a bank's control account.
         CashControl = 4 {
-            /// At which bank.
+            /// The bank that has the control account.
             bank: BankId,
             control: CashControl,
-            /// How much more.
+            /// The change in amount. Negative for a decrease.
             amount: Fen,
         }
     }

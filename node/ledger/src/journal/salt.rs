@@ -1,28 +1,29 @@
-//! What keeps an event from being guessed from its leaf's hash: bytes that only those
-//! know who may see the event.
+//! Event salts. A salt prevents guessing an event's content from its leaf hash, because only
+//! readers who may see the event know the salt.
 
 use sha2::{Digest as _, Sha256};
 
-/// Bytes that an event has of it.
+/// Length of an event's salt, in bytes.
 pub(crate) const SALT_BYTES: usize = 16;
 
-/// Random bytes of a log entry, of which each of its events gets its own.
+/// A log entry's random bytes, from which each of its events derives its own salt.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Salt {
     bytes: [u8; 32],
-    /// The two hashes of HMAC with the key in them; made for the first event.
+    /// The inner and outer HMAC states after absorbing the key. They are computed for the entry's
+    /// first event.
     keyed: Option<(Sha256, Sha256)>,
 }
 
 impl Salt {
-    /// Of the entry that is applied from here on.
+    /// Sets the random bytes of the entry that is about to be applied.
     pub(crate) fn set(&mut self, bytes: &[u8; 32]) {
         if self.bytes != *bytes {
             *self = Self { bytes: *bytes, keyed: None };
         }
     }
 
-    /// The first bytes of HMAC-SHA256 over the event's number.
+    /// Returns an event's salt: the first bytes of HMAC-SHA256 over the event's number.
     pub(crate) fn of_event(&mut self, ordinal: u64) -> [u8; SALT_BYTES] {
         let (inner, outer) = self.keyed.get_or_insert_with(|| keyed(&self.bytes));
         let inner = inner.clone().chain_update(ordinal.to_be_bytes()).finalize();
@@ -31,7 +32,8 @@ impl Salt {
     }
 }
 
-/// As RFC 2104 has it for a key that fits into a block.
+/// Returns the inner and outer HMAC states, as RFC 2104 defines them for a key that fits in one
+/// block.
 fn keyed(key: &[u8; 32]) -> (Sha256, Sha256) {
     let padded = |pad: u8| {
         let block: [u8; 64] = std::array::from_fn(|at| pad ^ key.get(at).copied().unwrap_or(0));

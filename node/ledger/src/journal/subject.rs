@@ -1,4 +1,4 @@
-//! Whom an event is about: under whose names the store finds it.
+//! Event subjects: the keys under which the store indexes an event.
 
 use crate::compliance::OffsetRefusal;
 use crate::inclusive::PlatformId;
@@ -8,12 +8,12 @@ use crate::pledge::PledgeRef;
 use crate::repo::RepoId;
 use crate::types::{AccountId, BankId, Date, InstrumentCode, PledgeId, TradeNumber};
 
-/// Whose history an event belongs to.
+/// An account, instrument, day or other object whose history includes an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
     /// One account.
     Account(AccountId),
-    /// Accounts that were loaded together, from the first one on.
+    /// Accounts that were imported together: the first account and their count.
     Accounts(AccountId, u32),
     /// One instrument.
     Instrument(InstrumentCode),
@@ -25,23 +25,23 @@ pub enum Subject {
     Pledge(PledgeId),
     /// Everything pledged to one bank.
     Pledgee(BankId),
-    /// Trades of a day that were taken together, from this place on.
+    /// A day's trades that were accepted together, starting at this sequence number.
     PlacesTaken(Date, u64),
-    /// Trades of a day that were tried together, from this place on.
+    /// A day's trades whose delivery was attempted together, starting at this sequence number.
     PlacesTried(Date, u64),
-    /// Single trades of one account.
+    /// The events about individual trades of one account.
     TradesOf(AccountId),
     /// One trade.
     Trade(Date, TradeNumber),
-    /// One platform of the inclusive-platform instrument.
+    /// One carbon inclusion platform.
     Platform(PlatformId),
     /// One repo.
     Repo(RepoId),
 }
 
 impl Event {
-    /// Whose history it belongs to, each once. Trades belong to their day; an
-    /// account's are found there.
+    /// Returns the event's subjects, without duplicates. Trades are indexed under their day, not
+    /// under their parties.
     #[must_use]
     pub fn subjects(&self) -> Vec<Subject> {
         let mut subjects = self.what.subjects();
@@ -222,7 +222,7 @@ impl EventKind {
             Self::TonnesReturned { account, .. }
             | Self::TradingFeesCharged { account, .. }
             | Self::OffsetApplied { account, .. } => vec![Subject::Account(account)],
-            // Not of its day, whose first event is its opening.
+            // Not indexed under its day, because a day's first event must be its opening.
             Self::AuctionAnnounced { ref notice, .. } => {
                 vec![Subject::Account(notice.applicant), Subject::Instrument(notice.instrument)]
             }
@@ -250,7 +250,7 @@ impl EventKind {
                 parties.iter().copied().map(Subject::Account).chain([Subject::Day(date)]).collect()
             }
             Self::MarginPricesSet { date, .. } => vec![Subject::Day(date)],
-            // Who asked for a certificate is not the holder's to know.
+            // An account holder must not learn which party requested a proof certificate.
             Self::PledgeCertified { .. }
             | Self::ComplianceCertified { .. }
             | Self::CancellationCertified { .. }

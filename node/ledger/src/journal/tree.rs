@@ -1,9 +1,9 @@
-//! The Merkle tree over all events (RFC 6962): its root says what happened and
-//! in which order, and only its right edge has to be kept.
+//! The Merkle tree over all events (RFC 6962). Its root commits to the events and their order. Only
+//! its right edge is stored.
 
 use sha2::{Digest as _, Sha256};
 
-/// Hash of an event's bytes as a leaf.
+/// Returns the leaf hash of an event's bytes.
 #[must_use]
 pub fn leaf_hash(event: &[u8]) -> [u8; 32] {
     Sha256::new().chain_update([0]).chain_update(event).finalize().into()
@@ -13,16 +13,17 @@ fn node_hash(left: &[u8; 32], right: &[u8; 32]) -> [u8; 32] {
     Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
 }
 
-/// A tree that only grows: the roots of its complete subtrees, the largest first.
+/// An append-only Merkle tree, stored as the roots of its complete subtrees, largest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tree {
     leaves: u64,
-    /// One for each bit that is set in the number of leaves.
+    /// The subtree roots, one for each set bit in the number of leaves.
     edge: Vec<[u8; 32]>,
 }
 
 impl Tree {
-    /// A tree as it was stored; `None` when the two do not fit.
+    /// Rebuilds a stored tree. Returns `None` if the edge's length does not match the number of
+    /// leaves.
     pub(crate) fn from_parts(leaves: u64, edge: Vec<[u8; 32]>) -> Option<Self> {
         (u32::try_from(edge.len()) == Ok(leaves.count_ones())).then_some(Self { leaves, edge })
     }
@@ -31,7 +32,7 @@ impl Tree {
         &self.edge
     }
 
-    /// Leaves so far.
+    /// Returns the number of leaves.
     #[must_use]
     pub fn leaves(&self) -> u64 {
         self.leaves
@@ -40,7 +41,7 @@ impl Tree {
     /// Appends a leaf.
     pub fn push(&mut self, leaf: [u8; 32]) {
         let mut hash = leaf;
-        // Every complete subtree on the right becomes part of a larger one.
+        // Merge the new leaf with each complete subtree of equal size on the right edge.
         for _ in 0..self.leaves.trailing_ones() {
             if let Some(left) = self.edge.pop() {
                 hash = node_hash(&left, &hash);
@@ -50,7 +51,7 @@ impl Tree {
         self.leaves = self.leaves.saturating_add(1);
     }
 
-    /// The root: SHA-256 of nothing for an empty tree.
+    /// Returns the root hash. The root of an empty tree is the SHA-256 of the empty string.
     #[must_use]
     pub fn root(&self) -> [u8; 32] {
         let mut subtrees = self.edge.iter().rev();
@@ -69,7 +70,7 @@ mod tests {
         crate::digest::Hex(bytes).to_string()
     }
 
-    /// As RFC 6962, 2.1 says it.
+    /// Computes the root as RFC 6962, section 2.1, defines it.
     fn root_by_definition(leaves: &[Vec<u8>]) -> [u8; 32] {
         match leaves {
             [] => Sha256::digest([]).into(),

@@ -1,5 +1,8 @@
-//! A certificate is an event that says how something stands at its place in the log. A proof of
-//! an earlier event would say nothing of what followed, and every audit sees a false one.
+//! Proof certificates. A certificate is a new event that states a fact as of its position in the
+//! log.
+//!
+//! Proving an earlier event instead would say nothing about later changes. A false certificate
+//! stays in the journal, where every audit detects it.
 
 use sha2::{Digest as _, Sha256};
 
@@ -16,43 +19,44 @@ use crate::rejection::{Reason, Rejection};
 use crate::stored::{Stored, stored_struct};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
-/// Who asks for the same again within this time gets the same event.
+/// Within this time, an actor that requests an identical certificate gets the existing event.
 const SAME_EVENT_MS: i64 = 60_000;
 
-/// What a certificate is asked of.
+/// The subject of a proof certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ToCertify {
-    /// A pledge, however it stands.
+    /// A pledge in any state.
     Pledge(PledgeId),
-    /// A year whose obligation is met.
+    /// A compliance year whose obligation is fulfilled.
     Compliance { account: AccountId, year: ComplianceYear },
     /// One of the account's voluntary cancellations.
     Cancellation { account: AccountId, number: u64 },
-    /// One of the account's surrenders that is approved.
+    /// One of the account's approved surrenders.
     Surrender { account: AccountId, number: u64 },
-    /// A period. The ledger holds no past: the leader has summed it up from the events.
+    /// An account's statement for a period. The ledger stores no history, so the leader computes
+    /// the figures from the events.
     Statement { account: AccountId, figures: Box<StatementFigures> },
 }
 
-/// An account from the beginning of one day in Beijing to the end of another.
+/// An account's totals for the period from the start of `from` to the end of `to`, in Beijing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StatementFigures {
     pub from: Date,
     pub to: Date,
-    /// The period is what came after this event,
+    /// The number of the last event before the period.
     pub after_event: u64,
-    /// up to and with this one.
+    /// The number of the last event in the period.
     pub through_event: u64,
-    /// How often something happened to the account.
+    /// Number of the account's entries in the period.
     pub entries: u64,
-    /// All positions together.
+    /// The movements per instrument, summed over all positions.
     pub goods: Vec<(InstrumentCode, Movement<Quantity>)>,
     pub cash: Vec<(BankId, Movement<Fen>)>,
 }
 
 stored_struct!(StatementFigures: from, to, after_event, through_event, entries, goods, cash);
 
-/// What was there, what came, what went and what is left.
+/// The opening balance, additions, deductions and closing balance of a period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Movement<T> {
     pub opening: T,
@@ -66,19 +70,19 @@ type CashMovement = Movement<Fen>;
 stored_struct!(GoodsMovement: opening, added, taken, closing);
 stored_struct!(CashMovement: opening, added, taken, closing);
 
-/// The last certificate of a thing.
+/// The most recent certificate for one subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Certified {
     event: u64,
     at: LedgerTime,
-    /// Of who asked and what it says.
+    /// SHA-256 of the requesting actor and the certificate's content.
     content_sha256: [u8; 32],
 }
 
 stored_struct!(Certified: event, at, content_sha256);
 
 impl ToCertify {
-    /// By the kind of its event.
+    /// Returns the subject's key: the tag of its certificate event, and its id.
     fn key(&self) -> (u32, u64) {
         match self {
             Self::Pledge(id) => (151, id.0),
@@ -131,7 +135,8 @@ impl Ledger {
         })
     }
 
-    /// Without the loan, which is between its parties. Another firm's pledge is as unknown as none.
+    /// Builds a pledge's certificate. It omits the loan's terms, which are private to the parties.
+    /// Another firm's pledge is reported as unknown.
     fn pledge_certificate(&self, actor: &str, id: PledgeId) -> Result<EventKind, Rejection> {
         let may_see = |pledgor| firm_of(actor).is_none() || is_of_firm(actor, pledgor);
         let Some(pledge) = self.pledge(id).filter(|pledge| may_see(pledge.pledgor)) else {

@@ -1,7 +1,8 @@
-//! What lets outsiders believe the ledger: whose signatures make a checkpoint, statements that
-//! are events so that they can be proven, and the keys with which participants sign.
+//! The state that lets third parties verify the ledger: signing policies for log checkpoints, proof
+//! certificates, and participants' signing keys.
 //!
-//! No signature is made or checked here; docs/internals/decisions/0015-proofs.md says who does.
+//! This module neither creates nor verifies signatures. `docs/internals/decisions/0015-proofs.md`
+//! describes the components that do.
 
 mod certificate;
 mod policy;
@@ -21,27 +22,28 @@ use crate::rejection::Rejection;
 use crate::rules::PROOFS;
 use crate::types::Date;
 
-/// By the number of the event that set each.
+/// The signing policies, keyed by the number of the event that set each policy.
 pub(crate) type Policies = BTreeMap<u64, SigningPolicy>;
-/// The last certificate of each thing.
+/// The most recent proof certificate of each subject.
 pub(crate) type Certificates = BTreeMap<(u32, u64), Certified>;
 pub(crate) type SigningKeys = BTreeMap<[u8; 32], SigningKey>;
 
-/// About proofs.
+/// A command about signing policies, proof certificates or participants' keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProofCommand {
-    /// Puts a policy in force, whose text the node has read; needs a checker.
+    /// Activates a signing policy, whose text the node has already parsed. Needs a checker.
     SetPolicy { origin: String, text: String },
-    /// Keeps a checkpoint with a policy's event that is signed under the policy before; a leader
-    /// proposes it itself.
+    /// Stores a log checkpoint that includes a policy's event and is signed under the previous
+    /// policy. The leader proposes it automatically.
     HandOver { policy_event: u64, checkpoint: String },
-    /// Writes down how something stands.
+    /// Issues a proof certificate.
     Certify(ToCertify),
-    /// Lets a participant sign with a key; needs a checker, as the next two do.
+    /// Registers a participant's signing key. Needs a checker.
     RegisterKey { holder: String, key: [u8; 32], document: String },
-    /// Ends a key for good.
+    /// Permanently revokes a signing key. Needs a checker.
     RevokeKey { key: [u8; 32], document: String },
-    /// Demands signatures of a role from a day in Beijing on, or no longer.
+    /// Requires a role to sign its requests from a given day in Beijing, or removes that
+    /// requirement. Needs a checker.
     Demand { role: SigningRole, from: Option<Date>, document: String },
 }
 
@@ -80,7 +82,7 @@ impl Ledger {
         }
     }
 
-    /// Records an event that moves nothing, and answers its number.
+    /// Records an event without postings, and returns a receipt with its number.
     fn recorded(&mut self, what: crate::journal::EventKind) -> Receipt {
         let event = self.next_event();
         self.record(what, Vec::new());

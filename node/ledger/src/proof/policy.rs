@@ -1,4 +1,4 @@
-//! The policies of the public log, one after the other.
+//! The sequence of signing policies of the public log.
 
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -8,28 +8,30 @@ use crate::rejection::{Reason, Rejection};
 use crate::stored::stored_struct;
 use crate::text;
 
-/// Whose signatures make a checkpoint.
+/// Defines the signatures that a valid log checkpoint needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SigningPolicy {
     /// The log's name.
     pub origin: String,
-    /// As c2sp.org/tlog-policy has it.
+    /// The policy's text, in the format of c2sp.org/tlog-policy.
     pub text: String,
-    /// A checkpoint with this policy's event, signed under the policy before; empty without one.
+    /// A log checkpoint that includes this policy's event, signed under the previous policy. Empty
+    /// if there is none.
     pub handover: String,
-    /// Events may have been lost that were signed under it: nothing is signed any more.
+    /// Whether events that were signed under this policy may have been lost. Nothing more is signed
+    /// under a void policy.
     pub is_void: bool,
 }
 
 stored_struct!(SigningPolicy: origin, text, handover, is_void);
 
 impl Ledger {
-    /// All of them by the numbers of their events, the latest last.
+    /// Iterates over all policies with the numbers of their events, oldest first.
     pub fn signing_policies(&self) -> impl DoubleEndedIterator<Item = (u64, &SigningPolicy)> {
         self.policies.iter().map(|(event, policy)| (*event, policy))
     }
 
-    /// The one in force.
+    /// Returns the policy in force, with the number of its event.
     ///
     /// # Errors
     /// `NO_POLICY`.
@@ -45,8 +47,8 @@ impl Ledger {
         Err(Rejection::new(Reason::NoPolicy, "", message))
     }
 
-    /// Policies that were not proven under the one before and still can be: the number of each
-    /// one's event, and the policy before with the number of its own.
+    /// Iterates over the policies that still need a handover checkpoint and can get one. Each item
+    /// is the policy's event number, and the previous policy with its own event number.
     pub fn awaited_handovers(&self) -> impl Iterator<Item = (u64, (u64, &SigningPolicy))> {
         let pairs = self.signing_policies().skip(1).zip(self.signing_policies());
         pairs
@@ -72,7 +74,7 @@ impl Ledger {
         Ok(self.recorded(EventKind::PolicySet { policy }))
     }
 
-    /// Said again, it changes nothing.
+    /// Stores a policy's handover checkpoint. Repeating the command changes nothing.
     pub(super) fn hand_over(
         &mut self,
         policy_event: u64,
@@ -87,7 +89,8 @@ impl Ledger {
         Ok(Receipt::Done)
     }
 
-    /// The events from here on may not be those that somebody holds a checkpoint of.
+    /// Voids all policies, because the events from this point may conflict with log checkpoints
+    /// that others already hold.
     pub(crate) fn void_policies(&mut self) {
         let valid = self.signing_policies().filter(|(_, policy)| !policy.is_void);
         for event in valid.map(|(event, _)| event).collect::<Vec<_>>() {

@@ -1,5 +1,5 @@
-//! Participants sign what binds them. TLS proves nothing later: the log has only the name that a
-//! node wrote into it.
+//! Participants sign the requests that bind them. TLS leaves no evidence, because the log contains
+//! only the caller's name as a node recorded it.
 
 use std::ops::Bound::{Excluded, Unbounded};
 
@@ -19,7 +19,8 @@ use crate::types::Date;
 const SIGNATURE: &str = "signature";
 const KEY: &str = "public_key";
 
-/// Of whom signatures can be demanded. Not of operators, who decide in emergencies.
+/// A role that can be required to sign its requests. Operators are excluded, because they must be
+/// able to act in emergencies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SigningRole {
     Registry = 1,
@@ -33,7 +34,7 @@ stored_numbers!(SigningRole, "role that signs": Registry = 1, Exchange = 2, Bank
 impl SigningRole {
     pub const ALL: [Self; 4] = [Self::Registry, Self::Exchange, Self::Bank, Self::Firm];
 
-    /// As actors begin.
+    /// Returns the role's name, which is the prefix of its actors' names.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -50,37 +51,39 @@ impl SigningRole {
     }
 }
 
-/// A key that was registered. It stays for ever, so that it is never another's.
+/// A registered signing key. It is stored permanently, so that it can never be registered for
+/// another holder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SigningKey {
-    /// An actor, such as `bank/102`.
+    /// The actor that holds the key, such as `bank/102`.
     pub holder: String,
-    /// It counts from this event on,
+    /// The event from which the key is valid.
     pub registered_event: u64,
-    /// until this one.
+    /// The event that revoked the key, if any.
     pub revoked_event: Option<u64>,
 }
 
 stored_struct!(SigningKey: holder, registered_event, revoked_event);
 
-/// The signature that came with a request.
+/// The signature of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signed {
-    /// The request's number on the wire.
+    /// The number of the request's operation on the wire.
     pub operation: u32,
-    /// Its bytes; none of a chunk, which the log alone keeps.
+    /// The request's bytes. Empty for a chunk of trades, whose bytes are only in the Raft log.
     pub request: Vec<u8>,
     pub key: [u8; 32],
     pub signature: [u8; 64],
-    /// The cluster for which the key signed this very request, as every node finds; none when the
-    /// signature does not fit.
+    /// The id of the cluster for which the key signed this exact request, or `None` if the
+    /// signature is invalid. Every node verifies the signature itself.
     pub made_for: Option<String>,
 }
 
-/// Whether a command needs a signature where they are demanded.
+/// Returns whether a command must be signed when the caller's role is required to sign.
 fn binds(command: &Command) -> bool {
     if let Command::Approve(approval) = command {
-        // Officers who have lost their keys would be shut out for good.
+        // Removing the officers' own signing requirement needs no signature. Otherwise officers who
+        // have lost their keys would be locked out permanently.
         return !matches!(
             approval.content.as_ref().map(|(_, command)| &**command),
             Some(Command::Proof(ProofCommand::Demand {
@@ -104,7 +107,7 @@ fn binds(command: &Command) -> bool {
 }
 
 impl Ledger {
-    /// In the order of the keys, behind one.
+    /// Iterates over the signing keys in order, starting after `after`.
     pub fn signing_keys_after(
         &self,
         after: Option<[u8; 32]>,
@@ -112,7 +115,7 @@ impl Ledger {
         self.signing_keys.range((after.map_or(Unbounded, Excluded), Unbounded))
     }
 
-    /// The day from which a role must sign.
+    /// Returns the day from which a role must sign, if any.
     #[must_use]
     pub fn signatures_demanded(&self, role: SigningRole) -> Option<Date> {
         self.demands.get(&(role as u32)).copied()
@@ -172,8 +175,10 @@ impl Ledger {
         Ok(self.recorded(EventKind::SignaturesDemanded { role, from, document }))
     }
 
-    /// Refuses a request that lacks a signature, or has a wrong one. Like a caller who is denied
-    /// it is not remembered: whoever stole a certificate must not use up its holder's request ids.
+    /// Rejects a request whose required signature is missing, or whose signature is invalid.
+    ///
+    /// Like an access denial, this rejection is not stored. Otherwise the thief of a TLS
+    /// certificate could use up its holder's request ids.
     pub(crate) fn check_signature(&self, entry: &Entry) -> Result<(), Rejection> {
         let actor = &entry.actor;
         let Some(signed) = entry.request.as_ref().and_then(|request| request.signed.as_ref())
@@ -205,7 +210,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Carries out an entry's command; its signature is the event before those of the command.
+    /// Executes an entry's command. A signature is recorded as an event before the command's own
+    /// events, unless the command produces none.
     pub(crate) fn carry_out_signed(&mut self, entry: &Entry) -> Result<Receipt, Rejection> {
         let signed = entry.request.as_ref().and_then(|of| Some((of.signed.as_deref()?, of)));
         let Some((signed, request)) = signed else { return self.carry_out(entry, &entry.command) };

@@ -1,6 +1,7 @@
-//! Records of remembered answers. Each begins with the time, term and index of an entry; then
-//! follow actor, request id, fingerprint and outcome of one answer, or in a shared record of
-//! several.
+//! Records of stored responses.
+//!
+//! Each record begins with the ledger time, term and index of a log entry. The actor, request id,
+//! fingerprint and outcome of one response follow. A shared record holds several responses.
 
 use crate::codec::{Problem, Reader, Writer, known};
 use crate::inclusive::InclusiveReceipt;
@@ -15,7 +16,7 @@ use crate::request_index::RequestKey;
 use crate::stored::Stored;
 use crate::types::{AccountId, BankId, Fen, LedgerTime, ProposalId, Quantity, TradeNumber};
 
-/// An answer with the request that got it.
+/// A response, with the identity of the request that produced it.
 pub(crate) struct StoredAnswer {
     pub(crate) actor: String,
     pub(crate) request_id: String,
@@ -23,13 +24,13 @@ pub(crate) struct StoredAnswer {
     pub(crate) answer: Answer,
 }
 
-/// Format of a record that short answers of one entry share.
+/// Format tag of a record that several short responses of one log entry share.
 pub(crate) const SHARED_FORMAT: u8 = 2;
 
-/// How a record with this answer begins.
+/// Returns the header of a record for this response.
 pub(crate) fn head(format: u8, answer: &Answer) -> [u8; 25] {
     let mut head = [format; 25];
-    // Time first, so that expiry need not read the rest.
+    // The time comes first, so that expiry need not decode the rest.
     let fields = [answer.ledger_time.0.cast_unsigned(), answer.term, answer.log_index];
     head[1..].copy_from_slice(fields.map(u64::to_be_bytes).as_flattened());
     head
@@ -41,7 +42,7 @@ fn reader_of(value: &[u8]) -> Result<Reader<'_>, Problem> {
 }
 
 impl StoredAnswer {
-    /// What stands behind the [`head`].
+    /// Writes the part of a response that follows the record's [`head`].
     pub(crate) fn write(
         writer: &mut Writer,
         actor: &str,
@@ -63,7 +64,7 @@ impl StoredAnswer {
         }
     }
 
-    /// All answers of a record.
+    /// Decodes all responses in a record.
     pub(crate) fn decode(value: &[u8]) -> Result<Vec<Self>, Problem> {
         let mut reader = reader_of(value)?;
         let (ledger_time, term, log_index) =
@@ -80,7 +81,7 @@ impl StoredAnswer {
         }
     }
 
-    /// When the answers of a record were decided, without reading the rest.
+    /// Returns the ledger time of a record's responses, without decoding the rest.
     pub(crate) fn decided_at(value: &[u8]) -> Result<LedgerTime, Problem> {
         reader_of(value)?.i64().map(LedgerTime)
     }
@@ -339,7 +340,7 @@ fn read_result(reader: &mut Reader<'_>) -> Result<TradeResult, Problem> {
     })
 }
 
-/// Remembered answers are kept as their records.
+/// Responses are held in memory in their encoded form.
 impl Record for record::Answer {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         writer.raw(&ledger.answers.record(self.0)?);

@@ -1,4 +1,4 @@
-//! What changed since it was last asked, as bytes for a store.
+//! The records that changed since the store last took them, encoded for writing.
 
 use super::dirty::Sorted;
 use super::kinds::{RecordKey, record};
@@ -6,7 +6,7 @@ use crate::codec::Writer;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::types::AccountId;
 
-/// Changed records in the order of their keys, in one piece of memory.
+/// Changed records in key order, in one contiguous buffer.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     bytes: Writer,
@@ -21,25 +21,26 @@ struct Item {
 }
 
 impl Changes {
-    /// Records, deleted ones included.
+    /// Returns the number of records, including deleted records.
     #[must_use]
     pub fn len(&self) -> usize {
         self.items.len()
     }
 
-    /// Whether nothing changed.
+    /// Returns whether no record changed.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
 
-    /// Bytes of all keys and values.
+    /// Returns the total size of all keys and values, in bytes.
     #[must_use]
     pub fn size_bytes(&self) -> usize {
         self.bytes.as_slice().len()
     }
 
-    /// Canonical key and value of each record; no value says that it is gone.
+    /// Iterates over each record's canonical key and value. The value is `None` for a deleted
+    /// record.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
         let mut rest = self.bytes.as_slice();
         self.items.iter().filter_map(move |item| {
@@ -51,11 +52,11 @@ impl Changes {
 }
 
 impl Changes {
-    /// These records as they are now.
+    /// Encodes the current values of `records`.
     pub(super) fn of(ledger: &Ledger, records: &Sorted) -> Self {
         let (before, behind) = records.others();
         let mut changes = Self::default();
-        // Growing would copy all of it again and again.
+        // Reserve capacity first, because growing would copy the buffer repeatedly.
         let all = before.iter().chain(behind).copied().chain(balances(&records.balances));
         changes.items.reserve(all.size_hint().0);
         changes
@@ -71,7 +72,8 @@ impl Changes {
         changes
     }
 
-    /// Keys are some tens of bytes, and values are bounded far below u32.
+    /// Appends one record. Its lengths always fit: a key has a few tens of bytes, and a value is
+    /// far smaller than `u32::MAX`.
     fn push(&mut self, ledger: &Ledger, record: RecordKey) {
         let start = self.size_bytes();
         record.write(&mut self.bytes);

@@ -14,7 +14,7 @@ use crate::settlement::statement::Objection;
 use crate::stored::Stored;
 use crate::types::{BankId, Date, DayState, Fen, LedgerTime, Price, Quantity};
 
-/// All days, in order.
+/// All settlement days, by date.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Days(BTreeMap<Date, Day>);
 
@@ -33,7 +33,7 @@ impl DerefMut for Days {
 }
 
 impl Days {
-    /// The day that a record is of.
+    /// Returns the day to which a record that is being loaded belongs.
     pub(super) fn loaded(&mut self, date: Date) -> Result<&mut Day, Problem> {
         self.get_mut(&date).ok_or_else(|| "its day is missing".to_owned())
     }
@@ -200,7 +200,8 @@ fn read_totals(reader: &mut Reader<'_>) -> Result<Totals, Problem> {
     })
 }
 
-/// Beside the flag of a price line: what version 9 of the rules added comes behind it.
+/// A bit in a price line's flag byte. It means that the fields added in version 9 of the rules
+/// follow.
 const MORE_FOLLOWS: u8 = 2;
 
 impl Stored for PriceLine {

@@ -1,5 +1,5 @@
-//! Which records are dirty: changed since they were sealed, or written down. Those that
-//! change by the thousand are in dense sets, the few others in a tree.
+//! Sets of dirty records, which have changed since they were last sealed or persisted. Kinds that
+//! change by the thousands use bit sets, and the other kinds share a tree.
 
 use std::collections::BTreeSet;
 
@@ -8,23 +8,23 @@ use crate::dense_set::DenseSet;
 use crate::inclusive::InclusiveAccountId;
 use crate::types::{AccountId, BankId, Date};
 
-/// A set of records.
+/// A set of record keys.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DirtySet {
     balances: DenseSet,
     banks: DenseSet,
-    /// Pages of the day that changed first; other days' go into the tree.
+    /// The status pages of the first day that changed. Other days' pages go into `others`.
     statuses: DenseSet,
     statuses_of: Option<Date>,
-    /// Accounts of persons.
+    /// Personal carbon inclusion accounts.
     inclusive: DenseSet,
-    /// New ones, whose numbers only grow.
+    /// The ordinals of new response records, which only increase.
     answers: Vec<u64>,
     others: BTreeSet<RecordKey>,
 }
 
 impl DirtySet {
-    /// Adds a record; says whether it is new.
+    /// Adds a record, and returns whether it was absent.
     pub(crate) fn insert(&mut self, record: RecordKey) -> bool {
         if let RecordKey::Balances(record::Balances(id)) = record {
             return self.balances.insert(id.0);
@@ -45,7 +45,7 @@ impl DirtySet {
                 self.answers.push(ordinal);
                 return true;
             }
-            // One that is forgotten, as a rule.
+            // An older ordinal usually belongs to a record that is expiring.
             return self.answers.binary_search(&ordinal).is_err() && self.others.insert(record);
         }
         self.others.insert(record)
@@ -64,7 +64,7 @@ impl DirtySet {
         .fold(0, usize::saturating_add)
     }
 
-    /// Empties the set; its members, kind by kind.
+    /// Empties the set and returns its members, grouped by kind.
     pub(crate) fn take(&mut self) -> impl Iterator<Item = RecordKey> + use<> {
         let statuses_of = self.statuses_of.take();
         let bank = |id: u32| u16::try_from(id).ok().map(|id| record::Bank(BankId(id)).into());
@@ -88,7 +88,7 @@ impl DirtySet {
             )
     }
 
-    /// Empties the set; its members in order.
+    /// Empties the set and returns its members in key order.
     pub(crate) fn take_sorted(&mut self) -> Sorted {
         self.balances.sort();
         self.banks.sort();
@@ -96,22 +96,23 @@ impl DirtySet {
         self.inclusive.sort();
         let balances = self.balances.take();
         let mut others: Vec<RecordKey> = self.take().collect();
-        // Several runs that are in order already, which this sort makes use of.
+        // The input consists of sorted runs, which the stable sort merges quickly.
         others.sort();
         Sorted { balances, others }
     }
 }
 
-/// Records in the order of their keys. Of balances there may be millions, which are not worth a
-/// key each.
+/// Record keys in order. Balances are stored as plain account numbers, because there may be
+/// millions of them.
 pub(crate) struct Sorted {
-    /// By the accounts' numbers.
+    /// The numbers of the accounts whose balances are included, in ascending order.
     pub(crate) balances: Vec<u32>,
     others: Vec<RecordKey>,
 }
 
 impl Sorted {
-    /// The other records that stand before all balances, and those behind.
+    /// Splits the other keys into those that sort before all balances and those that sort after
+    /// them.
     pub(crate) fn others(&self) -> (&[RecordKey], &[RecordKey]) {
         let balances = RecordKey::from(record::Balances(AccountId(0)));
         self.others.split_at(self.others.partition_point(|record| *record < balances))

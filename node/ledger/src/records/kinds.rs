@@ -1,17 +1,20 @@
-//! The table of records: a row for each kind. What a row does not say, it says `by hand`;
-//! then the kind has its own implementation of [`Record`].
+//! The table of record kinds, with one row per kind. A row marked `by hand` has its own
+//! implementation of [`Record`].
 //!
-//! A key is the row's number (u8), then its parts, each of fixed length and big-endian, so keys
-//! sort as bytes. A value is its format number (u8), then what `Stored` or `Record` of its type
-//! writes: `stored_struct!` lists the fields in their order, `stored_numbers!` the codes. The
-//! format is 1, and 2 for a day and a batch; balances have 2 and 3, answers 1 and 2. A reader
-//! refuses any other.
+//! A key is the row's number (u8), followed by its parts. Each part has a fixed length and is
+//! big-endian, so keys sort as bytes.
 //!
-//! These bytes are in digests and on disks for good, and golden bytes in `tests/ledger` pin them.
-//! Outsiders hash the value of an account's record (event 2 in `docs/formats.md`).
+//! A value is a format tag (u8), followed by the encoding that its `Stored` or `Record`
+//! implementation writes. `stored_struct!` lists the fields in order, and `stored_numbers!` lists
+//! the codes. The format tag is 1, except that days and batches use 2, balances use 2 or 3, and
+//! responses use 1 or 2. A reader rejects any other tag.
 //!
-//! Kinds 31 to 35, 41, 42, 45 and 46 are numbered from 1 without gaps and never removed; a
-//! decision is filled in later.
+//! These bytes are permanently part of digests and of data on disk, and golden tests in
+//! `tests/ledger` pin them. Third parties hash the value of an account's record (event 2 in
+//! `docs/formats.md`).
+//!
+//! Records of kinds 31 to 35, 41, 42, 45 and 46 are numbered from 1 without gaps and are never
+//! removed. A later decision updates the existing record.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -53,54 +56,55 @@ use crate::types::{
 };
 
 records! {
-    /// The cluster as it was founded.
+    /// The cluster as it was bootstrapped.
     1 Genesis(), by hand;
-    /// Ledger time and the next answer's ordinal.
+    /// Ledger time, and the ordinal of the next response record.
     2 Clock(), by hand;
     3 Holidays() in holidays: BTreeSet<Date>, unless default;
     4 Instrument(instrument: InstrumentCode) in instruments: BTreeMap<InstrumentCode, Instrument>;
     5 Bank(bank: BankId) in banks: Banks;
-    /// Who an account belongs to.
+    /// An account's holder.
     6 Account(account: AccountId), by hand;
-    /// What an account holds.
+    /// An account's holdings and cash.
     7 Balances(account: AccountId), by hand;
     8 Day(date: Date) in days: Days, format 2;
-    /// Trades accepted together, by the place of the first.
+    /// Trades that were accepted together, keyed by the index of the first trade.
     9 Batch(date: Date, number: u32), by hand;
-    /// 64 trades' statuses, by page.
+    /// The statuses of 64 trades, keyed by page number.
     10 Statuses(date: Date, number: u32), by hand;
     11 Price(date: Date, instrument: InstrumentCode) in days: Days;
     12 Clearing(date: Date) in days: Days;
-    /// By account and the number of its objection.
+    /// An objection, keyed by day, account and its number within that account.
     13 Objection(date: Date, account: AccountId, number: u32) in days: Days;
-    /// Remembered answers, by the ordinal of their record.
+    /// Stored responses, keyed by the record's ordinal.
     14 Answer(number: u64), by hand;
-    /// The tree over all events.
+    /// The Merkle tree over all events.
     15 Journal(), by hand;
     16 Proposal(id: ProposalId) in proposals: Proposals, by hand;
-    /// Numbers given out so far.
+    /// The last ids that were assigned.
     17 Counters() in counters: Counters, unless default;
     /// A dated value of a parameter.
     18 Parameter(number: u64) in parameters: Parameters;
-    /// An account's restrictions, limits and end; none of them is no record.
+    /// An account's restrictions, limits and closure. An account without any has no record.
     19 Holder(account: AccountId) in holders: Holders;
     20 Pledge(id: PledgeId) in pledges: Pledges;
     21 Freeze(id: FreezeId) in freezes: Freezes;
-    /// The last day on which an instrument can meet obligations; open is no record.
+    /// The last day on which an instrument can be used for obligations. An instrument without a
+    /// limit has no record.
     22 UsableUntil(instrument: InstrumentCode) in usable_until: BTreeMap<InstrumentCode, Date>;
-    /// Last numbers of pledges and freezes.
+    /// The last numbers assigned to pledges and freezes.
     23 PledgeNumbers() in pledge_numbers: PledgeNumbers, unless default;
-    /// What sales have brought a bank as pledgee.
+    /// The proceeds that a bank has received as pledgee.
     24 Proceeds(bank: BankId) in banks: Banks, unless default;
-    /// A bank's control accounts, and its report.
+    /// A bank's control accounts and its latest balance report.
     25 ControlAccounts(bank: BankId) in banks: Banks, unless default;
     /// An open withdrawal, by its number.
     26 Withdrawal(number: u64) in withdrawals: OpenWithdrawals, by hand;
-    /// What an account owes the reserve at a bank; nothing is no record.
+    /// An account's cash debt to the reserve at a bank. A zero debt has no record.
     27 Claim(account: AccountId, bank: BankId) in claims: BTreeMap<(AccountId, BankId), Fen>;
-    /// A payment whose bank's reference was given.
+    /// A payment that was booked with a bank reference.
     28 Payment(payment: PaymentKey) in payments: Payments;
-    /// What was traded before the registry's first day.
+    /// An instrument's trading totals from before the registry's first settlement day.
     29 EarlierTotals(instrument: InstrumentCode)
         in earlier_totals: BTreeMap<InstrumentCode, publication::EarlierTotals>;
     /// The province that an account belongs to.
@@ -110,7 +114,7 @@ records! {
     33 Surrender(number: u64) in compliance: Compliance;
     34 Cancellation(number: u64) in compliance: Compliance;
     35 CarryOver(number: u64) in compliance: Compliance;
-    /// A person's account.
+    /// A personal carbon inclusion account.
     36 InclusiveAccount(id: InclusiveAccountId) in inclusive: Inclusive;
     37 Voucher(id: VoucherId) in inclusive: Inclusive;
     38 InclusivePlatform(id: PlatformId) in inclusive: Inclusive;
@@ -123,32 +127,35 @@ records! {
         in carry_over_limits: BTreeMap<(AccountId, InstrumentCode), compliance::CarryOverLimit>;
     45 CarryOverApplication(number: u64) in compliance: Compliance;
     46 Lock(number: u64) in locks: Book<lock::Lock>;
-    /// Its last day; one that was ended is no record.
+    /// The last day of a consent. A withdrawn consent has no record.
     47 Consent(account: AccountId, bank: BankId) in consents: BTreeMap<(AccountId, BankId), Date>;
-    /// What a seller owes the reserve; nothing is no record.
+    /// The allowances that a seller owes the reserve. A zero debt has no record.
     48 TonnesOwed(account: AccountId, instrument: InstrumentCode)
         in tonnes_owed: BTreeMap<(AccountId, InstrumentCode), Quantity>;
     /// The last day whose trades an account has paid fees for.
     49 FeesCharged(account: AccountId) in fees_charged: BTreeMap<AccountId, Date>;
-    /// The cluster, once it is not as the genesis made it.
+    /// The cluster topology, if it differs from the genesis.
     50 Topology(), by hand;
-    /// What the registry was made of, if it is a restoration.
+    /// The origin of the registry, if it was restored from a backup.
     51 Restoration() in restoration: Option<Restoration>;
-    /// Whose signatures make a checkpoint, by the event that set it.
+    /// A signing policy for log checkpoints, keyed by the event that set it.
     52 Policy(event: u64) in policies: Policies;
-    /// The last one of a thing, by the kind of its event and the thing's number.
+    /// The most recent proof certificate of a subject, keyed by the certificate's event tag and the
+    /// subject's id.
     53 Certificate(kind: u32, number: u64) in certificates: Certificates;
     54 SigningKey(key: [u8; 32]) in signing_keys: SigningKeys;
     /// The day from which a role must sign.
     55 Demand(role: u32) in demands: BTreeMap<u32, Date>;
-    /// The banks' balances at the start of a day on which one changed, by days since 1970.
+    /// The banks' balances at the start of a day on which any of them changed, keyed by days
+    /// since 1970.
     56 OpeningBalances(day: u32) in opening_balances: BTreeMap<u32, Vec<(BankId, Fen)>>;
-    /// Who gave a bank's latest balance report.
+    /// The actor that submitted a bank's latest balance report.
     57 Reporter(bank: BankId) in reporters: BTreeMap<BankId, String>;
-    /// The money of a repo leg, by the count of the settlement day that instructs it.
+    /// The payment of a repo leg, keyed by the ordinal of the settlement day whose payment
+    /// instructions include it.
     58 RepoPayment(day: u32, number: u32)
         in repo_payments: BTreeMap<(u32, u32), repo::RepoPayment>;
-    /// What secures an account's debt to the reserve at a bank.
+    /// The security for an account's debt to the reserve at a bank.
     59 Security(account: AccountId, bank: BankId)
         in securities: BTreeMap<(AccountId, BankId), cash::Security>;
     /// A pledge's maximum secured amount.
@@ -167,7 +174,7 @@ records! {
     66 FreezeExpiry(id: FreezeId) in freeze_expiries: FreezeExpiries;
     /// The money that a freeze holds. A freeze without money has no record.
     67 FrozenMoney(id: FreezeId) in frozen_money: BTreeMap<FreezeId, Fen>;
-    /// The tonnes or fen for which a freeze queues behind other freezes.
+    /// The tonnes or fen for which a freeze is queued after other freezes.
     68 FreezeQueue(id: FreezeId) in freeze_queue: BTreeMap<FreezeId, i64>;
     69 ReversedTrade(date: Date, number: u64)
         in reversed_trades: BTreeMap<(Date, u64), ReversedTrade>;
@@ -178,7 +185,7 @@ records! {
         in pending_recalls: BTreeMap<(AccountId, InstrumentCode), Quantity>;
     /// The later date on which a settlement day's trades were delivered.
     72 LateDelivery(date: Date) in late_deliveries: BTreeMap<Date, Date>;
-    /// The event in which a province declined a surrender that a helper had given.
+    /// The event in which a province declined a surrender whose allowances a helper had provided.
     73 RefusedHelp(surrender: u64) in refused_help: BTreeMap<u64, u64>;
     /// The event of the previous issuance with the same account, instrument and document.
     74 EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;
@@ -190,30 +197,32 @@ macro_rules! changed_by_hand {
     };
 }
 
-// Kinds that have no `Table` to `put` into, and the state that the mark of each opens.
-// Batches and statuses of trades are marked by `Ledger::trades_mut`.
-// The compiler does not see a mark of the wrong key, other state that is changed behind a
-// province's mark, or a use of `Marked::NOTHING`. The tests do: they compute the digests anew.
+// The kinds that have no `Table` to `put` into, and the state that each kind's `Marked` token
+// unlocks. `Ledger::trades_mut` marks the batches and statuses of trades.
+//
+// The compiler cannot detect a token for the wrong key, a change of other state under a province's
+// token, or a misuse of `Marked::NOTHING`. The tests detect these by recomputing the digests.
 changed_by_hand! {
-    // Written as a difference from each other, so both may have to be marked before either
+    // The topology's record depends on the genesis, so both may have to be marked before either
     // changes.
     Genesis opens Option<entry::Genesis>;
     Topology opens Option<Arc<cluster::Topology>>;
-    // Its other half, the next ordinal, lies with the answers: `Answers::push` asks for it.
+    // The clock's record also holds the next ordinal, which is stored in `Answers`.
+    // `Answers::begin_record` therefore requires this token.
     Clock opens LedgerTime;
-    // Lists in which a new account is added to both at once. Balances change in place, twice
-    // for every trade, and keep their own hash.
+    // A new account is appended to both lists together. Balances change in place, twice per trade,
+    // and cache their own hash.
     Account opens Segmented<account::Account>;
     Balances opens Segmented<balances::Balances>;
-    // A queue of encoded answers, and a tree that only grows.
+    // A queue of encoded responses, and an append-only Merkle tree.
     Answer opens Answers;
     Journal opens Tree;
-    // Its index needs the account's kind, which the record does not say.
+    // The province index needs the account's kind, which the record does not contain.
     Province opens Compliance;
 }
 
-/// Whether the record with this key ends in a number that counts up from nought
-/// or one without gaps, and is never removed. A store may keep many together.
+/// Returns whether the key belongs to a kind of record that is numbered from 0 or 1 without gaps
+/// and never removed. A store may group many such records together.
 #[must_use]
 pub fn is_dense(key: &[u8]) -> bool {
     matches!(
@@ -233,7 +242,7 @@ impl RecordKey {
         writer.finish()
     }
 
-    /// Whether the record counts in the digest of answers, not of state.
+    /// Returns whether the record belongs to the answers digest instead of the state digest.
     pub(crate) fn is_of_answers(self) -> bool {
         matches!(self, Self::Clock(_) | Self::Answer(_))
     }

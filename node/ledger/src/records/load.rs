@@ -1,4 +1,4 @@
-//! Reading a whole state back from its records.
+//! Loads a ledger from its records.
 
 use std::cmp::Ordering;
 
@@ -13,49 +13,50 @@ use crate::ledger::Ledger;
 use crate::request_index::RequestIndex;
 use crate::types::{AccountId, Date};
 
-/// Rebuilds a ledger from its records, one after the other in key order.
+/// Rebuilds a ledger from its records, which must be added in key order.
 #[derive(Debug, Default)]
 pub struct Loader {
     ledger: Ledger,
     sums: Sums,
     previous: Vec<u8>,
-    /// As the clock says.
+    /// The next response ordinal, as read from the clock's record.
     next_ordinal: u64,
-    /// Accounts whose balances came, the first ones.
+    /// Number of accounts whose balances have been loaded. They arrive in order of account.
     balances: u32,
-    /// What brings finished days back, unless the ledger is to have all of them.
+    /// The store that reloads evicted days. If `None`, all days stay in memory.
     store: Option<DayStore>,
 }
 
 impl Loader {
-    /// Leaves the trades of finished days where they are: the store must bring back what
-    /// this loader is given.
+    /// Creates a loader that leaves the trades of finished days evicted. `store` must contain the
+    /// same records that are given to this loader.
     #[must_use]
     pub fn putting_away(store: DayStore) -> Self {
         Self { store: Some(store), ..Self::default() }
     }
 
-    /// Before the first record: gives the index of request ids a secret, so that nobody can
-    /// choose ids that make it slow. No answer and no digest depends on it.
+    /// Seeds the index of request ids with a secret, so that clients cannot choose ids that collide
+    /// in it. Call this before adding the first record. No response or digest depends on the seed.
     #[must_use]
     pub fn with_seed(mut self, seed: [u64; 2]) -> Self {
         self.ledger.answers.open(&Marked::NOTHING).by_request = RequestIndex::seeded(seed);
         self
     }
 
-    /// Takes the next record.
+    /// Adds the next record.
     ///
     /// # Errors
-    /// When it does not decode, repeats, or does not fit those before it.
+    /// Fails if the record does not decode, is a duplicate, or is inconsistent with earlier
+    /// records.
     pub fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), CorruptRecord> {
         self.add_hashed(key, value, &record_hash(key, value))
     }
 
-    /// The same for a record whose [`record_hash`] is known: another thread may
-    /// have computed it.
+    /// Like `add`, for a record whose [`record_hash`] is already known, for example from another
+    /// thread.
     ///
     /// # Errors
-    /// As [`Loader::add`].
+    /// Fails in the same cases as [`Loader::add`].
     pub fn add_hashed(
         &mut self,
         key: &[u8],
@@ -87,7 +88,8 @@ impl Loader {
         if let (RecordKey::Day(_), Some(store)) = (record, &self.store)
             && let Some(mut before) = ledger.days.open(&Marked::NOTHING).last_entry()
         {
-            // Its trades come behind the last day.
+            // Evict the previous day before its trades are loaded. Their records sort after all day
+            // records.
             before.get_mut().put_away(store);
         }
         record.load(ledger, value, hash)?;
@@ -97,10 +99,10 @@ impl Loader {
         Ok(())
     }
 
-    /// The ledger that the records make.
+    /// Returns the loaded ledger.
     ///
     /// # Errors
-    /// When balances or an answer are missing.
+    /// Fails if an account's balances or a response record are missing.
     pub fn finish(self) -> Result<Ledger, CorruptRecord> {
         let Self { mut ledger, sums, next_ordinal, balances, .. } = self;
         if balances < ledger.account_count() {
@@ -124,7 +126,8 @@ impl Ledger {
     /// Rebuilds a ledger from its records, in any order.
     ///
     /// # Errors
-    /// The first record that does not decode, repeats, or does not fit the others.
+    /// Returns the first record that does not decode, is a duplicate, or is inconsistent with other
+    /// records.
     pub fn load(
         records: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>,
     ) -> Result<Self, CorruptRecord> {
@@ -162,7 +165,7 @@ impl Ledger {
     }
 }
 
-/// A day's record, where no other is to blame.
+/// Reports a problem against the day's own record, when no more specific record can be named.
 pub(crate) fn corrupt_day(date: Date, problem: Problem) -> CorruptRecord {
     corrupt(&RecordKey::from(record::Day(date)).to_bytes(), problem)
 }

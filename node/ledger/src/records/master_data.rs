@@ -1,5 +1,5 @@
-//! Records of what stands outside a settlement day: genesis, clock, holidays,
-//! instruments, banks, accounts, proposals.
+//! Records that do not belong to a settlement day: genesis, clock, holidays, instruments, banks,
+//! accounts and proposals.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::records::{FORMAT, record};
 use crate::stored::Stored;
 use crate::types::{AccountId, Date, Fen, LedgerTime, Price, Quantity};
 
-/// All of a record's value; nothing may be left over.
+/// Decodes a record's whole value, and fails if bytes are left over.
 fn read<T>(
     value: &[u8],
     read: impl FnOnce(&mut Reader<'_>) -> Result<T, Problem>,
@@ -72,7 +72,7 @@ fn member(reader: &mut Reader<'_>) -> Result<Member, Problem> {
     Ok(Member { node_id: reader.u64()?, storage_id: reader.array()? })
 }
 
-/// Absent while nothing has happened.
+/// The record is absent until the first entry is applied.
 impl Record for record::Clock {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         if ledger.now() == LedgerTime::default() && ledger.answers.next_ordinal == 0 {
@@ -97,7 +97,7 @@ impl Record for record::Clock {
     }
 }
 
-/// Holidays.
+/// The encoding of the set of holidays.
 impl Stored for BTreeSet<Date> {
     fn write(&self, writer: &mut Writer) {
         writer.count(self.len());
@@ -188,7 +188,7 @@ impl Record for record::Proposal {
 }
 
 impl Account {
-    /// The value of its record.
+    /// Returns the encoded value of the account's record.
     pub(crate) fn to_record(&self) -> Vec<u8> {
         let mut writer = Writer::new();
         self.write_record(&mut writer);
@@ -203,7 +203,7 @@ impl Account {
     }
 }
 
-/// Its balances have their own record.
+/// The account's balances are in a separate record.
 impl Record for record::Account {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         ledger.account_at(self.0)?.write_record(writer);
@@ -235,7 +235,7 @@ impl Record for record::Account {
     }
 }
 
-/// In the order in which they are written.
+/// Returns a holding's positions in their encoding order.
 pub(crate) fn positions(holding: &Holding) -> [Quantity; 6] {
     let Holding { registered, trading, pending_in, pledged, frozen, pending_out } = *holding;
     [registered, trading, pending_in, pledged, frozen, pending_out]

@@ -1,8 +1,8 @@
-//! Every piece of state is a record: a key and a value of canonical bytes.
-//! Digests are sums over them and the store keeps them.
+//! The ledger's state as records: keys and values in a canonical encoding. The digests are sums of
+//! the records' hashes, and the store persists the records.
 //!
-//! `kinds` is the table of all kinds; `table` says how records change, and `seal` what that
-//! does to the digests.
+//! `kinds` lists all kinds of record, `table` defines how records change, and `seal` updates the
+//! digests.
 
 pub(crate) mod answer;
 mod changes;
@@ -35,9 +35,9 @@ use crate::codec::{Problem, Reader, Writer, known};
 use crate::ledger::Ledger;
 use crate::types::{Date, InstrumentCode};
 
-/// First byte of most values written here.
+/// The format tag (first byte) of most record values.
 pub(crate) const FORMAT: u8 = 1;
-/// Trade statuses in one record, so that delivery rewrites few records.
+/// Number of trade statuses per record. Grouping them lets delivery rewrite few records.
 pub(crate) const STATUSES_PER_RECORD: u32 = 64;
 
 impl Writer {
@@ -60,7 +60,7 @@ impl Reader<'_> {
 }
 
 impl Ledger {
-    /// The whole state in key order.
+    /// Returns all records, in key order.
     #[must_use]
     pub fn records(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
         let record = |record: RecordKey| {

@@ -1,9 +1,9 @@
-//! What a row of the table of records becomes.
+//! The `records!` macro, which generates code from each row of the table of record kinds.
 
 use crate::codec::{Problem, Reader, Writer};
 use crate::types::{AccountId, BankId, Date, FreezeId, InstrumentCode, PledgeId, ProposalId};
 
-/// A part of a key: as many bytes for one value as for another, in the order of the values.
+/// A component of a key. Its encoding has a fixed length and sorts in the same order as its values.
 pub(crate) trait Part: Copy {
     const BYTES: u32;
     fn write(self, writer: &mut Writer);
@@ -48,17 +48,20 @@ parts! {
         |id, writer| writer.u16(id.0), |reader| reader.u16().map(Self);
 }
 
-/// Makes of each row
+/// Generates the code for each kind of record. A row has this form:
 ///
 /// ```text
 /// number Name(part: Type) [in field: Type] [, format N] [, unless default] [, by hand];
 /// ```
 ///
-/// a key `record::Name`, a variant of `RecordKey`, and what writes, reads and lists the
-/// records. The number is the first byte of every key of the kind and never used again.
-/// `field` is the ledger's; its type is a `Table` that finds values by the key. `format` is
-/// the first byte of the value where it is not 1. `unless default`: a value that says
-/// nothing has no record. `by hand`: the kind has its own implementation of `Record`.
+/// Each row produces a key type `record::Name`, a variant of `RecordKey`, and the code that writes,
+/// reads and lists the records.
+///
+/// - `number` is the first byte of every key of the kind. It is never reused.
+/// - `field` is a field of the ledger. Its type is a `Table` that finds values by key.
+/// - `format` is the first byte of the value, if that is not 1.
+/// - `unless default` means that a default value has no record.
+/// - `by hand` means that the kind has its own implementation of `Record`.
 macro_rules! records {
     ($(
         $(#[$doc:meta])*
@@ -68,7 +71,7 @@ macro_rules! records {
         $(, unless $default:ident)?
         $(, by $hand:ident)?;
     )+) => {
-        /// A key for each kind of record.
+        /// The key types, one for each kind of record.
         pub(crate) mod record {
             use super::*;
 
@@ -79,7 +82,7 @@ macro_rules! records {
             )+
         }
 
-        /// Names a record. Ordered as its bytes are.
+        /// The key of any record. Keys compare in the same order as their encoded bytes.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub(crate) enum RecordKey {
             $($name(record::$name),)+
@@ -129,7 +132,7 @@ macro_rules! records {
         )+
 
         impl RecordKey {
-            /// Bytes of the key.
+            /// Returns the length of the encoded key, in bytes.
             pub(crate) fn length(self) -> u32 {
                 match self {
                     $(Self::$name(_) => 1_u32$(.saturating_add(<$type as Part>::BYTES))*,)+
@@ -157,14 +160,15 @@ macro_rules! records {
                 Ok(key)
             }
 
-            /// Writes the record's value, or nothing when there is no such record.
+            /// Writes the record's value. Returns `None` and writes nothing if the record does not
+            /// exist.
             pub(crate) fn write_value(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
                 match self {
                     $(Self::$name(key) => key.write(ledger, writer),)+
                 }
             }
 
-            /// Takes the record into a ledger that has all those of smaller keys.
+            /// Loads the record into a ledger that already has all records with smaller keys.
             pub(crate) fn load(
                 self,
                 ledger: &mut Ledger,
@@ -176,14 +180,14 @@ macro_rules! records {
                 }
             }
 
-            /// What key and value take, roughly.
+            /// Returns the approximate size of the key and value, in bytes.
             pub(crate) fn expected_bytes(self, ledger: &Ledger) -> usize {
                 match self {
                     $(Self::$name(key) => key.expected_bytes(ledger),)+
                 }
             }
 
-            /// Keys of all records that may exist, in order.
+            /// Iterates over the keys of all records that may exist, in order.
             pub(crate) fn all(ledger: &Ledger) -> impl Iterator<Item = Self> {
                 let kinds: Vec<Box<dyn Iterator<Item = Self> + '_>> = vec![
                     $(Box::new(<record::$name as Record>::keys(ledger).map(Self::$name)),)+

@@ -1,5 +1,5 @@
-//! Digests that follow every change: a record's hash leaves the sums when the record is
-//! marked, and comes back when the entry is sealed.
+//! Keeps the digests up to date. A record's hash is subtracted from the sums when the record is
+//! marked dirty, and its new hash is added when the entry is sealed.
 
 use super::changes::Changes;
 use super::dirty::DirtySet;
@@ -11,27 +11,29 @@ use crate::digest::{Digest, HashSum, hash_of};
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::types::AccountId;
 
-/// What is known of the records' hashes.
+/// The digest sums, and the sets of changed records.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Digests {
-    /// Records changed since the last seal; their old hashes are out of the sums.
+    /// Records changed since the last seal. Their old hashes have been subtracted from the sums.
     dirty: DirtySet,
-    /// The same of balances, which know themselves whether they are.
+    /// The accounts whose balances changed since the last seal. No set is needed, because dirty
+    /// balances have a zero `summed` hash.
     dirty_balances: Vec<AccountId>,
-    /// Records sealed since changes were last taken.
+    /// Records sealed since the last `take_changes`.
     changed: DirtySet,
-    /// The same of balances, which have the present round: looking one up in a set of millions
-    /// would wait for memory.
+    /// The accounts whose balances were sealed since the last `take_changes`. `changes_round`
+    /// prevents duplicates, which avoids a cache miss in a set of millions.
     changed_balances: Vec<AccountId>,
-    /// How often changes were taken.
+    /// Number of calls of `take_changes` so far.
     rounds: u32,
-    /// Room for one record's bytes.
+    /// A reusable buffer for encoding one record.
     scratch: Writer,
     sums: Sums,
     sealed: Sums,
 }
 
-/// Sums of record hashes: the state, and the answers with ledger time.
+/// The two sums of record hashes: one for the state, and one for the stored responses and ledger
+/// time.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Sums {
     state: HashSum,
@@ -41,28 +43,29 @@ pub(crate) struct Sums {
 /// Digests after one log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sealed {
-    /// Digest of the state; a rejection leaves it as it was.
+    /// Digest of the state. A rejection does not change it.
     pub state_digest: Digest,
-    /// Digest of remembered answers and ledger time.
+    /// Digest of the stored responses and ledger time.
     pub answers_digest: Digest,
 }
 
 impl Sums {
-    /// The sum that a record belongs to.
+    /// Returns the sum to which a record belongs.
     pub(super) fn of(&mut self, record: RecordKey) -> &mut HashSum {
         if record.is_of_answers() { &mut self.answers } else { &mut self.state }
     }
 }
 
 impl RecordKey {
-    /// The hash that the record has in a digest, computed in `scratch`.
+    /// Returns the record's hash, using `scratch` as the buffer, or `None` if the record does not
+    /// exist.
     fn hash_with(self, ledger: &Ledger, scratch: &mut Writer) -> Option<[u8; 32]> {
         scratch.clear();
         self.write_hashed(ledger, scratch)?;
         Some(hash_of(scratch.as_slice()))
     }
 
-    /// Appends what its hash is made of.
+    /// Appends the input of the record's hash: key length, key and value.
     fn write_hashed(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         writer.u32(self.length());
         self.write(writer);
@@ -71,7 +74,7 @@ impl RecordKey {
 }
 
 impl Ledger {
-    /// Brings the digests up to date.
+    /// Adds the entry's events to the Merkle tree and brings the digests up to date.
     pub fn seal(&mut self) -> Sealed {
         self.seal_events();
         self.seal_balances();
@@ -88,16 +91,16 @@ impl Ledger {
         Sealed { state_digest: self.state_digest(), answers_digest: self.answers_digest() }
     }
 
-    /// Records sealed since changes were last taken.
+    /// Returns the number of records sealed since the last `take_changes`.
     #[must_use]
     pub fn changed_records(&self) -> usize {
         self.digests.changed.len().saturating_add(self.digests.changed_balances.len())
     }
 
-    /// Takes every record that was sealed since the last call, each as it is now.
+    /// Returns the current value of every record that was sealed since the last call.
     ///
-    /// Between [`Ledger::seal`] and the next entry this is exactly what makes
-    /// an older copy of [`Ledger::records`] a new one.
+    /// When called between [`Ledger::seal`] and the next entry, these are exactly the changes that
+    /// bring an older copy of [`Ledger::records`] up to date.
     pub fn take_changes(&mut self) -> Changes {
         for id in std::mem::take(&mut self.digests.changed_balances) {
             self.digests.changed.insert(record::Balances(id).into());
@@ -109,19 +112,20 @@ impl Ledger {
         changes
     }
 
-    /// Digest of the state as of the last seal, without answers and ledger time.
+    /// Returns the digest of the state as of the last seal. It excludes stored responses and ledger
+    /// time.
     #[must_use]
     pub fn state_digest(&self) -> Digest {
         self.digests.sealed.state.digest()
     }
 
-    /// Digest of remembered answers and ledger time as of the last seal.
+    /// Returns the digest of the stored responses and ledger time as of the last seal.
     #[must_use]
     pub fn answers_digest(&self) -> Digest {
         self.digests.sealed.answers.digest()
     }
 
-    /// Both digests of the state as it is, computed from every record.
+    /// Recomputes the state digest and the answers digest from all current records.
     #[must_use]
     pub fn recompute_digests(&self) -> (Digest, Digest) {
         let mut sums = Sums::default();
@@ -134,7 +138,7 @@ impl Ledger {
         (sums.state.digest(), sums.answers.digest())
     }
 
-    /// Takes the hash of a record that is about to change out of the sums.
+    /// Subtracts the hash of a record that is about to change from the sums.
     pub(super) fn mark_dirty(&mut self, record: RecordKey) {
         if let RecordKey::Balances(record::Balances(id)) = record {
             self.mark_balances_dirty(id);
@@ -148,7 +152,8 @@ impl Ledger {
         }
     }
 
-    /// The day's own sum that a record of its trades is in as well.
+    /// For a batch or status record, returns its day's own hash sum, which also includes the
+    /// record.
     fn sum_of_trades(&mut self, record: RecordKey) -> Option<&mut HashSum> {
         let (RecordKey::Batch(record::Batch(date, _))
         | RecordKey::Statuses(record::Statuses(date, _))) = record
@@ -158,7 +163,8 @@ impl Ledger {
         self.days.open(&Marked::NOTHING).get_mut(&date).map(|day| &mut day.records)
     }
 
-    /// Balances know their own hash: they are the records that change most.
+    /// Marks an account's balances as dirty. They change more often than any other record, so they
+    /// cache their hash.
     fn mark_balances_dirty(&mut self, id: AccountId) {
         let days = self.days_opened();
         let all = self.balances.open(&Marked::NOTHING);
@@ -173,13 +179,14 @@ impl Ledger {
         self.digests.dirty_balances.push(id);
     }
 
-    /// Whether all balances are in the sums.
+    /// Returns whether the hashes of all balances are in the sums.
     pub(crate) fn is_sealed(&self) -> bool {
         self.digests.dirty_balances.is_empty()
     }
 
-    /// Brings balances into the sums before the first ones have left the cache. Among few
-    /// accounts that can wait, and spares the hashes of those that change again. Nobody can tell.
+    /// Seals dirty balances early, before they leave the CPU cache. With few accounts it waits
+    /// longer, which avoids rehashing balances that change again. The timing does not affect any
+    /// result.
     pub(crate) fn seal_many_balances(&mut self) {
         const FEW_ACCOUNTS: usize = 32_768;
         let many = if self.balances.len() <= FEW_ACCOUNTS { 4_096 } else { 2 * READ_AHEAD };
@@ -190,7 +197,7 @@ impl Ledger {
 
     fn seal_balances(&mut self) {
         let mut dirty = std::mem::take(&mut self.digests.dirty_balances);
-        // The last ones first: they are still near.
+        // Start with the most recently changed balances, which are still in the CPU cache.
         let mut ahead = dirty.rchunks(READ_AHEAD).skip(1);
         for few in dirty.rchunks(READ_AHEAD) {
             self.read_ahead(ahead.next().unwrap_or_default().iter().copied());
@@ -201,7 +208,7 @@ impl Ledger {
         self.digests.dirty_balances = dirty;
     }
 
-    /// All are written before the first is hashed: the processor then works on several at once.
+    /// Encodes all the balances before hashing any, so that the CPU can overlap the work.
     fn seal_few_balances(&mut self, few: &[AccountId]) {
         let mut scratch = std::mem::take(&mut self.digests.scratch);
         scratch.clear();
@@ -211,7 +218,7 @@ impl Ledger {
             let written = RecordKey::from(record::Balances(*id)).write_hashed(self, &mut scratch);
             *bytes = written.map(|()| (start, scratch.as_slice().len()));
         }
-        // Once the rounds are used up, balances are listed at every change.
+        // If the round counter ever saturates, balances are listed at every change.
         let (days, round) = (self.days_opened(), self.digests.rounds.checked_add(1));
         let all = self.balances.open(&Marked::NOTHING);
         for (id, bytes) in few.iter().zip(places) {
@@ -236,7 +243,7 @@ impl Ledger {
         hash
     }
 
-    /// Takes sums computed while loading.
+    /// Installs the sums that were computed while loading.
     pub(super) fn set_sealed(&mut self, sums: Sums) {
         self.digests = Digests { sums, sealed: sums, ..Digests::default() };
     }

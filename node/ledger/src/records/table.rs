@@ -1,9 +1,13 @@
-//! How records change. State that has records is [`Recorded`]: everybody reads it, and
-//! a change must mark its record dirty, or it is left out of the digest and of what goes to
-//! disk. [`Ledger::put`], [`Ledger::change`] and [`Ledger::remove`] do both in one. Kinds
-//! that are changed by hand need a [`Marked`] of their own kind: without it, or with another
-//! kind's, the change does not compile. That it is the mark of the right key is left to the
-//! tests, which compute the digests anew.
+//! How records change.
+//!
+//! State that is stored as records is wrapped in [`Recorded`]. Any code can read it, but a change
+//! must first mark its record as dirty. Otherwise the change would be missing from the digest and
+//! from the disk. [`Ledger::put`], [`Ledger::change`] and [`Ledger::remove`] mark and change in one
+//! step.
+//!
+//! Kinds that are changed by hand need a [`Marked`] token of their own kind, or the change does not
+//! compile. The compiler cannot check that the token is for the right key. The tests check that by
+//! recomputing the digests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -17,34 +21,35 @@ use crate::ledger::Ledger;
 use crate::pledge::PledgeNumbers;
 use crate::types::Date;
 
-/// What a record takes as a rule, key and value.
+/// Typical size of a record's key and value, in bytes.
 pub(crate) const USUAL_BYTES: usize = 80;
 
-/// State that records are made of.
+/// State that is stored as records. Changing it requires a `Marked` token.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Recorded<T> {
     state: T,
 }
 
-/// Shows that a record of the kind `K` is marked dirty. It has no size.
+/// A zero-sized token which proves that a record of kind `K` was marked dirty.
 #[must_use]
 pub(crate) struct Marked<K>(PhantomData<K>);
 
-/// A kind whose mark opens the [`Recorded`] state `T`; `kinds` lists them.
+/// A kind of record whose token unlocks the [`Recorded`] state `T`. The module `kinds` lists the
+/// implementations.
 #[diagnostic::on_unimplemented(
     message = "the mark of `{Self}` does not open `{T}`",
     note = "use `put`, `change` or `remove`, or see `changed_by_hand!` in records/kinds.rs"
 )]
 pub(crate) trait Opens<T> {}
 
-/// Stands for the kind where no record changes.
+/// The placeholder kind for changes that affect no record.
 pub(crate) enum NoRecord {}
 
 impl<T> Opens<T> for NoRecord {}
 
 impl Marked<NoRecord> {
-    /// Opens everything: for what no record says, such as indexes, and for loading, which
-    /// marks nothing. No rule has a use for it.
+    /// A token that unlocks all state. It is for data that is in no record, such as indexes, and
+    /// for loading, which marks nothing. Rules must not use it.
     pub(crate) const NOTHING: Self = Self(PhantomData);
 }
 
@@ -68,25 +73,26 @@ impl<T: fmt::Debug> fmt::Debug for Recorded<T> {
     }
 }
 
-/// A kind of record. Its row in `kinds` says this, or that it is written by hand.
+/// A kind of record. Its row in `kinds` generates the implementation, unless the row is marked `by
+/// hand`.
 pub(crate) trait Record: Copy + Into<RecordKey> {
-    /// Writes the value, or nothing when there is no such record.
+    /// Writes the value. Returns `None` and writes nothing if the record does not exist.
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()>;
 
-    /// Takes a value, with the record's hash, into a ledger that has all records of
+    /// Loads a value, with the record's hash, into a ledger that already has all records with
     /// smaller keys.
     fn load(self, ledger: &mut Ledger, value: &[u8], hash: &[u8; 32]) -> Result<(), Problem>;
 
-    /// All records of the kind that may exist, in order.
+    /// Iterates over the keys of all records of this kind that may exist, in order.
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self>;
 
-    /// What key and value take, roughly.
+    /// Returns the approximate size of the key and value, in bytes.
     fn expected_bytes(self, _ledger: &Ledger) -> usize {
         USUAL_BYTES
     }
 }
 
-/// A kind of record whose values lie in one part of the ledger.
+/// A kind of record whose values are stored in one `Table` of the ledger.
 pub(crate) trait Kept: Record {
     type Table: Table<Self>;
 
@@ -96,10 +102,10 @@ pub(crate) trait Kept: Record {
 
 type ValueOf<K> = <<K as Kept>::Table as Table<K>>::Value;
 
-/// Where the values of a kind are, with whatever finds them.
+/// The container for the values of one kind of record, including its indexes.
 pub(crate) trait Table<K: Copy> {
     type Value: Clone;
-    /// What a record takes as a rule.
+    /// Typical size of a record's key and value, in bytes.
     const EXPECTED_BYTES: usize = USUAL_BYTES;
 
     fn get(&self, key: K) -> Option<&Self::Value>;
@@ -107,11 +113,11 @@ pub(crate) trait Table<K: Copy> {
     /// Adds or replaces a value.
     fn put(&mut self, key: K, value: Self::Value);
 
-    /// In order.
+    /// Iterates over the keys in order.
     fn keys(&self) -> impl Iterator<Item = K>;
 
-    /// Changes a value if it is there. A table does it in place where nothing finds values
-    /// by what may change.
+    /// Changes a value if it exists. A table can override this to change the value in place, if no
+    /// index depends on the fields that may change.
     fn change(&mut self, key: K, change: impl FnOnce(&mut Self::Value)) {
         if let Some(mut value) = self.get(key).cloned() {
             change(&mut value);
@@ -119,20 +125,20 @@ pub(crate) trait Table<K: Copy> {
         }
     }
 
-    /// Adds a value that was read, if it fits those before it.
+    /// Adds a loaded value, and fails if it is inconsistent with earlier records.
     fn load(&mut self, key: K, value: Self::Value) -> Result<(), Problem> {
         self.put(key, value);
         Ok(())
     }
 }
 
-/// A table out of which values go.
+/// A table from which values can be removed.
 pub(crate) trait Removable<K: Copy>: Table<K> {
     fn remove(&mut self, key: K);
 }
 
 impl Ledger {
-    /// Adds or replaces what a record says.
+    /// Adds or replaces a record.
     pub(crate) fn put<K: Kept>(&mut self, key: K, value: ValueOf<K>) {
         self.mark_dirty(key.into());
         K::table_mut(self).state.put(key, value);
@@ -151,7 +157,7 @@ impl Ledger {
         }
     }
 
-    /// Takes a record out.
+    /// Removes a record.
     pub(crate) fn remove<K: Kept>(&mut self, key: K)
     where
         K::Table: Removable<K>,
@@ -160,15 +166,15 @@ impl Ledger {
         K::table_mut(self).state.remove(key);
     }
 
-    /// Shows that a record is about to change: its hash leaves the digest until the entry
-    /// is sealed.
+    /// Marks a record that is about to change, and returns the token. The record's hash is out of
+    /// the digest until the entry is sealed.
     pub(crate) fn mark<K: Record>(&mut self, key: K) -> Marked<K> {
         self.mark_dirty(key.into());
         Marked(PhantomData)
     }
 }
 
-/// A key as the number or numbers in it.
+/// Converts a key to and from the tuple of its parts.
 pub(crate) trait Key: Copy {
     type Numbers: Ord + Copy;
     fn numbers(self) -> Self::Numbers;
@@ -203,7 +209,7 @@ impl<K: Key, V: Clone> Removable<K> for BTreeMap<K::Numbers, V> {
     }
 }
 
-/// A kind with one record, which may be missing.
+/// The table of a kind with at most one record.
 impl<K: Key<Numbers = ()>, V: Clone> Table<K> for Option<V> {
     type Value = V;
 
@@ -220,7 +226,7 @@ impl<K: Key<Numbers = ()>, V: Clone> Table<K> for Option<V> {
     }
 }
 
-/// Kinds with one record, which is always there.
+/// Implements `Table` for kinds with exactly one value.
 macro_rules! singles {
     ($($record:ident: $value:ty;)+) => {$(
         impl Table<record::$record> for $value {

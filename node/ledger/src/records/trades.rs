@@ -1,4 +1,4 @@
-//! Records of a day's trades as they came, and of their statuses.
+//! Records of a day's trades, in the batches in which they arrived, and of their statuses.
 
 use std::ops::Range;
 
@@ -17,15 +17,16 @@ use crate::types::{
     TradeStatus,
 };
 
-/// Format of a batch; 1 had a hash of the chunk as well.
+/// Format tag of a batch. Format 1 also contained a hash of the chunk.
 const BATCH_FORMAT: u8 = 2;
 
 impl Ledger {
-    /// A day's trades, for whoever changes the batch that begins at a place, and the
-    /// statuses at some places.
+    /// Returns a day's trades for modification. Marks the batch that starts at index `batch`, and
+    /// the status pages that cover `statuses`.
     ///
-    /// Marked by hand, and here alone: a delivery step changes thousands of statuses in
-    /// place and marks each page once. Either part may be absent, so no token stands for them.
+    /// Only this function marks those records. A delivery step changes thousands of statuses in
+    /// place, and each page is marked once. No `Marked` token is used, because either argument may
+    /// be empty.
     pub(crate) fn trades_mut(
         &mut self,
         date: Date,
@@ -48,7 +49,7 @@ impl Ledger {
     }
 }
 
-/// A batch, and the places of its trades.
+/// Returns the batch that starts at index `first`, and the index range of its trades.
 fn batch_at(day: &Day, first: u32) -> Option<(Batch, Range<usize>)> {
     let at = day.trades.batches.binary_search_by_key(&first, |batch| batch.first).ok()?;
     let next = at.checked_add(1).and_then(|next| day.trades.batches.get(next));
@@ -59,7 +60,8 @@ fn batch_at(day: &Day, first: u32) -> Option<(Batch, Range<usize>)> {
     Some((*day.trades.batches.get(at)?, usize::try_from(first).ok()?..end))
 }
 
-/// Trades that came together, with their chunk's mark unless immediate.
+/// Trades that arrived together, with their chunk's number and running count unless they are
+/// immediate trades.
 impl Record for record::Batch {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         write_batch(writer, &ledger.days.get(&self.0)?.whole(), self.1)
@@ -85,7 +87,7 @@ impl Record for record::Batch {
     }
 }
 
-/// A byte for each trade of a page.
+/// One status byte for each trade of a page.
 impl Record for record::Statuses {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         write_statuses(writer, &ledger.days.get(&self.0)?.whole(), self.1)
@@ -120,7 +122,7 @@ fn write_batch(writer: &mut Writer, day: &Day, first: u32) -> Option<()> {
     Some(())
 }
 
-/// What a batch record holds.
+/// The decoded content of a batch record.
 struct StoredBatch {
     chunk: Option<(u32, ChunkMark)>,
     trades: Vec<Trade>,
@@ -137,7 +139,7 @@ fn read_chunk(reader: &mut Reader<'_>) -> Result<(u32, ChunkMark), Problem> {
     Ok((reader.u32()?, ChunkMark { trades_accepted: reader.u64()? }))
 }
 
-/// The chunk of a batch record and the number of its trades, which are not looked at.
+/// Returns a batch record's chunk number and trade count, without decoding its trades.
 fn read_batch_size(value: &[u8]) -> Result<(Option<u32>, u32), Problem> {
     let mut reader = Reader::record(value, BATCH_FORMAT)?;
     let chunk = reader.option(read_chunk)?.map(|(number, _)| number);
@@ -163,7 +165,7 @@ fn read_statuses(value: &[u8]) -> Result<Vec<TradeStatus>, Problem> {
     (0..count).map(|_| known(status_from_number(reader.u8()?), "trade status")).collect()
 }
 
-/// How the keys of the records of a day's trades begin, in order.
+/// Returns the key prefixes of a day's batch records and status records, in key order.
 pub(crate) fn trade_prefixes(date: Date) -> [Vec<u8>; 2] {
     [record::Batch(date, 0).into(), record::Statuses(date, 0).into()].map(|first: RecordKey| {
         let mut key = first.to_bytes();
@@ -172,7 +174,7 @@ pub(crate) fn trade_prefixes(date: Date) -> [Vec<u8>; 2] {
     })
 }
 
-/// Takes the next record of a day's trades.
+/// Loads the next batch or status record of a day.
 pub(crate) fn read_trades(day: &mut Day, key: &[u8], value: &[u8]) -> Result<(), CorruptRecord> {
     let refuse = |problem| corrupt(key, problem);
     let record = RecordKey::from_bytes(key).map_err(refuse)?;
@@ -194,7 +196,7 @@ fn read_trade_record(
     Ok(())
 }
 
-/// Appends a batch; its trades' statuses come in later records.
+/// Appends a batch. The statuses of its trades follow in later records.
 fn take_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
     if u64::from(first) != day.last_sequence() {
         return Err(format!("follows {} trades", day.last_sequence()));
@@ -222,7 +224,7 @@ fn take_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// The trades of a finished day stay where they are.
+/// Counts the chunk and the trades of an evicted day's batch, without loading the trades.
 fn count_batch(away: &mut Away, value: &[u8]) -> Result<(), Problem> {
     let (chunk, trades) = read_batch_size(value)?;
     if let Some(number) = chunk {
@@ -255,7 +257,7 @@ fn take_statuses(day: &mut Day, page: u32, value: &[u8]) -> Result<(), Problem> 
     Ok(())
 }
 
-/// Reads what `formats::trade_bytes` wrote.
+/// Decodes a trade that `formats::trade_bytes` encoded.
 pub(crate) fn read_trade(reader: &mut Reader<'_>) -> Result<Trade, Problem> {
     let number = TradeNumber(reader.u64()?);
     let kind = known(kind_from_number(reader.u8()?), "trade kind")?;

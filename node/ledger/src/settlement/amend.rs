@@ -1,4 +1,4 @@
-//! While a day is disputed: one trade is replaced or voided.
+//! Amendments: while a day is disputed, a trade can be replaced or voided.
 
 use std::collections::BTreeMap;
 
@@ -86,7 +86,7 @@ impl Ledger {
     }
 }
 
-/// The place of a trade that may still be amended.
+/// Returns the index and slot of a trade that can still be amended.
 fn amendable(day: &Day, number: TradeNumber) -> Result<(u32, Slot), Rejection> {
     let found = day.place_of(number).and_then(|place| Some((place, *day.slot(place)?)));
     let refuse = |problem: &str| {
@@ -110,7 +110,7 @@ fn checked_stream(day: &Day, stream: Option<Totals>) -> Result<Totals, Rejection
         .ok_or_else(|| overflow(&Place::Replacement.field("quantity_tco2e")))
 }
 
-/// All price lines with one trade changed, in order of acceptance again.
+/// Recomputes all price lines from the trades in order of acceptance, with one trade amended.
 fn recomputed_lines(
     day: &Day,
     place: u32,

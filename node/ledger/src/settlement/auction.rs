@@ -1,5 +1,7 @@
-//! One-way auctions (单向竞价). A trade's bytes have no room for a notice's number, so it finds
-//! its notice by instrument, applicant and time; notices that it could mistake are refused.
+//! One-way auctions (单向竞价).
+//!
+//! A trade's encoding has no field for a notice's number, so a trade is matched to its notice by
+//! instrument, applicant and time. A notice that would make this ambiguous is rejected.
 
 use crate::account::positive_quantity;
 use crate::amount::format_price;
@@ -21,28 +23,28 @@ use crate::types::{
     TradeNumber,
 };
 
-/// Notices of one day.
+/// Maximum number of auction notices per day.
 pub const AUCTIONS_PER_DAY_LIMIT: u32 = 100;
 
 const ACCOUNT: &str = "account_id";
 
-/// What an auction's applicant does.
+/// Whether an auction's applicant sells or buys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AuctionSide {
     Sell,
     Buy,
 }
 
-/// What the exchange has published of an auction.
+/// The published notice of an auction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuctionNotice {
-    /// 1 to 200 bytes.
+    /// The notice's reference, 1 to 200 bytes.
     pub reference: String,
     pub date: Date,
     pub instrument: InstrumentCode,
     pub side: AuctionSide,
     pub applicant: AccountId,
-    /// Most that all its trades come to.
+    /// The maximum total quantity of the auction's trades.
     pub quantity: Quantity,
     pub lowest: Price,
     pub highest: Option<Price>,
@@ -61,7 +63,7 @@ impl AuctionNotice {
             && self.hours.contains(beijing_ms_of_day(trade.traded_at))
     }
 
-    /// Whether one trade could be of both.
+    /// Returns whether one trade could match both notices.
     fn collides_with(&self, other: &Self) -> bool {
         let may_share = (self.side == other.side) == (self.applicant == other.applicant);
         self.instrument == other.instrument && may_share && self.hours.overlap(&other.hours)
@@ -82,7 +84,8 @@ impl AuctionNotice {
 }
 
 impl Ledger {
-    /// By the exchange, or with a `province` by that authority for its own account.
+    /// Records an auction notice. The exchange announces it, or, if `province` is set, that
+    /// authority announces it for its own account.
     pub(crate) fn announce_auction(
         &mut self,
         notice: &AuctionNotice,
@@ -100,7 +103,8 @@ impl Ledger {
         Ok(MarketReceipt::Auction { number, notice: notice.clone() }.into())
     }
 
-    /// Answers the number that it gets, which is that of the notice it replaces.
+    /// Validates a notice and returns its number. A notice that replaces another keeps that
+    /// notice's number.
     fn check_notice(&self, notice: &AuctionNotice) -> Result<u32, Rejection> {
         let refuse = |reason, field: &str, message| Err(Rejection::new(reason, field, message));
         let date = notice.date;
@@ -134,7 +138,7 @@ impl Ledger {
         }
     }
 
-    /// The day is to come, takes trades, or takes amendments.
+    /// Checks that the day can still be opened, or that it accepts trades or amendments.
     fn require_trades_possible(&self, date: Date) -> Result<(), Rejection> {
         if let Some(day) = self.days.get(&date) {
             return match matches!(day.underlying_state(), DayState::Open | DayState::Disputed) {
@@ -149,7 +153,8 @@ impl Ledger {
         Err(Rejection::new(Reason::NotTradingDay, "date", message))
     }
 
-    /// What makes an authority's tonnes ready to be sold; nothing for anybody else.
+    /// Validates the applicant. For a provincial authority, returns the postings that move enough
+    /// allowances into its trading position. Other applicants need no postings.
     fn check_applicant(
         &self,
         notice: &AuctionNotice,
@@ -179,26 +184,27 @@ impl Ledger {
         ])
     }
 
-    /// Whether a trade belongs to an auction whose applicant is the trade's seller.
+    /// Returns whether a trade belongs to an auction whose applicant is the trade's seller.
     pub(super) fn is_sellers_auction(&self, date: Date, trade: &Trade) -> bool {
         let is_its_notice =
             |notice: &AuctionNotice| notice.side == AuctionSide::Sell && notice.has(trade);
         trade.kind == TradeKind::Auction && self.auctions_of(date).any(|(_, it)| is_its_notice(it))
     }
 
-    /// A day's notices with their numbers, in order.
+    /// Iterates over a day's notices with their numbers, in order.
     pub fn auctions_of(&self, date: Date) -> impl Iterator<Item = (u32, &AuctionNotice)> {
         let notices = self.auctions.range((date, 0)..=(date, u32::MAX));
         notices.map(|((_, number), notice)| (*number, notice))
     }
 
-    /// Tonnes of a notice's trades that are not voided, one of them left out.
+    /// Returns the total quantity of a notice's trades, excluding voided trades and the trade
+    /// `but`.
     #[must_use]
     pub fn auctioned(&self, notice: &AuctionNotice, but: Option<TradeNumber>) -> Quantity {
         let Some(day) = self.days.get(&notice.date) else { return Quantity(0) };
         let own = day.whole().trades_of(notice.applicant).into_iter().map(|record| record.trade);
         let counted = own.filter(|trade| notice.has(trade) && Some(trade.number) != but);
-        // At most the day's sum, which was checked.
+        // Cannot overflow: the sum is at most the day's total, which was checked.
         Quantity(counted.fold(0, |sum, trade| sum.saturating_add(trade.quantity.0)))
     }
 }

@@ -1,7 +1,7 @@
-//! The day's stream of trades in numbered chunks, each taken whole or not at all.
+//! Accepts the day's stream of trades in numbered chunks. Each chunk is accepted atomically.
 //!
-//! A chunk that comes again is compared with the trades taken under its number, which spares a
-//! hash of every chunk: the same trades are a repetition, others a conflict.
+//! A repeated chunk is compared with the trades that were accepted under its number, which avoids
+//! hashing every chunk. Identical trades are a retry, and different trades are a conflict.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,11 +23,11 @@ use crate::settlement::trade::{Place, TradeCheck, check_number};
 use crate::settlement::trades::Trades;
 use crate::types::{Date, InstrumentCode, Trade, TradeNumber, TradeStatus};
 
-/// What a day's totals and price lines become with some more trades.
+/// A day's totals and price lines after adding some trades, before they are stored.
 pub(crate) struct Tally {
     stream: Totals,
     immediate: Totals,
-    /// The lines that change.
+    /// The price lines that change.
     lines: SmallVec<[(InstrumentCode, PriceLine); 1]>,
 }
 
@@ -36,7 +36,7 @@ impl Tally {
         Self { stream: day.stream, immediate: day.immediate, lines: SmallVec::new() }
     }
 
-    /// Adds one trade of the day; `OUT_OF_RANGE` when a sum of the day would overflow.
+    /// Adds one trade. Fails with `OUT_OF_RANGE` if one of the day's sums would overflow.
     pub(crate) fn add(
         &mut self,
         day: &Day,
@@ -80,7 +80,7 @@ impl Ledger {
         Ok(Receipt::Chunk { number: chunk.number, trades_accepted })
     }
 
-    /// Checks every trade; the first fault refuses the whole chunk.
+    /// Validates every trade. The first invalid trade rejects the whole chunk.
     fn check_chunk(&self, day: &Day, chunk: &Chunk) -> Result<Tally, Rejection> {
         let mut tally = Tally::of(day);
         let mut check = TradeCheck::new(self, day);
@@ -128,8 +128,8 @@ impl Ledger {
         );
     }
 
-    /// Brings the day's sums and price lines to what its trades come to now, of which so
-    /// many more are delivered.
+    /// Stores the tally's totals and price lines, and adds `delivered` to the day's count of
+    /// delivered trades.
     pub(crate) fn take_tally(&mut self, date: Date, tally: Tally, delivered: u64) {
         self.change(record::Day(date), |day| {
             (day.stream, day.immediate) = (tally.stream, tally.immediate);
@@ -142,7 +142,7 @@ impl Ledger {
 }
 
 impl Day {
-    /// The places of so many further trades.
+    /// Returns the indexes that the next `count` trades will get.
     pub(crate) fn next_places(&self, count: usize) -> Range<usize> {
         let first = self.trades.slots.len();
         first..first.saturating_add(count)
@@ -150,7 +150,7 @@ impl Day {
 }
 
 impl Trades {
-    /// Appends trades; their batch is there already.
+    /// Appends trades. The caller has already added their batch.
     pub(crate) fn append(&mut self, trades: &[Trade], status: TradeStatus, immediate: bool) {
         for trade in trades {
             self.numbers.insert(trade.number, place_number(self.slots.len()), immediate);
@@ -159,17 +159,17 @@ impl Trades {
     }
 }
 
-/// The trade numbers of a chunk under check.
+/// Detects duplicate trade numbers within the chunk that is being validated.
 #[derive(Default)]
 struct NewNumbers {
     greatest: TradeNumber,
-    /// All of them, once one did not ascend.
+    /// All numbers so far, with their indexes. It is built only once a number is out of order.
     seen: Option<BTreeMap<TradeNumber, usize>>,
 }
 
 impl NewNumbers {
-    /// Adds the number of the trade at `index`; an earlier trade of the chunk
-    /// with the same number is answered.
+    /// Adds the number of the trade at `index`. Returns an earlier trade of the chunk with the same
+    /// number, if any.
     fn add<'a>(
         &mut self,
         number: TradeNumber,
@@ -189,12 +189,13 @@ impl NewNumbers {
     }
 }
 
-/// A trade's place as stored; a day's trades are bounded by u32 on acceptance.
+/// Converts a trade's index to its stored type. Acceptance limits a day to fewer than `u32::MAX`
+/// trades.
 pub(crate) fn place_number(place: usize) -> u32 {
     u32::try_from(place).unwrap_or(u32::MAX)
 }
 
-/// Refuses a trade too many for the day.
+/// Rejects `more` trades if the day would reach `u32::MAX` trades.
 pub(crate) fn check_room(day: &Day, more: usize, field: &str) -> Result<(), Rejection> {
     match day.trades.slots.len().checked_add(more).and_then(|sum| u32::try_from(sum).ok()) {
         Some(sum) if sum < u32::MAX => Ok(()),
@@ -220,8 +221,8 @@ fn check_length(chunk: &Chunk) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// The earlier receipt when the chunk was taken before; a rejection when its
-/// number is not the next one.
+/// Returns the original receipt if the chunk was already accepted, or `None` if it is the next
+/// chunk. Rejects a gap, or a used number with different content.
 fn repeated(day: &Day, chunk: &Chunk) -> Result<Option<Receipt>, Rejection> {
     const FIELD: &str = "chunk.chunk_number";
     let number = chunk.number;
@@ -267,8 +268,8 @@ fn accepted_after(day: &Day, chunk: &Chunk) -> Result<u64, Rejection> {
 }
 
 impl Day {
-    /// Whether a chunk has the content that was taken under its number. Trades
-    /// are amended only after the stream has ended, when no chunk is taken.
+    /// Returns whether a chunk equals the chunk that was accepted under its number. Amendments
+    /// cannot affect this, because they are possible only after the stream has ended.
     fn was_taken(&self, mark: &ChunkMark, chunk: &Chunk) -> bool {
         let at = self.trades.batches.iter().position(|batch| batch.chunk == Some(chunk.number));
         let first = at.and_then(|at| self.trades.batches.get(at)).map(|batch| batch.first);

@@ -1,4 +1,4 @@
-//! Clearing: what every bank, and every entity behind it, receives and pays.
+//! Clearing: computes the net amounts that each bank and each account receives and pays.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::settlement::places::PlacesByAccount;
 use crate::settlement::places_so_far::PlacesSoFar;
 use crate::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
 
-/// Why a day is disputed when the exchange's clearing hash differs.
+/// The dispute reason that is stored when the exchange's clearing hash differs.
 const HASH_MISMATCH: &str = "HASH_MISMATCH";
 
 impl Ledger {
@@ -49,7 +49,7 @@ impl Ledger {
             self.record(EventKind::ClearingConfirmed { date }, Vec::new());
             return self.day_receipt(date);
         }
-        // The clearing no longer stands; amendments and a new manifest follow.
+        // The clearing is discarded. Amendments and a new manifest follow.
         self.change(record::Day(date), |day| {
             day.state = DayState::Disputed;
             HASH_MISMATCH.clone_into(&mut day.dispute_reason);
@@ -63,7 +63,7 @@ impl Ledger {
         self.day_receipt(date)
     }
 
-    /// Finds the day's trades by their accounts from now on.
+    /// Replaces the day's index of trades by account.
     fn index_trades(&mut self, date: Date, by_account: PlacesByAccount) {
         if let Some(trades) = self.trades_mut(date, None, 0..0) {
             trades.by_account = by_account;
@@ -72,27 +72,27 @@ impl Ledger {
     }
 }
 
-/// What one account's trades come to. Most accounts trade one instrument over
-/// one bank, which is found without a search.
+/// One account's net quantity and net cash. Most accounts trade one instrument through one bank, so
+/// the first of each is stored inline.
 #[derive(Clone, Copy, Default)]
 struct Nets {
     goods: i64,
     cash: i64,
-    /// What `goods` is; none before the first trade.
+    /// The instrument to which `goods` refers. `None` before the first trade.
     instrument: Option<InstrumentCode>,
-    /// Where `cash` is.
+    /// The bank to which `cash` refers.
     bank: Option<BankId>,
 }
 
-/// The nets of all accounts.
+/// The net positions of all accounts.
 struct NetsByAccount {
-    /// In the places of the accounts.
+    /// The nets of each account's first instrument and bank, indexed like the accounts.
     first: Vec<Nets>,
     more_goods: More<InstrumentCode>,
     more_cash: More<BankId>,
 }
 
-/// What does not fit an account's first nets.
+/// The nets of an account's further instruments or banks.
 type More<K> = BTreeMap<(AccountId, K), i64>;
 
 impl NetsByAccount {
@@ -115,7 +115,7 @@ impl NetsByAccount {
         nets
     }
 
-    /// As [`Ledger::read_ahead`].
+    /// Prefetches an account's nets, like [`Ledger::read_ahead`].
     fn read_ahead(&self, account: AccountId) {
         prefetch_index(&self.first, place(account).unwrap_or_default());
     }
@@ -133,12 +133,12 @@ impl NetsByAccount {
         add_to(&mut first.bank, &mut first.cash, &mut self.more_cash, account, cash);
     }
 
-    /// How many lines of goods, or of cash, there are.
+    /// Returns the number of allowance lines or cash lines.
     fn count<K>(&self, first: impl Fn(&Nets) -> Option<(K, i64)>, more: &More<K>) -> usize {
         self.first.iter().filter(|nets| first(nets).is_some()).count().saturating_add(more.len())
     }
 
-    /// Takes the lines by account and then by key.
+    /// Passes each line to `take`, in order of account and then key.
     fn lines<K: Ord + Copy>(
         &self,
         first: impl Fn(&Nets) -> Option<(K, i64)>,
@@ -158,8 +158,8 @@ impl NetsByAccount {
     }
 }
 
-/// Adds to the first key's net, or to that of a further key. No sum is larger
-/// than the day's, which was checked.
+/// Adds an amount to the net of the account's first key, or of a further key. No sum can overflow,
+/// because none exceeds the day's total, which was checked.
 fn add_to<K: Ord + Copy>(
     first_key: &mut Option<K>,
     first_net: &mut i64,
@@ -174,7 +174,7 @@ fn add_to<K: Ord + Copy>(
     *net = net.saturating_add(amount);
 }
 
-/// The clearing of a day's trades.
+/// Computes the clearing of a day's trades.
 fn clear(day: &Day, accounts: usize) -> Clearing {
     let date = day.date;
     let banks = clear_banks(day);
@@ -193,8 +193,8 @@ fn clear(day: &Day, accounts: usize) -> Clearing {
     Clearing { date, banks, sha256: hasher.finish() }
 }
 
-/// What each bank receives and pays. No sum is larger than the day's, which
-/// was checked.
+/// Computes each bank's receipts and payments. No sum can overflow, because none exceeds the day's
+/// total, which was checked.
 fn clear_banks(day: &Day) -> Vec<BankClearing> {
     let mut lines: Vec<Option<BankClearing>> = Vec::new();
     day.counted_trades().for_each(|(_, trade)| {
@@ -216,7 +216,7 @@ fn clear_banks(day: &Day) -> Vec<BankClearing> {
     lines.into_iter().flatten().collect()
 }
 
-/// What all banks receive is what all banks pay.
+/// Checks that the banks' total receipts equal their total payments.
 pub(crate) fn check_balance(banks: &[BankClearing]) -> Result<(), Rejection> {
     let sum = |part: fn(&BankClearing) -> Fen| {
         banks.iter().try_fold(Fen(0), |sum, line| sum.checked_add(part(line)))

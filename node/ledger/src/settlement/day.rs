@@ -1,4 +1,4 @@
-//! What the ledger knows of one settlement day.
+//! The state of one settlement day.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -17,18 +17,18 @@ use crate::types::{
 };
 use crate::views::TradeRecord;
 
-/// One settlement day. What stands in its head is read as if it were the day's own.
+/// One settlement day. It dereferences to its `DayHead`.
 #[derive(Clone, Debug)]
 pub(crate) struct Day {
     pub(crate) date: Date,
     pub(crate) head: DayHead,
     pub(crate) trades: Kept,
-    /// Sum of the hashes of the trades' records, as the digest has them: what is read back
-    /// must come to the same.
+    /// Sum of the hashes of the day's trade records, as included in the digest. Evicted trades are
+    /// verified against it when they are reloaded.
     pub(crate) records: HashSum,
     pub(crate) prices: BTreeMap<InstrumentCode, PriceLine>,
     pub(crate) clearing: Option<Clearing>,
-    /// By account and the number of its objection.
+    /// The objections, keyed by account and the objection's number within that account.
     pub(crate) objections: BTreeMap<(AccountId, u32), Objection>,
 }
 
@@ -40,29 +40,30 @@ impl Deref for Day {
     }
 }
 
-/// Where a day stands, and what its trades come to.
+/// A day's state and the totals of its trades.
 #[derive(Clone, Debug)]
 pub(crate) struct DayHead {
     pub(crate) state: DayState,
-    /// State to return to, while suspended.
+    /// While the day is suspended, the state in which it will resume.
     pub(crate) suspended_from: Option<DayState>,
     pub(crate) topup_window_ms: i64,
     pub(crate) topup_deadline: Option<LedgerTime>,
-    /// Trades tried so far, in order of acceptance.
+    /// The delivery cursor: the number of trades, in order of acceptance, whose delivery has been
+    /// attempted.
     pub(crate) cursor: u64,
-    /// Trades of the stream that are not voided.
+    /// Totals of the stream's trades, excluding voided trades.
     pub(crate) stream: Totals,
-    /// Trades settled on request.
+    /// Totals of the immediately settled trades.
     pub(crate) immediate: Totals,
     pub(crate) delivered: u64,
     pub(crate) held: u64,
     pub(crate) failed: u64,
     pub(crate) statements_issued: bool,
-    /// Empty unless disputed.
+    /// The reason why the clearing is disputed. Empty if there is no dispute.
     pub(crate) dispute_reason: String,
 }
 
-/// One trade and where it stands.
+/// One trade and its status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Slot {
     pub(crate) trade: Trade,
@@ -70,24 +71,23 @@ pub(crate) struct Slot {
     pub(crate) immediate: bool,
 }
 
-/// Trades that were accepted together: a chunk, or the immediate trades of one
-/// log entry that no chunk came between.
+/// Trades that were accepted together: one chunk, or consecutive immediate trades of one log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Batch {
-    /// Place of its first trade.
+    /// Index of the batch's first trade.
     pub(crate) first: u32,
-    /// Its chunk; `None` for immediate trades.
+    /// The chunk's number, or `None` for immediate trades.
     pub(crate) chunk: Option<u32>,
 }
 
-/// What must be known to answer a repeated chunk.
+/// The data needed to respond to a repeated chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ChunkMark {
-    /// Trades of the stream so far, this chunk included.
+    /// Number of trades in the stream, up to and including this chunk.
     pub(crate) trades_accepted: u64,
 }
 
-/// Count and sums of some trades.
+/// The count, total quantity and total amount of a set of trades.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Totals {
     pub(crate) count: u64,
@@ -96,7 +96,7 @@ pub(crate) struct Totals {
 }
 
 impl Totals {
-    /// With one more trade, unless a sum overflows.
+    /// Returns the totals with `trade` added, or `None` on overflow.
     pub(crate) fn with(self, trade: &Trade) -> Option<Self> {
         Some(Self {
             count: self.count.checked_add(1)?,
@@ -105,7 +105,7 @@ impl Totals {
         })
     }
 
-    /// With one trade less.
+    /// Returns the totals with `trade` removed, or `None` on underflow.
     pub(crate) fn without(self, trade: &Trade) -> Option<Self> {
         Some(Self {
             count: self.count.checked_sub(1)?,
@@ -114,7 +114,7 @@ impl Totals {
         })
     }
 
-    /// Both together, unless a sum overflows.
+    /// Returns the sum of both totals, or `None` on overflow.
     pub(crate) fn plus(self, other: Self) -> Option<Self> {
         Some(Self {
             count: self.count.checked_add(other.count)?,
@@ -125,7 +125,7 @@ impl Totals {
 }
 
 impl DayHead {
-    /// Of a day that opens.
+    /// Creates the head of a newly opened day.
     pub(crate) fn new(topup_window_ms: i64) -> Self {
         Self {
             state: DayState::Open,
@@ -143,19 +143,19 @@ impl DayHead {
         }
     }
 
-    /// From now on held trades can be paid for, for as long as the day was opened with.
+    /// Starts the top-up window at `now`. Its length was set when the day opened.
     pub(crate) fn begin_topups(&mut self, now: LedgerTime) {
         self.topup_deadline = Some(LedgerTime(now.0.saturating_add(self.topup_window_ms)));
     }
 
-    /// The state, or the one that a suspended day goes back to.
+    /// Returns the day's state, or for a suspended day the state in which it will resume.
     pub(crate) fn underlying_state(&self) -> DayState {
         self.suspended_from.unwrap_or(self.state)
     }
 }
 
 impl Day {
-    /// A day without trades.
+    /// Creates a day without trades.
     pub(crate) fn new(date: Date, head: DayHead) -> Self {
         Self {
             date,
@@ -168,7 +168,7 @@ impl Day {
         }
     }
 
-    /// Trades of the day, the last sequence number.
+    /// Returns the number of the day's trades, which is also the last sequence number.
     pub(crate) fn last_sequence(&self) -> u64 {
         self.trades.count()
     }
@@ -181,13 +181,13 @@ impl Day {
         self.trades.slots.get(usize::try_from(place).ok()?)
     }
 
-    /// The batch that a trade came with.
+    /// Returns the batch that contains the trade at index `place`.
     pub(crate) fn batch_of(&self, place: u32) -> Option<&Batch> {
         let after = self.trades.batches.partition_point(|batch| batch.first <= place);
         self.trades.batches.get(after.checked_sub(1)?)
     }
 
-    /// Trades of the stream that count, in order of acceptance.
+    /// Iterates over the stream's trades in order of acceptance, skipping voided trades.
     pub(crate) fn stream_trades(&self) -> impl Iterator<Item = &Trade> {
         self.trades
             .slots
@@ -196,7 +196,7 @@ impl Day {
             .map(|slot| &slot.trade)
     }
 
-    /// All trades that count, with their places.
+    /// Iterates over all trades with their indexes, skipping voided trades.
     pub(crate) fn counted_trades(&self) -> impl Iterator<Item = (u32, &Trade)> + Clone {
         self.trades
             .slots
@@ -222,7 +222,7 @@ impl Day {
     }
 
     pub(crate) fn summary(&self) -> DaySummary {
-        // The sum was checked when the last trade was accepted.
+        // Cannot overflow: the sum was checked when the last trade was accepted.
         let totals = self.stream.plus(self.immediate).unwrap_or_default();
         DaySummary {
             date: self.date,
@@ -243,7 +243,7 @@ impl Day {
         }
     }
 
-    /// A rejection that names the day's state and what the command needs.
+    /// Returns a rejection that names the day's state and the state that the command needs.
     pub(crate) fn wrong_state<T>(&self, reason: Reason, needed: &str) -> Result<T, Rejection> {
         let state = state_name(self.state);
         Err(Rejection::new(
@@ -253,7 +253,7 @@ impl Day {
         ))
     }
 
-    /// Refuses everything on a suspended day.
+    /// Returns the day, or a rejection if it is suspended.
     pub(crate) fn running(&self) -> Result<&Self, Rejection> {
         if self.state == DayState::Suspended {
             return self.wrong_state(Reason::DayState, "the day resumed by two registry officers");
@@ -261,7 +261,7 @@ impl Day {
         Ok(self)
     }
 
-    /// The day in the state that a command needs.
+    /// Returns the day, or a rejection if it is not in the state `needed`.
     pub(crate) fn in_state(&self, needed: DayState) -> Result<&Self, Rejection> {
         if self.state == needed {
             return Ok(self);
@@ -271,7 +271,7 @@ impl Day {
 }
 
 impl Ledger {
-    /// The day, or a rejection.
+    /// Returns the day, or a rejection if it does not exist.
     pub(crate) fn known_day(&self, date: Date) -> Result<&Day, Rejection> {
         self.days.get(&date).ok_or_else(|| {
             Rejection::new(
@@ -282,7 +282,7 @@ impl Ledger {
         })
     }
 
-    /// The day for trades: open, not suspended.
+    /// Returns the day if it accepts trades, which means that it is open and not suspended.
     pub(crate) fn day_for_trades(&self, date: Date) -> Result<&Day, Rejection> {
         let day = self.known_day(date)?.running()?;
         if day.state != DayState::Open {
@@ -291,13 +291,13 @@ impl Ledger {
         Ok(day)
     }
 
-    /// The receipt that most commands on a day give.
+    /// Returns the day's summary as a receipt. Most commands on a day respond with it.
     pub(crate) fn day_receipt(&self, date: Date) -> Result<Receipt, Rejection> {
         Ok(Receipt::Day(self.known_day(date)?.summary()))
     }
 }
 
-/// The state's name as clients know it.
+/// Returns the state's name as clients see it.
 pub(crate) fn state_name(state: DayState) -> &'static str {
     match state {
         DayState::Open => "OPEN",

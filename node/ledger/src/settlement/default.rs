@@ -1,6 +1,8 @@
-//! Default (交收违约): once the deadline of whoever is short is over, the registry covers what
-//! lacks, from the sources and in the order that the parameters say, and has a claim on it.
-//! A trade fails only when they cannot cover all of it.
+//! Settlement default (交收违约).
+//!
+//! After the deadline of the party that is short, the registry covers the shortfall and gets a
+//! claim on that party. The parameters define the sources of cover and their order. A trade fails
+//! only if the sources cannot cover the whole shortfall.
 
 use crate::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
 use crate::compliance::{less_of, more_of};
@@ -17,33 +19,33 @@ use crate::types::{
     AccountId, Date, Fen, HeldReason, InstrumentCode, Quantity, Trade, TradeStatus,
 };
 
-/// Stands for the document where the rules leave no choice.
+/// The document reference that is recorded for a cover that the rules mandate.
 const BY_DUTY: &str = "default";
 
-/// What a trade needs, and where it comes from.
+/// The cover that a trade needs, by source.
 #[derive(Clone, Copy, Default)]
 struct Cover {
-    /// The seller's own.
+    /// The quantity taken from the seller's own registered position.
     registered: Quantity,
     lent: Option<(AccountId, Quantity)>,
-    /// All that the buyer lacks.
+    /// The buyer's whole cash shortfall.
     credit: Fen,
-    /// So much of that is the registry's own money.
+    /// The part of `credit` that comes from the registry's collected fees.
     fees: Fen,
 }
 
-/// Why a trade gets no cover.
+/// The outcome for a trade that is not covered: it stays held, or it fails.
 enum Uncovered {
     Waits,
     Fails,
 }
 
 impl Ledger {
-    /// Ends held trades, one after the other; says how each stands.
+    /// Covers or fails each held trade in turn, and returns the resulting statuses.
     pub(super) fn cover_or_fail(&mut self, date: Date, held: &[(u32, Trade)]) -> Vec<TradeResult> {
         let terms = self.cover_terms(date);
-        // Results that no event has yet. Each is written before the next cover, so that events
-        // are in the order in which money and tonnes moved.
+        // Results that are not in an event yet. They are recorded before the next cover, so that
+        // events follow the order in which money and allowances moved.
         let mut tried = Vec::new();
         let mut results = Vec::with_capacity(held.len());
         for (place, trade) in held {
@@ -76,7 +78,7 @@ impl Ledger {
         results
     }
 
-    /// Reads only.
+    /// Computes the cover for a trade, without changing any state.
     fn cover_of(&self, date: Date, trade: &Trade, terms: &CoverTerms) -> Result<Cover, Uncovered> {
         if self.is_delivery_blocked(trade) {
             return Err(Uncovered::Fails);
@@ -124,7 +126,8 @@ impl Ledger {
         })
     }
 
-    /// Whether a party's own time, counted like the day's window, is not over.
+    /// Returns whether a party's own deadline has not passed. It is `own_ms` after the start of the
+    /// day's top-up window.
     fn has_time(&self, date: Date, own_ms: i64) -> bool {
         self.days.get(&date).is_some_and(|day| {
             let longer = own_ms.saturating_sub(day.topup_window_ms);
@@ -166,7 +169,8 @@ impl Ledger {
         self.post_and_record(what, postings);
     }
 
-    /// Own money goes through the reserve, so that the buyer has one debt.
+    /// Covers the buyer's shortfall. Money from fees is first moved into the reserve, so that the
+    /// buyer has a single debt.
     fn cover_money(&mut self, date: Date, trade: &Trade, fees: Fen) -> TradeStatus {
         let bank = trade.buyer_bank;
         if fees.0 > 0 {
@@ -185,12 +189,12 @@ impl Ledger {
         }
         match self.use_reserve(date, trade.number, BY_DUTY) {
             Ok(_) => TradeStatus::Covered,
-            // A debt that no number can hold.
+            // The buyer's debt would overflow.
             Err(_) => TradeStatus::Held(HeldReason::CashShort),
         }
     }
 
-    /// To the account that holds the reserve's tonnes today.
+    /// Returns owed allowances to the account that currently holds the reserve's allowances.
     pub(crate) fn return_tonnes(
         &mut self,
         account: AccountId,
@@ -221,7 +225,7 @@ impl Ledger {
         Ok(MarketReceipt::TonnesReturned { owed }.into())
     }
 
-    /// What an account owes the reserve in tonnes, in order of instrument.
+    /// Iterates over the allowances that an account owes the reserve, in order of instrument.
     pub fn tonnes_owed_by(
         &self,
         account: AccountId,
@@ -248,7 +252,8 @@ impl Ledger {
     }
 }
 
-/// What each of two sources gives, in this order, if they have enough together.
+/// Draws `lacking` from two sources in the given order. Returns the amount from each source, or
+/// `None` if they cannot cover it together.
 fn drawn(mut lacking: i64, order: &[Source], sources: [(Source, i64); 2]) -> Option<[i64; 2]> {
     let mut given = [0; 2];
     for wanted in order {

@@ -1,8 +1,8 @@
-//! Delivery versus payment (货银对付), trade by trade and gross: each trade's
-//! tonnes and money move together or not at all.
+//! Gross delivery versus payment (货银对付), trade by trade. Each trade's allowances and money move
+//! atomically.
 //!
-//! It goes in steps that name their first trade: a step that is sent twice delivers once, and a
-//! new leader goes on where the log stands.
+//! Delivery runs in steps, and each step names its first trade. A repeated step therefore delivers
+//! nothing twice, and a new leader resumes where the log ends.
 
 use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};
@@ -21,18 +21,18 @@ pub(crate) struct Legs {
     buyer_holding: Holding,
     seller_cash: CashBalance,
     buyer_cash: CashBalance,
-    /// Whether nothing that the buyer bought of this instrument was pending.
+    /// Whether the buyer had no pending allowances of this instrument before the trade.
     first_pending_in: bool,
     /// New interbank positions of the paying and the receiving bank, if they differ.
     interbank: Option<(Fen, Fen)>,
 }
 
-/// What makes a trade's legs possible just before it settles.
+/// Extra money or allowances that become available to a trade just before it settles.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Help {
-    /// Money that the reserve gives the buyer.
+    /// Money that the reserve lends the buyer.
     pub(crate) credit: Fen,
-    /// Tonnes that leave a pledge of the seller.
+    /// Collateral that is taken from the seller's pledged position.
     pub(crate) from_pledge: Quantity,
 }
 
@@ -48,7 +48,7 @@ impl Ledger {
         let first = from_sequence.saturating_sub(1);
         let end = first.saturating_add(u64::from(max_trades)).min(day.last_sequence());
         let trade_count = day.last_sequence();
-        // Those before the cursor were tried before.
+        // Trades before the cursor have already been attempted.
         let tried_from = first.max(day.cursor);
         let results = match self.results_put_away(date, first, end) {
             Some(results) => results,
@@ -61,8 +61,8 @@ impl Ledger {
         Ok(Receipt::Delivered { from_sequence, trade_count, results })
     }
 
-    /// How the trades at these places stand, if the day is put away: nothing of it is tried
-    /// again.
+    /// If the day is evicted, returns the statuses of the trades in this index range. No trade of
+    /// an evicted day is attempted again.
     fn results_put_away(&self, date: Date, first: u64, end: u64) -> Option<Vec<TradeResult>> {
         let day = self.days.get(&date).filter(|day| day.is_put_away())?;
         let places = usize::try_from(first).ok()?..usize::try_from(end).ok()?;
@@ -70,8 +70,8 @@ impl Ledger {
         Some(day.whole().trades.slots.range(places).map(result).collect())
     }
 
-    /// Tries the trades at these places unless they were tried before; says
-    /// how each stands.
+    /// Attempts to deliver the trades in this index range that have not been attempted yet, and
+    /// returns the statuses of all of them.
     fn deliver_in_turn(&mut self, date: Date, first: u64, end: u64) -> Vec<TradeResult> {
         let places = usize::try_from(first).ok().zip(usize::try_from(end).ok());
         let Some((places, day)) = places.map(|(first, end)| first..end).zip(self.days.get(&date))
@@ -83,8 +83,8 @@ impl Ledger {
         let is_new = day.trades.slots.range(places.clone()).any(waits);
         let changing = if is_new { places.clone() } else { 0..0 };
         let Some(trades) = self.trades_mut(date, None, changing) else { return Vec::new() };
-        // Out of the day while accounts change, and back before anything else
-        // looks at it.
+        // Move the slots out of the day while the accounts are mutated. They are put back before
+        // any other code reads the day.
         let mut slots = std::mem::take(&mut trades.slots);
         let (mut delivered_now, mut held_now) = (0_u64, 0_u64);
         let mut results = Vec::with_capacity(places.len());
@@ -123,8 +123,8 @@ impl Ledger {
         results
     }
 
-    /// Writes down the trades tried now, which are those after `tried_from`, of
-    /// the results from `first` on.
+    /// Records the event for the newly attempted trades, whose sequence numbers are above
+    /// `tried_from`. `results` starts at index `first`.
     fn record_delivery(
         &mut self,
         date: Date,
@@ -165,7 +165,7 @@ impl Ledger {
         }
     }
 
-    /// Moves both legs, or nothing when one falls short.
+    /// Moves both legs of a trade, or nothing if either party is short.
     pub(crate) fn try_delivery(&mut self, trade: &Trade) -> TradeStatus {
         match self.legs(trade) {
             Ok(legs) => {
@@ -176,18 +176,18 @@ impl Ledger {
         }
     }
 
-    /// Whether a claim on the seller's or the buyer's account blocks the delivery.
+    /// Returns whether a claim on the seller's or the buyer's account blocks the delivery.
     pub(crate) fn is_delivery_blocked(&self, trade: &Trade) -> bool {
         let is_blocked = |party| self.blocker(Outflow::new(party, Purpose::Delivery)).is_some();
         is_blocked(trade.seller) || is_blocked(trade.buyer)
     }
 
-    /// What both legs lead to; reads only.
+    /// Computes the balances after both legs, without changing any state.
     pub(crate) fn legs(&self, trade: &Trade) -> Result<Legs, HeldReason> {
         self.legs_with(trade, Help::default())
     }
 
-    /// The same with help that comes just before.
+    /// Like `legs`, with the extra money or allowances in `help`.
     pub(crate) fn legs_with(&self, trade: &Trade, help: Help) -> Result<Legs, HeldReason> {
         if self.is_delivery_blocked(trade) {
             return Err(HeldReason::AccountFrozen);
@@ -211,8 +211,8 @@ impl Ledger {
         if buyer_cash.available < amount {
             return Err(cash);
         }
-        // From here on nothing can overflow: all positions together are what
-        // was issued, all money together is what was deposited.
+        // Nothing below can overflow: all positions add up to the issued quantity, and all money
+        // adds up to the deposits.
         let sub = |from: Fen| from.checked_sub(amount).ok_or(cash);
         let add = |to: Fen| to.checked_add(amount).ok_or(cash);
         seller_holding.trading = seller_holding.trading.checked_sub(trade.quantity).ok_or(goods)?;
@@ -238,7 +238,7 @@ impl Ledger {
         })
     }
 
-    /// Writes both legs; cannot fail.
+    /// Stores the balances of both legs. It cannot fail.
     pub(crate) fn post(&mut self, trade: &Trade, legs: &Legs) {
         if let Some(seller) = self.balances_mut(trade.seller) {
             seller.set_holding(trade.instrument, legs.seller_holding);
@@ -264,7 +264,7 @@ impl Ledger {
         }
     }
 
-    /// Changes where a trade stands, and the day's counters with it.
+    /// Sets a trade's status and updates the day's counters.
     pub(crate) fn set_status(&mut self, date: Date, place: u32, status: TradeStatus) {
         let at = usize::try_from(place).unwrap_or(usize::MAX);
         let trades = self.trades_mut(date, None, at..at.saturating_add(1));
@@ -287,7 +287,7 @@ impl Ledger {
 }
 
 impl DayHead {
-    /// The counter that trades of a status are in.
+    /// Returns the counter for trades with this status, if there is one.
     fn counter(&mut self, status: TradeStatus) -> Option<&mut u64> {
         match status {
             TradeStatus::Delivered | TradeStatus::Covered => Some(&mut self.delivered),
@@ -298,7 +298,7 @@ impl DayHead {
     }
 }
 
-/// Why a seller has too few tonnes to trade.
+/// Returns the reason why a seller's trading position is too small.
 fn shortage(held: &Holding, wanted: Quantity) -> HeldReason {
     let with = |encumbered| held.trading.checked_add(encumbered).unwrap_or(wanted);
     if with(held.pledged) >= wanted {

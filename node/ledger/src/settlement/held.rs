@@ -1,4 +1,4 @@
-//! Held trades: tried again after a top-up, or ended after the deadline.
+//! Held trades, which are retried after a top-up, or covered or failed after the deadline.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::settlement::day::Day;
 use crate::settlement::limits::HELD_TRADES_LIMIT;
 use crate::types::{Date, DayState, HeldReason, Trade, TradeNumber, TradeStatus};
 
-/// A held trade with its place in the day.
+/// A held trade, with its index in the day and the reason why it is held.
 type Held = (u32, Trade, HeldReason);
 
 impl Ledger {
@@ -79,7 +79,7 @@ impl Ledger {
     }
 }
 
-/// All the trades asked for, if every one is held.
+/// Returns the requested trades. Rejects the request unless every trade is held.
 fn held_trades(day: &Day, numbers: &[TradeNumber]) -> Result<Vec<Held>, Rejection> {
     const FIELD: &str = "trade_numbers";
     if numbers.is_empty() {

@@ -1,4 +1,5 @@
-//! One trade, delivered versus payment at once or refused.
+//! Immediate settlement: a single trade is either delivered versus payment immediately, or
+//! rejected.
 
 use crate::amount::format_yuan;
 use crate::ledger::Ledger;
@@ -11,16 +12,16 @@ use crate::settlement::delivery::{Help, Legs};
 use crate::settlement::trade::{Place, TradeCheck, check_number};
 use crate::types::{Date, HeldReason, Quantity, Trade, TradeStatus};
 
-/// A single trade that may settle, and what it leads to.
+/// A validated single trade, with the balances and totals that will result.
 pub(crate) struct SingleTrade {
     legs: Legs,
     tally: Tally,
-    /// First place of its batch.
+    /// Index of the first trade of the batch that the trade joins.
     first: u32,
 }
 
 impl Ledger {
-    /// Settles one trade, decided by the log entry `log_index`.
+    /// Settles one trade as part of the log entry `log_index`.
     pub(crate) fn settle_trade(
         &mut self,
         date: Date,
@@ -31,7 +32,8 @@ impl Ledger {
         Ok(self.settle_checked(date, trade, checked, log_index))
     }
 
-    /// That one trade may settle, so many of its tonnes coming out of a pledge.
+    /// Checks that a single trade can settle, with `from_pledge` of its allowances taken from the
+    /// seller's collateral.
     pub(crate) fn check_single(
         &self,
         date: Date,
@@ -67,7 +69,7 @@ impl Ledger {
         self.check_outflow(payment, "trade.buyer_account")
     }
 
-    /// Settles a trade that was checked; cannot fail.
+    /// Settles a validated trade. It cannot fail.
     pub(crate) fn settle_checked(
         &mut self,
         date: Date,
@@ -140,7 +142,7 @@ impl Ledger {
 }
 
 impl Day {
-    /// First place of the batch that an immediate trade of this log entry joins.
+    /// Returns the first index of the batch that an immediate trade of this log entry joins.
     fn immediate_batch(&self, log_index: u64) -> u32 {
         let next = place_number(self.trades.slots.len());
         let shares = self.trades.immediate_entry == Some(log_index);

@@ -1,14 +1,15 @@
-//! Bounds of commands, so that one entry's work is bounded.
+//! Size limits of commands, which bound the work per log entry.
 
-/// Trades in one chunk.
+/// Maximum number of trades in one chunk.
 pub const TRADES_PER_CHUNK_LIMIT: usize = 8_192;
-/// Trades that one delivery step tries.
+/// Maximum number of trades that one delivery step attempts.
 pub const DELIVERY_STEP_LIMIT: u32 = 8_192;
-/// Trades that one command tries again or ends.
+/// Maximum number of held trades that one command retries or fails.
 pub const HELD_TRADES_LIMIT: usize = 1_000;
-/// Dates in the list of holidays.
+/// Maximum number of dates in the list of holidays.
 pub const HOLIDAYS_LIMIT: usize = 400;
-/// Longest time for top-ups: seven days.
+/// Maximum length of the top-up window: seven days.
 pub const TOPUP_WINDOW_LIMIT_MS: i64 = 7 * 24 * 3_600 * 1_000;
-/// Objections of one account to one day, since version 9 of the rules: each holds up the market.
+/// Maximum number of objections per account and day, since version 9 of the rules. It is low
+/// because each open objection blocks the market.
 pub const OBJECTIONS_LIMIT: u32 = 3;

@@ -58,7 +58,7 @@ impl Ledger {
 }
 
 impl Day {
-    /// The stream's hash so far; computed again after amendments.
+    /// Returns the running hash of the stream, recomputing it after amendments.
     fn current_hasher(&self) -> TradesHasher {
         self.trades.hasher.clone().unwrap_or_else(|| {
             let mut hasher = TradesHasher::new(self.date);

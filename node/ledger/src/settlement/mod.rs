@@ -1,5 +1,5 @@
-//! The settlement day: open, trades in chunks, manifest, clearing,
-//! confirmation, delivery versus payment, held trades, statements, final.
+//! The settlement day. Its stages are opening, trades in chunks, manifest, clearing, confirmation,
+//! delivery versus payment, held trades, statements and finalization.
 
 pub(crate) mod amend;
 pub(crate) mod auction;

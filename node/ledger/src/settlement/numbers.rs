@@ -8,9 +8,9 @@ use crate::types::TradeNumber;
 
 /// Index of a day's trade numbers.
 ///
-/// An exchange counts its trades, so their numbers ascend, in the stream and
-/// among the immediate trades each. Those cost four bytes and no search; only
-/// a number that comes out of order goes into a tree.
+/// An exchange numbers its trades sequentially, so the numbers ascend within the stream and within
+/// the immediate trades. Such a number costs four bytes and is inserted without a search. Only a
+/// number that arrives out of order goes into a tree.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NumberIndex {
     stream: Ascending,
@@ -18,7 +18,7 @@ pub(crate) struct NumberIndex {
     late: BTreeMap<TradeNumber, u32>,
 }
 
-/// Places of trades whose numbers ascend.
+/// The indexes of trades whose numbers ascend.
 #[derive(Clone, Debug, Default)]
 struct Ascending {
     greatest: TradeNumber,
@@ -26,7 +26,7 @@ struct Ascending {
 }
 
 impl NumberIndex {
-    /// The place of a number among `slots`.
+    /// Returns the index in `slots` of the trade with this number.
     pub(crate) fn place(&self, number: TradeNumber, slots: &Segmented<Slot>) -> Option<u32> {
         [&self.stream, &self.immediate]
             .into_iter()
@@ -34,13 +34,13 @@ impl NumberIndex {
             .or_else(|| self.late.get(&number).copied())
     }
 
-    /// Whether the number is above every number so far.
+    /// Returns whether `number` is greater than every number in the index.
     pub(crate) fn is_above_all(&self, number: TradeNumber) -> bool {
-        // What came late is below what came before it.
+        // `late` need not be checked, because each of its numbers is below one of these two.
         number > self.stream.greatest && number > self.immediate.greatest
     }
 
-    /// Adds the number of the trade at `place`, which is not in the index yet.
+    /// Adds the number of the trade at index `place`. The number must not be in the index yet.
     pub(crate) fn insert(&mut self, number: TradeNumber, place: u32, immediate: bool) {
         let chain = if immediate { &mut self.immediate } else { &mut self.stream };
         if number > chain.greatest {
@@ -51,7 +51,7 @@ impl NumberIndex {
         }
     }
 
-    /// Numbers in the index.
+    /// Returns the count of numbers in the index.
     pub(crate) fn len(&self) -> usize {
         [self.stream.places.len(), self.immediate.places.len(), self.late.len()]
             .into_iter()

@@ -1,4 +1,4 @@
-//! Trading days: holidays, opening.
+//! Holidays, and the opening of a settlement day.
 
 use crate::calendar::{beijing_day_number, day_number, is_weekend};
 use crate::journal::EventKind;
@@ -78,7 +78,7 @@ impl Ledger {
                     format!("{last} is {state}; it must be FINAL before {date} opens"),
                 );
             }
-            // Raised after it was made final, which version 9 of the rules allows.
+            // Since version 9 of the rules, an objection can be raised after the day is final.
             let open = previous.open_objections();
             if open > 0 {
                 let message = format!("{last} has {open} objections without an answer");
@@ -88,14 +88,14 @@ impl Ledger {
         Ok(())
     }
 
-    /// Whether opening this date would leave an earlier trading day unsettled permanently.
+    /// Returns whether opening this date would leave an earlier trading day permanently unsettled.
     pub(crate) fn skips_a_day(&self, date: Date) -> bool {
         let last = self.days.last_key_value().map(|(last, _)| *last);
         last.and_then(|last| self.openable_day(last, date)).is_some_and(|first| first < date)
     }
 
-    /// The first of some past days that can still be opened: a trading day later than the
-    /// last settlement day.
+    /// Returns the first date from `from` to `to` that can still be opened, which is a trading day
+    /// after the last settlement day.
     pub(crate) fn openable_day(&self, from: Date, to: Date) -> Option<Date> {
         let first = self.days.last_key_value().map_or(from, |(last, _)| from.max(*last));
         let numbers = first.yyyymmdd()..=to.yyyymmdd();

@@ -1,21 +1,21 @@
-//! Index: the trades of each account on a day.
+//! The index of a cleared day's trades by account.
 
 use std::ops::Range;
 
 use crate::settlement::day::Day;
 use crate::types::{AccountId, Trade};
 
-/// Accounts of one block.
+/// Number of accounts per block.
 const BLOCK: usize = 4_096;
 
-/// An account's block and its place in it.
+/// Returns an account's block and its offset in that block.
 fn block(id: AccountId) -> (usize, u16) {
     let id = usize::try_from(id.0).unwrap_or(usize::MAX);
     (id / BLOCK, u16::try_from(id % BLOCK).unwrap_or_default())
 }
 
-/// Where the items of each of `count` keys begin when all are sorted by key,
-/// and where the last ones end.
+/// Returns the start offset of each of `count` keys when the items are sorted by key, followed by
+/// the end offset of the last key.
 fn starts<I: Iterator<Item = usize>>(count: usize, keys: impl Fn() -> I) -> Vec<usize> {
     let mut starts = vec![0_usize; count.saturating_add(1)];
     keys().for_each(|key| {
@@ -31,19 +31,19 @@ fn starts<I: Iterator<Item = usize>>(count: usize, keys: impl Fn() -> I) -> Vec<
     starts
 }
 
-/// Places of a day's trades by account, each account's in order of acceptance.
+/// The indexes of a day's trades, grouped by account and in order of acceptance within each
+/// account.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PlacesByAccount {
-    /// Where the places of an account begin, by its number; its number plus
-    /// one is where they end.
+    /// Offsets into `places`, by account number. Account `n` has the range from `starts[n]` to
+    /// `starts[n + 1]`.
     starts: Vec<u32>,
     places: Vec<u32>,
 }
 
 impl PlacesByAccount {
-    /// Puts every place among those of its block of accounts, and then, block
-    /// by block, among those of its account. Nothing is compared, and what is
-    /// written to at random stays small enough for the nearest cache.
+    /// Builds the index with a two-pass counting sort: first by block of accounts, then by account
+    /// within each block. This keeps the randomly written memory small enough for the L1 cache.
     fn new<'a>(trades: impl Iterator<Item = (u32, &'a Trade)> + Clone, accounts: usize) -> Self {
         let sides = || trades.clone().flat_map(|(place, t)| [(t.buyer, place), (t.seller, place)]);
         let blocks = accounts.checked_div(BLOCK).unwrap_or_default().saturating_add(1);
@@ -69,14 +69,14 @@ impl PlacesByAccount {
         all
     }
 
-    /// Sorts the places of a block by account and notes where each account's begin.
+    /// Sorts one block's trade indexes by account, and appends each account's start offset.
     fn sort_block(&mut self, range: Range<usize>, ids_in_block: &[u16]) {
         let first = u32::try_from(range.start).unwrap_or(u32::MAX);
         let Some(places) = self.places.get_mut(range) else { return };
         let unsorted = places.to_vec();
         let mut next = starts(BLOCK, || ids_in_block.iter().map(|id| usize::from(*id)));
         let begin = |at: &usize| first.saturating_add(u32::try_from(*at).unwrap_or(u32::MAX));
-        // The last is where the next block begins.
+        // The last offset is the previous block's end, which equals this block's first start.
         self.starts.truncate(self.starts.len().saturating_sub(1));
         self.starts.extend(next.iter().map(begin));
         for (id, place) in ids_in_block.iter().zip(unsorted) {
@@ -88,7 +88,7 @@ impl PlacesByAccount {
         }
     }
 
-    /// Places of the trades that an account bought or sold in.
+    /// Returns the indexes of the trades in which an account is buyer or seller.
     pub(crate) fn of(&self, account: AccountId) -> &[u32] {
         let bound = |at: Option<u32>| {
             let at = at.and_then(|at| usize::try_from(at).ok())?;
@@ -100,7 +100,7 @@ impl PlacesByAccount {
 }
 
 impl Day {
-    /// Places of the counted trades by account.
+    /// Builds the index of the day's trades by account, without voided trades.
     pub(crate) fn index_by_account(&self, accounts: usize) -> PlacesByAccount {
         PlacesByAccount::new(self.counted_trades(), accounts)
     }

@@ -1,5 +1,7 @@
-//! Index: the trades of each account before a day is cleared. Whoever asks brings it up to
-//! the last trade, so that taking trades costs nothing, and asking again next to nothing.
+//! The index of a day's trades by account, before the day is cleared.
+//!
+//! It is updated lazily by each query. Accepting trades therefore costs nothing, and a repeated
+//! query is cheap.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -7,31 +9,31 @@ use crate::segmented::Segmented;
 use crate::settlement::day::Slot;
 use crate::types::AccountId;
 
-/// Places of a day's trades by account. A trade that got another buyer or seller needs a
-/// new one.
+/// The indexes of a day's trades by account. It must be rebuilt when an amendment changes a trade's
+/// buyer or seller.
 #[derive(Debug, Default)]
 pub(crate) struct PlacesSoFar(Mutex<Chains>);
 
-/// From each trade to the one before it of the same account. A trade is meant by its place
-/// plus one, 0 is none.
+/// Linked lists from each trade to the same account's previous trade. A link is the trade's index
+/// plus one, and 0 ends a list.
 #[derive(Debug, Default)]
 struct Chains {
-    /// The last trade by account number.
+    /// Each account's last trade, by account number.
     last: Vec<u32>,
-    /// By place, of the buyer and of the seller.
+    /// For each trade, the previous trade of its buyer and of its seller.
     before: Vec<[u32; 2]>,
 }
 
 impl Clone for PlacesSoFar {
-    /// Empty: it is built again when somebody asks.
+    /// Returns an empty index, which the next query rebuilds.
     fn clone(&self) -> Self {
         Self::default()
     }
 }
 
 impl PlacesSoFar {
-    /// Places of the trades that an account buys or sells in, in order of acceptance,
-    /// voided ones included.
+    /// Returns the indexes of the trades in which an account is buyer or seller, in order of
+    /// acceptance and including voided trades.
     pub(crate) fn of(&self, account: AccountId, slots: &Segmented<Slot>) -> Vec<u32> {
         let mut chains = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for slot in slots.range(chains.before.len()..slots.len()) {

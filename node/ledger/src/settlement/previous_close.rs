@@ -1,4 +1,4 @@
-//! An instrument that returns after a gap: the exchange names the base of its limits anew.
+//! When an instrument trades again after a gap, the exchange sets a new base for its price limits.
 
 use crate::amount::format_price;
 use crate::calendar::day_after;
@@ -45,7 +45,8 @@ impl Ledger {
         self.day_receipt(date)
     }
 
-    /// The settlement day before, if it had listed trades and no trading day lies between.
+    /// Returns the previous settlement day, if the instrument had listed trades on it and no
+    /// trading day has been skipped since.
     fn listed_without_gap(&self, instrument: InstrumentCode, date: Date) -> Option<Date> {
         let (last, day) = self.days.range(..date).next_back()?;
         day.prices.get(&instrument)?.range?;

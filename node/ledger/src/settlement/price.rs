@@ -1,28 +1,31 @@
-//! The day's price line, from which the close and the next limits come.
+//! A day's price line, which determines the close and the next day's price limits.
 
 use crate::parameters::Percent;
 use crate::publication::{Volume, Volumes};
 use crate::types::{Fen, LedgerTime, Price, Quantity, Trade, TradeKind};
 
-/// Open, high, low and sums of one instrument on one day.
+/// The open, high, low and volumes of one instrument on one day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct PriceLine {
     pub(crate) previous_close: Price,
-    /// Of listed trades; `None` without one.
+    /// The price range of the listed trades, or `None` if there are none.
     pub(crate) range: Option<PriceRange>,
     pub(crate) listed_quantity: Quantity,
     pub(crate) listed_amount: Fen,
     pub(crate) block_quantity: Quantity,
     pub(crate) block_amount: Fen,
     pub(crate) auction: Volume,
-    /// When the listed trade was made that opens the day; before any, the last time there is.
-    /// A line from before version 9 of the rules has none, and opens with the first to arrive.
+    /// The time of the earliest listed trade, which sets the opening price, or the maximum time if
+    /// there is none yet.
+    ///
+    /// It is `None` for a line from before version 9 of the rules, where the first trade to arrive
+    /// sets the opening price.
     pub(crate) opened_at: Option<LedgerTime>,
-    /// Whether the manifest agreed with the stream.
+    /// Whether the day's manifest was accepted, which settles the close.
     pub(crate) settled: bool,
 }
 
-/// Listed prices of one day.
+/// The open, high and low of one day's listed trades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct PriceRange {
     pub(crate) open: Price,
@@ -45,12 +48,13 @@ impl PriceLine {
         }
     }
 
-    /// One that opens with the earliest trade, or with the first to arrive.
+    /// Creates an empty line. The opening price comes from the earliest trade if `by_time` is set,
+    /// and otherwise from the first trade to arrive.
     pub(crate) fn opening(previous_close: Price, by_time: bool) -> Self {
         Self { opened_at: by_time.then_some(LedgerTime(i64::MAX)), ..Self::new(previous_close) }
     }
 
-    /// As it was before its first trade.
+    /// Returns the line as it was before its first trade.
     pub(crate) fn emptied(&self) -> Self {
         Self::opening(self.previous_close, self.opened_at.is_some())
     }
@@ -67,7 +71,7 @@ impl PriceLine {
         self.volumes().all().quantity.0 > 0
     }
 
-    /// With one more trade, unless a sum overflows.
+    /// Returns the line with `trade` added, or `None` on overflow.
     pub(crate) fn with(mut self, trade: &Trade) -> Option<Self> {
         let amount = trade.amount()?;
         match trade.kind {
@@ -100,15 +104,16 @@ impl PriceLine {
         Some(self)
     }
 
-    /// Volume-weighted average of the listed trades, rounded half up to 0.01;
-    /// without a listed trade the previous close.
+    /// Returns the close: the volume-weighted average price of the listed trades, rounded half up
+    /// to 0.01 yuan. Without listed trades, it is the previous close.
     pub(crate) fn close(&self) -> Price {
         divide_half_up(i128::from(self.listed_amount.0), i128::from(self.listed_quantity.0))
             .map_or(self.previous_close, Price)
     }
 }
 
-/// Lowest and highest price within a band, rounded half up to the tick.
+/// Returns the lowest and the highest price within `band` of the previous close, rounded half up to
+/// the tick.
 pub(crate) fn limits(band: Percent, previous_close: Price) -> Option<(Price, Price)> {
     let whole = Percent::WHOLE.0;
     let at = |part: u32| {
@@ -118,7 +123,8 @@ pub(crate) fn limits(band: Percent, previous_close: Price) -> Option<(Price, Pri
     Some((at(whole.checked_sub(band.0)?)?, at(whole.checked_add(band.0)?)?))
 }
 
-/// Rounds a quotient of non-negative numbers half up; `None` when it has no i64.
+/// Divides non-negative numbers and rounds half up. Returns `None` if the divisor is zero or the
+/// result does not fit in an `i64`.
 pub(crate) fn divide_half_up(dividend: i128, divisor: i128) -> Option<i64> {
     let doubled = dividend.checked_mul(2)?.checked_add(divisor)?;
     i64::try_from(doubled.checked_div(divisor.checked_mul(2)?)?).ok()
@@ -133,7 +139,7 @@ mod tests {
         let rows = [
             (Percent(3_000), 4_316, 3_021, 5_611), // -30 % of 43.16 is 30.212, +30 % 56.108
             (Percent(1_000), 4_316, 3_884, 4_748), // 38.844, 47.476
-            (Percent(1_000), 4_305, 3_875, 4_736), // 38.745 and 47.355: halves go up
+            (Percent(1_000), 4_305, 3_875, 4_736), // 38.745 and 47.355: halves round up
             (Percent(1_000), 4_306, 3_875, 4_737), // 38.754, 47.366
             (Percent(3_000), 4_306, 3_014, 5_598),
             (Percent(1_000), 1, 1, 1),

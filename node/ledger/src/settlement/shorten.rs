@@ -10,11 +10,12 @@ use crate::rejection::{Reason, Rejection};
 use crate::text;
 use crate::types::{Date, DayState, LedgerTime};
 
-/// The least time that the parties have left after the window is shortened: 30 minutes.
+/// The minimum time that the parties have left after the window is shortened: 30 minutes.
 pub const TOPUP_NOTICE_MS: i64 = 30 * 60 * 1_000;
 
 impl Ledger {
-    /// If the approval comes too late for `deadline`, the window ends after the notice period.
+    /// Moves the top-up deadline to `deadline`, or to the end of the notice period if that is
+    /// later.
     pub(crate) fn shorten_topups(
         &mut self,
         date: Date,

@@ -1,4 +1,4 @@
-//! The end of a day: statements, objections, final.
+//! The end of a settlement day: statements, objections and finalization.
 
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -15,12 +15,13 @@ use crate::types::{AccountId, Date, DayState};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Objection {
     pub(crate) text: String,
-    /// The registry's answer.
+    /// The registry's resolution, or `None` while the objection is open.
     pub(crate) resolution: Option<String>,
 }
 
 impl Ledger {
-    /// Issuing statements again changes nothing and succeeds.
+    /// Records that the day's statements were issued. Repeating the command succeeds and changes
+    /// nothing.
     pub(crate) fn issue_statements(&mut self, date: Date) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
         refuse_held(day)?;
@@ -134,7 +135,8 @@ impl Ledger {
 }
 
 impl Day {
-    /// Whether the account bought or sold on this day; known from the clearing on.
+    /// Returns whether the account bought or sold on this day. The result is valid only after the
+    /// clearing.
     fn has_trade_of(&self, account: AccountId) -> bool {
         !self.trades.by_account.of(account).is_empty()
     }

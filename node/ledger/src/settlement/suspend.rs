@@ -1,5 +1,5 @@
-//! Suspension: two registry officers stop a day, and resume it. Held trades can be paid
-//! for no time that a suspension took away.
+//! Two registry officers can suspend and resume a settlement day. A suspension does not reduce the
+//! time for topping up held trades.
 
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -21,7 +21,8 @@ impl Ledger {
 
         self.change(record::Day(date), |day| {
             if topups_wait && day.held > 0 {
-                // What is over stays so.
+                // Clear a running deadline, so that the window restarts on resumption. An expired
+                // deadline stays.
                 day.topup_deadline = day.topup_deadline.filter(|deadline| now > *deadline);
             }
             day.suspended_from = Some(day.state);
@@ -43,7 +44,7 @@ impl Ledger {
         self.change(record::Day(date), |day| {
             let Some(state) = day.suspended_from.take() else { return };
             day.state = state;
-            // Stopped when the day was: see suspending it.
+            // `suspend_day` cleared the deadline, so restart the top-up window.
             if state == DayState::Delivered && day.held > 0 && day.topup_deadline.is_none() {
                 day.begin_topups(now);
             }

@@ -1,4 +1,4 @@
-//! What makes a trade valid, however it came in.
+//! Validation of trades, shared by chunks, immediate trades and amendments.
 
 use std::collections::BTreeMap;
 
@@ -13,14 +13,14 @@ use crate::rules::REAL_MARKET;
 use crate::settlement::day::Day;
 use crate::types::{InstrumentCode, Price, Quantity, Trade, TradeKind};
 
-/// Where in a request a trade stands, to name the field at fault.
+/// The location of a trade in its request. Rejections use it to name the field at fault.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Place {
-    /// In a chunk, from 0.
+    /// In a chunk, at this zero-based index.
     Chunk(usize),
-    /// Alone.
+    /// The only trade of an immediate settlement request.
     Immediate,
-    /// As the replacement of a disputed trade.
+    /// The replacement in an amendment.
     Replacement,
 }
 
@@ -34,7 +34,7 @@ impl Place {
     }
 }
 
-/// Refuses number 0 and, against a trade of the same number, any second use.
+/// Rejects trade number 0, and a number that an `earlier` trade has already used.
 pub(crate) fn check_number(
     trade: &Trade,
     earlier: Option<&Trade>,
@@ -64,20 +64,21 @@ pub(crate) fn check_number(
     }
 }
 
-/// Checks the trades of one day, everything but their numbers.
+/// Validates the trades of one day, except for their trade numbers.
 pub(crate) struct TradeCheck<'a> {
     ledger: &'a Ledger,
     day: &'a Day,
     day_number: i64,
-    /// Of the last trade's instrument: trades of one instrument come together.
+    /// The cached terms of the previous trade's instrument. Trades of one instrument usually arrive
+    /// together.
     terms: Option<Terms>,
-    /// The seller did not choose to sell, so its restrictions do not count.
+    /// Whether the sale is forced, in which case the seller's restrictions do not apply.
     is_forced: bool,
-    /// Tonnes under the notices that were met so far, by their numbers.
+    /// The running traded quantity of each auction notice encountered so far, by notice number.
     auctioned: BTreeMap<u32, Quantity>,
 }
 
-/// What trades of one instrument must keep to.
+/// The limits that apply to one instrument's trades on the day.
 struct Terms {
     instrument: InstrumentCode,
     previous_close: Price,
@@ -129,7 +130,7 @@ impl<'a> TradeCheck<'a> {
             }
         }
         let sale = Outflow::new(trade.seller, Purpose::OrdinarySale);
-        // The field's name is built only for a rejection, because every trade comes here.
+        // This runs for every trade, so the field's name is built only when the trade is rejected.
         if ledger.blocker(sale).is_some()
             && forced.is_none()
             && !ledger.is_sellers_auction(day.date, trade)
@@ -217,7 +218,8 @@ impl<'a> TradeCheck<'a> {
         Ok(())
     }
 
-    /// An auction has no threshold and no band, but its notice.
+    /// Validates an auction trade. Its notice applies instead of the size threshold and the price
+    /// band.
     fn auction(&mut self, trade: &Trade, place: Place) -> Result<(), Rejection> {
         let (ledger, date) = (self.ledger, self.day.date);
         let refuse =
@@ -243,7 +245,7 @@ impl<'a> TradeCheck<'a> {
                 format!("price {price} is outside the limits of auction {number} of {date}");
             return refuse(Reason::PriceLimit, "price_yuan", message);
         }
-        // A replacement takes the place of the trade with its number.
+        // Exclude any existing trade with this number, because a replacement supersedes it.
         let sum = self.auctioned.entry(number);
         let sum = sum.or_insert_with(|| ledger.auctioned(notice, Some(trade.number)));
         match sum.checked_add(trade.quantity).filter(|all| *all <= notice.quantity) {

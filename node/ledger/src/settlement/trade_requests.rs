@@ -1,6 +1,7 @@
-//! An entry of nothing but single trades, which is what a busy exchange sends. Each is applied
-//! as any command is; they only share what is made anew for other commands, and the waits for
-//! memory.
+//! A fast path for log entries that contain only immediate trades, as a busy exchange sends them.
+//!
+//! Each trade is applied like any other command. The trades only share allocations and the
+//! prefetching of memory.
 
 use crate::command::Command;
 use crate::entry::{Entry, Request};
@@ -9,10 +10,10 @@ use crate::receipt::Answer;
 use crate::request_index::RequestKey;
 use crate::types::{Date, LedgerTime, Trade};
 
-/// Each has two accounts.
+/// Number of trades that are prefetched together. Each trade has two accounts.
 const TOGETHER: usize = READ_AHEAD / 2;
 
-/// Requests to settle a trade at once that share a log entry; the fields are those of [`Entry`].
+/// Immediate settlement requests that share one log entry. The other fields are as in [`Entry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TradeRequests<'a> {
     pub term: u64,
@@ -22,7 +23,7 @@ pub struct TradeRequests<'a> {
     pub requests: Vec<TradeRequest<'a>>,
 }
 
-/// One of them, written in its canonical form, with its texts where they lie.
+/// One immediate settlement request that was sent in canonical form. Its texts are borrowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeRequest<'a> {
     pub actor: &'a str,
@@ -33,7 +34,8 @@ pub struct TradeRequest<'a> {
 }
 
 impl Ledger {
-    /// The answers and the state that [`Ledger::apply`] gives for one after the other.
+    /// Applies all the requests. The responses and the resulting state are the same as from calling
+    /// [`Ledger::apply`] for each request in order.
     pub fn apply_trade_requests(&mut self, all: &TradeRequests<'_>) -> Vec<Answer> {
         let TradeRequests { term, log_index, proposed_at, salt, .. } = *all;
         let Some(&TradeRequest { date, trade, .. }) = all.requests.first() else {

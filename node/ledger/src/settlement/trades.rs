@@ -1,6 +1,5 @@
-//! Where a day's trades are: with the ledger for as long as anything can happen to them,
-//! put away once the day is finished. Then they are read back for whoever asks, and
-//! nobody can tell.
+//! The storage of a day's trades. They stay in memory while they can change, and are evicted once
+//! the day is finished. Evicted trades are reloaded transparently on demand.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, OnceLock};
@@ -16,50 +15,50 @@ use crate::settlement::places_so_far::PlacesSoFar;
 use crate::types::{AccountId, Date, DayState, TradeStatus};
 use crate::views::TradeRecord;
 
-/// A day's trades and what finds them.
+/// A day's trades and their indexes.
 #[derive(Clone, Debug)]
 pub(crate) struct Trades {
-    /// Every trade in order of acceptance; its place is its sequence less one.
+    /// Every trade in order of acceptance. A trade's index is its sequence number minus one.
     pub(crate) slots: Segmented<Slot>,
-    /// How the trades came.
+    /// The batches in which the trades arrived.
     pub(crate) batches: Vec<Batch>,
-    /// Chunks taken; the place is the chunk's number less one.
+    /// The accepted chunks. A chunk's index is its number minus one.
     pub(crate) chunks: Vec<ChunkMark>,
-    /// Index: place by trade number.
+    /// Finds a trade's index by its trade number.
     pub(crate) numbers: NumberIndex,
     /// Running hash of the stream; `None` when amendments made it stale.
     pub(crate) hasher: Option<TradesHasher>,
-    /// Index: places by account, from the clearing on.
+    /// Finds an account's trades, once the day is cleared.
     pub(crate) by_account: PlacesByAccount,
-    /// The same before the clearing.
+    /// Finds an account's trades before the day is cleared.
     pub(crate) by_account_so_far: PlacesSoFar,
-    /// Log entry of the last immediate trade; those of one entry share a batch.
+    /// Log index of the last immediate trade. The immediate trades of one log entry share a batch.
     pub(crate) immediate_entry: Option<u64>,
 }
 
-/// A day's trades, wherever they are. Whoever takes them for granted must know from the
-/// day's state that it is not finished; all others ask [`Day::whole`].
+/// A day's trades, either in memory or evicted. Dereference it only if the day's state shows that
+/// the day is not finished. Otherwise use [`Day::whole`].
 #[derive(Clone, Debug)]
 pub(crate) enum Kept {
     Here(Box<Trades>),
     Away(Away),
 }
 
-/// What stays of trades that were put away.
+/// The data that stays in memory for an evicted day's trades.
 #[derive(Clone, Debug)]
 pub(crate) struct Away {
-    /// How many there are, voided ones included.
+    /// Number of trades, including voided trades.
     pub(crate) count: u64,
-    /// Chunks that they came in, and others beside them.
+    /// Number of chunks that the day accepted.
     pub(crate) chunks: u32,
-    /// Where they are read back from.
+    /// The store from which the trades are reloaded.
     pub(crate) store: DayStore,
-    /// What accounts sold less what they bought, once somebody asked.
+    /// Each account's net sales, computed on first use.
     pub(crate) sales: OnceLock<Arc<NetSales>>,
 }
 
 impl Kept {
-    /// None yet.
+    /// Creates an empty list of trades.
     pub(crate) fn none(date: Date) -> Self {
         Self::Here(Box::new(Trades {
             slots: Segmented::default(),
@@ -92,8 +91,8 @@ impl Deref for Kept {
     type Target = Trades;
 
     /// # Panics
-    /// When they are put away: a rule that went on without them would decide otherwise
-    /// than on a node that still has them.
+    /// Panics if the trades are evicted. A rule that continued without them would decide
+    /// differently from a node that still has them in memory.
     fn deref(&self) -> &Trades {
         match self {
             Self::Here(trades) => trades,
@@ -104,7 +103,7 @@ impl Deref for Kept {
 
 impl DerefMut for Kept {
     /// # Panics
-    /// When they are put away, for nothing changes them any more.
+    /// Panics if the trades are evicted, because evicted trades must never change.
     fn deref_mut(&mut self) -> &mut Trades {
         match self {
             Self::Here(trades) => trades,
@@ -113,7 +112,7 @@ impl DerefMut for Kept {
     }
 }
 
-/// A day with its trades.
+/// A day whose trades are available, either from the ledger or reloaded from the store.
 #[derive(Debug)]
 pub(crate) enum WholeDay<'a> {
     Here(&'a Day),
@@ -132,13 +131,14 @@ impl Deref for WholeDay<'_> {
 }
 
 impl WholeDay<'_> {
-    /// Trades that an account buys or sells in, voided ones left out, in order of acceptance.
+    /// Returns the trades in which an account is buyer or seller, in order of acceptance and
+    /// without voided trades.
     pub(crate) fn trades_of(&self, account: AccountId) -> Vec<TradeRecord> {
         let trades = &*self.trades;
         let places = match self {
             Self::Here(day) if day.clearing.is_some() => trades.by_account.of(account).to_vec(),
             Self::Here(_) => trades.by_account_so_far.of(account, &trades.slots),
-            // Looking at every trade is cheaper than an index for the few who ask.
+            // Queries of evicted days are rare, so scanning is cheaper than building an index.
             Self::ReadBack(_) => {
                 let sides = |slot: &Slot| [slot.trade.buyer, slot.trade.seller];
                 let all = (0_u32..).zip(trades.slots.iter());
@@ -151,10 +151,11 @@ impl WholeDay<'_> {
 }
 
 impl Day {
-    /// The day with its trades, which are read back if they were put away.
+    /// Returns the day with its trades, reloading them if they were evicted.
     ///
     /// # Panics
-    /// When they cannot be read back as they were: without them no answer is right.
+    /// Panics if the trades cannot be reloaded intact, because no correct response is possible
+    /// without them.
     pub(crate) fn whole(&self) -> WholeDay<'_> {
         match &self.trades {
             Kept::Here(_) => WholeDay::Here(self),
@@ -169,8 +170,8 @@ impl Day {
         matches!(self.trades, Kept::Away(_))
     }
 
-    /// Lets go of the trades if the day is final. A later day must be there: until then
-    /// people look at this one.
+    /// Evicts the trades if the day is final. Call it only when a later day exists, because the
+    /// last day is still queried often.
     pub(crate) fn put_away(&mut self, store: &DayStore) {
         if self.state != DayState::Final || self.is_put_away() {
             return;
