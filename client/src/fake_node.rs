@@ -1,7 +1,7 @@
 //! A fake node for unit tests. It responds according to a script and records the requests.
 //!
 //! It handles messages as raw bytes and dispatches on the RPC name, because generated servers for
-//! every service took longer to compile than the tests took to run.
+//! every service took longer to compile than the tests themselves.
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};

@@ -1,4 +1,5 @@
-//! A sealed override as the nodes of both cities signed it: whether they say the same.
+//! Fetches and verifies a sealed failover override: the statements that nodes of both cities signed
+//! must agree.
 
 pub use registry_core::sealed_override::*;
 
@@ -8,7 +9,8 @@ use crate::error::ClientError;
 use crate::operator::OperatorClient;
 
 impl OperatorClient {
-    /// What one node signs of an override; `None` while its ledger does not have it.
+    /// Fetches one node's signed statement of an override. Returns `None` if the node's ledger does
+    /// not contain the override yet.
     ///
     /// # Errors
     /// Any [`ClientError`].

@@ -1,4 +1,5 @@
-//! Single trades. All callers of one connector [share a stream](crate::shared_stream).
+//! Settlement of single trades. All callers of one connector
+//! [share a stream](crate::shared_stream).
 
 use futures::future::BoxFuture;
 use prost::Message as _;
@@ -13,14 +14,15 @@ use crate::leader::{Attempt, Call};
 use crate::shared_stream::{Opened, Question, Requests, empty, refused};
 use crate::ticket::Way;
 
-/// Larger requests go in a call of their own; a trade has below 300 bytes.
+/// Maximum size of a request on the shared stream. Larger requests use their own call. A valid
+/// trade is under 300 bytes.
 const SHARED_BYTES: usize = 4 << 10;
 
 pub(crate) async fn settle_trade(
     connector: &Connector,
     request: SettleTradeRequest,
 ) -> Result<SettleTradeReply, ClientError> {
-    // What is no trade could break the stream for all who share it.
+    // An oversized request could break the stream for every caller that shares it.
     if request.encoded_len() > SHARED_BYTES {
         return Box::pin(settle_alone(connector, request)).await;
     }
@@ -30,7 +32,7 @@ pub(crate) async fn settle_trade(
     connector.call(call, Route::Leader, send).await
 }
 
-/// In a call of its own.
+/// Settles a trade with a unary call instead of the shared stream.
 async fn settle_alone(
     connector: &Connector,
     request: SettleTradeRequest,

@@ -1,5 +1,5 @@
-//! One stream per node for all callers of a connector, so that a request costs two messages and
-//! not a whole call. Each is still a request of its own, with its own answer and attempts.
+//! One stream per node, shared by all callers of a connector, so that a request costs two messages
+//! instead of a whole call. Each request still has its own response and its own retries.
 
 use std::collections::{HashMap, VecDeque};
 use std::mem::take;
@@ -19,13 +19,14 @@ use crate::error::{Failure, classify};
 use crate::leader::Attempt;
 use crate::ticket::{Ticket, Way};
 
-/// Requests that may wait for their turn on a stream.
+/// Maximum number of requests queued for one stream.
 const QUEUE: usize = 4_096;
-/// So long a stream takes requests. A node looks at certificate, cluster and recovery epoch when
-/// one is opened.
+/// How long a stream accepts new requests. It is limited because a node checks the TLS certificate,
+/// cluster id and recovery epoch when a stream is opened.
 const OPEN_FOR: Duration = Duration::from_secs(10);
 
-/// A type of its own: of a bare trait object the compiler cannot prove that a call is `Send`.
+/// A stream of requests. It is a newtype because, with a bare trait object, the compiler cannot
+/// prove that the call is `Send`.
 pub(crate) struct Requests<Q>(BoxStream<'static, Q>);
 
 impl<Q> Stream for Requests<Q> {
@@ -38,15 +39,15 @@ impl<Q> Stream for Requests<Q> {
 
 pub(crate) type Opened<Q> = Result<Response<Streaming<<Q as Question>::Item>>, Status>;
 
-/// A request of which a node answers a stream, in its order.
+/// A request type that can be sent over a stream, on which the node responds in order.
 pub(crate) trait Question: Sized + Send + 'static {
-    /// What the node sends for each.
+    /// The message that the node sends for each request.
     type Item: Send;
     type Reply: Send;
 
     fn open(way: Way, requests: Request<Requests<Self>>) -> BoxFuture<'static, Opened<Self>>;
 
-    /// As a call of its own would have ended.
+    /// Converts a stream item to the result that a unary call would have returned.
     fn reply(item: Self::Item) -> Result<Self::Reply, Status>;
 }
 
@@ -55,7 +56,7 @@ pub(crate) fn refused(Refusal { code, message, status }: Refusal) -> Status {
 }
 
 pub(crate) fn empty() -> Status {
-    Status::internal("the node's answer is empty")
+    Status::internal("the node's response is empty")
 }
 
 type Answer<Q> = oneshot::Sender<Result<Response<<Q as Question>::Reply>, Status>>;
@@ -66,7 +67,7 @@ struct Asked<Q: Question> {
     ticket: Ticket,
 }
 
-/// A stream that takes requests, and since when.
+/// The request queue of an open stream, and the time at which the stream was opened.
 type Open<Q> = (mpsc::Sender<Asked<Q>>, Instant);
 
 /// The open streams of a connector, by node.
@@ -87,7 +88,8 @@ impl<Q: Question> std::fmt::Debug for SharedStreams<Q> {
 }
 
 impl<Q: Question> SharedStreams<Q> {
-    /// The next requests open new streams; those that are open end with their answers.
+    /// Makes later requests open new streams. The existing streams end after their outstanding
+    /// responses.
     pub(crate) fn forget(&self) {
         self.by_node.lock().unwrap_or_else(PoisonError::into_inner).clear();
     }
@@ -99,14 +101,14 @@ impl<Q: Question> SharedStreams<Q> {
     ) -> Result<Response<Q::Reply>, Status> {
         let (answer, answered) = oneshot::channel();
         let asked = Asked { request, answer, ticket: attempt.channel.ticket().clone() };
-        // Unless it is sent nothing can have been applied, but a stream that
-        // just broke may have taken it: the retry decides, under the same id.
+        // A stream that just broke may have sent the request. The retry with the same request id
+        // resolves the outcome.
         let broken = || Status::unavailable("the stream to the node broke");
         self.stream_to(&attempt).send(asked).await.map_err(|_| broken())?;
         answered.await.map_err(|_| broken())?
     }
 
-    /// The stream to a node; a new one unless one is open.
+    /// Returns the stream to a node, and opens a new one if there is no usable stream.
     fn stream_to(&self, attempt: &Attempt) -> mpsc::Sender<Asked<Q>> {
         let mut streams = self.by_node.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((open, since)) = streams.get(&attempt.node)
@@ -122,15 +124,15 @@ impl<Q: Question> SharedStreams<Q> {
     }
 }
 
-/// One stream's questions.
+/// The pending requests of one stream.
 struct Questions<Q: Question> {
-    /// Not sent yet.
+    /// Requests that have not been sent yet.
     asked: mpsc::Receiver<Asked<Q>>,
-    /// Who waits for what was sent, in order.
+    /// The response channels of the sent requests, in order.
     unanswered: VecDeque<Answer<Q>>,
 }
 
-/// Carries one stream until it breaks or nobody can ask any more.
+/// Drives one stream until it breaks or all its senders are dropped.
 async fn run<Q: Question>(attempt: Attempt, asked: mpsc::Receiver<Asked<Q>>) {
     let questions = Arc::new(Mutex::new(Questions { asked, unanswered: VecDeque::new() }));
     let sending = Arc::clone(&questions);
@@ -148,7 +150,7 @@ async fn run<Q: Question>(attempt: Attempt, asked: mpsc::Receiver<Asked<Q>>) {
                     unanswered.push_back(answer);
                     return Poll::Ready(Some(request));
                 }
-                // Whoever gave it up counts on that it is never sent.
+                // The caller abandoned this request and relies on it never being sent.
                 Some(_) => {}
                 None => return Poll::Ready(None),
             }
@@ -161,12 +163,13 @@ async fn run<Q: Question>(attempt: Attempt, asked: mpsc::Receiver<Asked<Q>>) {
     }
 }
 
-/// The end of a stream is nobody's answer: what ended it may have been another
-/// caller's request. It only says that the question is to be retried, and
-/// whether the node was reached at all.
+/// Converts a stream's failure into the status for each waiting caller.
+///
+/// Another caller's request may have caused the failure, so it is not a response. It only indicates
+/// that the request should be retried, and whether the node was reached.
 fn broken(failure: Status) -> Status {
     match failure.code() {
-        // Who may not open the stream may not ask at all.
+        // A caller that may not open the stream may not make the request either.
         Code::Unavailable | Code::Unauthenticated | Code::PermissionDenied => failure,
         _ if of_other_cluster(&failure) => failure,
         _ => Status::unavailable(format!("the stream to the node broke: {}", failure.message())),
@@ -182,8 +185,8 @@ fn lock<Q: Question>(questions: &Mutex<Questions<Q>>) -> MutexGuard<'_, Question
 }
 
 impl<Q: Question> Questions<Q> {
-    /// Everyone who waits: whether anything was sent is for the stream's failure
-    /// to say. Whoever asks from now on opens another stream.
+    /// Closes the queue and returns all waiting callers. The stream's failure determines whether
+    /// their requests may have been sent. Later requests open a new stream.
     fn close(&mut self) -> Vec<Answer<Q>> {
         self.asked.close();
         let mut waiting: Vec<_> = self.unanswered.drain(..).collect();
@@ -194,13 +197,13 @@ impl<Q: Question> Questions<Q> {
     }
 }
 
-/// Hands out the answers; says why there are no more.
+/// Passes responses to the waiting callers, and returns the status that ended the stream.
 async fn receive<Q: Question>(
     attempt: &Attempt,
     requests: Requests<Q>,
     questions: &Mutex<Questions<Q>>,
 ) -> Status {
-    // The stream goes on when whoever opened it has given up.
+    // The stream must continue even if the caller that opened it gives up.
     let opened = Q::open(attempt.channel.apart(), attempt.stream(requests)).await;
     let (mut metadata, mut replies, _) = match opened {
         Ok(replies) => replies.into_parts(),
@@ -214,9 +217,9 @@ async fn receive<Q: Question>(
         };
         let first = lock(questions).unanswered.pop_front();
         let Some(answer) = first else {
-            return Status::internal("the node answered more than was asked");
+            return Status::internal("the node sent more responses than there were requests");
         };
-        // Of which cluster and epoch the node is, the first answer tells the connector.
+        // The first response carries the node's cluster id and recovery epoch to the connector.
         let told = |reply| Response::from_parts(take(&mut metadata), reply, Extensions::new());
         // A caller that gave up has retried elsewhere, or will.
         drop(answer.send(Q::reply(reply).map(told)));

@@ -1,4 +1,4 @@
-//! Signs what binds the caller, where its identity has a key for that.
+//! Signs the caller's binding requests, if its identity has a signing key.
 
 use prost::Message;
 use registry_proof::SecretKey;
@@ -12,7 +12,7 @@ use crate::connect::Connector;
 use crate::error::ClientError;
 use crate::proof::ProofClient;
 
-/// A key, and the cluster for which it signs.
+/// A signing key, and the cluster for which it signs.
 #[derive(Clone)]
 pub(crate) struct Signer {
     key: SecretKey,
@@ -20,7 +20,8 @@ pub(crate) struct Signer {
 }
 
 impl Signer {
-    /// None for a caller without a key. A connector that was told no cluster asks for it first.
+    /// Returns the connector's signer, or `None` if it has no signing key. If the cluster id is not
+    /// known yet, a query fetches it first.
     pub(crate) async fn of(connector: &Connector) -> Result<Option<Self>, ClientError> {
         let Some(key) = connector.credentials().signing_key.clone() else { return Ok(None) };
         if connector.cluster_id().is_none() {
@@ -28,7 +29,7 @@ impl Signer {
             ProofClient::new(connector.clone()).list_policies(any).await?;
         }
         let named = connector.cluster_id().and_then(|id| Some(id.to_str().ok()?.to_owned()));
-        let unnamed = || ClientError::Protocol("the answer names no cluster".to_owned());
+        let unnamed = || ClientError::Protocol("the response has no cluster id".to_owned());
         Ok(Some(Self { key, cluster_id: named.ok_or_else(unnamed)? }))
     }
 

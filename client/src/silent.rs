@@ -1,4 +1,4 @@
-//! Other ends that take connections and never answer, for unit tests.
+//! Servers for unit tests that accept connections and never respond.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,19 +13,20 @@ use tokio_rustls::TlsAcceptor;
 
 use registry_core::dial::HTTP_2;
 
-/// Holds what it takes for as long as the test runs.
+/// A server that keeps its accepted connections open for as long as the test runs.
 pub(crate) struct Silent {
     pub(crate) address: String,
     taken: Arc<AtomicUsize>,
 }
 
 impl Silent {
-    /// Takes connections and says nothing.
+    /// Starts a server that accepts TCP connections and sends nothing.
     pub(crate) async fn tcp() -> Self {
         Self::start(None).await
     }
 
-    /// Finishes TLS as the node of this folder's authority, and says nothing then.
+    /// Starts a server that completes the TLS handshake as a node of this PKI folder, and then
+    /// sends nothing.
     pub(crate) async fn tls(pki: &Path, node: &str) -> Self {
         Self::start(Some(TlsAcceptor::from(Arc::new(server_config(pki, node))))).await
     }
@@ -41,7 +42,7 @@ impl Silent {
                 count.fetch_add(1, Ordering::Relaxed);
                 match &tls {
                     None => held.push((Some(stream), None)),
-                    // Who gives up meanwhile is gone.
+                    // A client that gives up during the handshake is dropped.
                     Some(tls) => held.push((None, tls.accept(stream).await.ok())),
                 }
             }
@@ -49,7 +50,7 @@ impl Silent {
         Self { address, taken }
     }
 
-    /// Connections so far.
+    /// Returns the number of connections accepted so far.
     pub(crate) fn taken(&self) -> usize {
         self.taken.load(Ordering::Relaxed)
     }

@@ -1,4 +1,4 @@
-//! An account's statement over a period: read whole, and added up again.
+//! Reads an account's complete statement for a period, and checks that it adds up.
 
 use std::collections::BTreeMap;
 
@@ -12,22 +12,22 @@ use crate::amount::parse_signed_fen;
 use crate::error::ClientError;
 use crate::reads::ReadClient;
 
-/// What happened to an account over a period, between what it had before and after.
+/// An account's movements over a period, with its opening and closing balances.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PeriodStatement {
-    /// Of the last page.
+    /// Response metadata of the last page.
     pub stamp: Stamp,
-    /// The account whose movements it lists.
+    /// The account that the statement is for.
     pub account_id: u64,
-    /// The period is what came after this event,
+    /// The period starts after this event.
     pub after_event: u64,
-    /// up to and with this one.
+    /// The period ends with this event, inclusive.
     pub through_event: u64,
-    /// Before the period.
+    /// Balances before the period.
     pub opening: Balances,
-    /// In order.
+    /// The entries, in order.
     pub entries: Vec<StatementEntry>,
-    /// After the period.
+    /// Balances after the period.
     pub closing: Balances,
 }
 
@@ -49,7 +49,7 @@ pub(crate) async fn read(
     pages.whole(&request).map_err(ClientError::Protocol)
 }
 
-/// Pages as they come.
+/// Accumulates the pages of a statement.
 #[derive(Default)]
 struct Pages {
     taken: u64,
@@ -65,7 +65,7 @@ impl Pages {
             (found.account_id, found.after_event, found.through_event) = of;
             found.opening = page.opening.ok_or("the first page has no opening balances")?;
         } else if of != (found.account_id, found.after_event, found.through_event) {
-            return Err("the pages are of different statements".to_owned());
+            return Err("the pages belong to different statements".to_owned());
         }
         found.entries.extend(page.entries);
         found.stamp = page.stamp.unwrap_or_default();
@@ -79,7 +79,7 @@ impl Pages {
 
     fn whole(self, request: &GetPeriodStatementRequest) -> Result<PeriodStatement, String> {
         if self.found.account_id != request.account_id {
-            return Err(format!("account {} was answered", self.found.account_id));
+            return Err(format!("the response is for another account, {}", self.found.account_id));
         }
         self.found.check()?;
         Ok(self.found)
@@ -87,18 +87,18 @@ impl Pages {
 }
 
 impl PeriodStatement {
-    /// The entries are in order, lie in the period, are the account's own, and
-    /// lead from the opening to the closing balances.
+    /// Checks that the entries are in order, are within the period, belong to the account, and lead
+    /// from the opening to the closing balances.
     ///
     /// # Errors
-    /// What does not fit.
+    /// Returns a description of the first inconsistency.
     pub fn check(&self) -> Result<(), String> {
         let mut last = (self.after_event, u64::MAX);
         let mut sums = Sums::of(&self.opening)?;
         for entry in &self.entries {
             let place = (entry.event, entry.sequence);
             if place <= last || entry.event > self.through_event {
-                return Err(format!("entry {place:?} stands behind {last:?}"));
+                return Err(format!("entry {place:?} after {last:?} is out of order or outside the period"));
             }
             last = place;
             for posting in &entry.postings {
@@ -116,7 +116,7 @@ impl PeriodStatement {
     }
 }
 
-/// Tonnes by instrument and position, fen by bank and part; nothing is left out.
+/// Tonnes by instrument and position, and fen by bank and balance part. Zero sums are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Sums {
     tonnes: BTreeMap<(String, i32), i64>,
@@ -138,7 +138,7 @@ impl Sums {
             ];
             let total = parts.iter().try_fold(0_i64, |sum, (_, part)| sum.checked_add(*part));
             if total != Some(held.total_tco2e) {
-                return Err(format!("the positions of {} are not its total", held.instrument));
+                return Err(format!("the positions of {} do not add up to its total", held.instrument));
             }
             for (part, tonnes) in parts {
                 sums.goods(&held.instrument, part.into(), tonnes)?;
@@ -164,7 +164,7 @@ impl Sums {
             Some(Line::Cash(line)) if line.account_id == account_id => {
                 self.cash(line.bank_id, line.part, &line.amount_yuan)
             }
-            _ => Err("a posting is not the account's".to_owned()),
+            _ => Err("a posting does not belong to the account".to_owned()),
         }
     }
 

@@ -1,11 +1,11 @@
-//! The day's trades as a stream of numbered chunks.
+//! Submits a day's trades as a stream of numbered chunks.
 //!
-//! A window of unanswered chunks bounds memory on both sides. After a broken
-//! stream the window is sent again, byte for byte and under the same request
-//! ids, so a chunk that was already taken gets its first answer.
+//! A window of unacknowledged chunks bounds memory on both sides. After a broken stream, the window
+//! is resent with the same bytes and request ids, so a chunk that was already accepted gets its
+//! original response.
 //!
-//! Chunks that the day already has go one at a time: one with other content
-//! than was taken then must stop the stream before a new chunk follows it.
+//! Chunks that the day already has are sent one at a time. If one differs from the accepted chunk,
+//! the stream must stop before a new chunk follows it.
 
 use std::collections::VecDeque;
 use std::iter::Fuse;
@@ -27,22 +27,22 @@ use crate::signer::Signer;
 use crate::write_tracker::TrackedWrite;
 use registry_core::ids::{is_valid_request_id, new_request_id};
 
-/// Times that the window gets new request ids; see [`Window::renew_ids`].
+/// Maximum number of times that the window gets new request ids. See [`Window::renew_ids`].
 const MAX_RENEWALS: u32 = 3;
 const LONGEST_RUN: usize = 24;
 
-/// How a day's chunks are sent.
+/// Options for submitting a day's chunks.
 #[derive(Clone, Debug)]
 pub struct SubmitOptions {
-    /// Prefix of the chunks' request ids, at most 24 characters; empty for a
-    /// random one. A process that starts again with the same run and chunks
-    /// gets the same answers.
+    /// Prefix of the chunks' request ids, at most 24 characters. If empty, a random prefix is used.
+    /// A process that restarts with the same run and chunks gets the same responses.
     pub run: String,
-    /// Chunks that may be unanswered at once.
+    /// Maximum number of unacknowledged chunks.
     pub in_flight: usize,
-    /// Number of the first chunk given; more than 1 goes on with a started day.
-    /// Chunks that the day has already are compared by the registry and not
-    /// taken twice, so that all may be given again.
+    /// Number of the first chunk supplied. Use a number above 1 to continue a started day.
+    ///
+    /// It is also safe to supply all chunks again: the registry compares those that it already has,
+    /// and does not accept them twice.
     pub first_chunk: u32,
 }
 
@@ -52,14 +52,14 @@ impl Default for SubmitOptions {
     }
 }
 
-/// What was sent.
+/// Summary of a submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubmitReport {
-    /// Chunks answered by this call.
+    /// Number of chunks acknowledged during this call.
     pub chunks: u32,
-    /// Trades in the day's stream so far.
+    /// Total number of trades accepted for the day so far.
     pub trades_accepted: u64,
-    /// Times the stream had to be opened anew.
+    /// Number of times the stream was reopened.
     pub resumptions: u32,
 }
 
@@ -85,7 +85,7 @@ pub(crate) async fn submit_trades(
     sent
 }
 
-/// Sends every chunk. `on_ack` also gets the request id of the next unanswered chunk, which is
+/// Sends every chunk. `on_ack` also gets the request id of the next unacknowledged chunk, which is
 /// empty after the last chunk.
 async fn send_window<I: Iterator<Item = Vec<Trade>>>(
     connector: &Connector,
@@ -115,7 +115,8 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
             Err(Broken::Silent) => attempts.silent(&attempt),
             Err(Broken::Protocol(message)) => return Err(ClientError::Protocol(message)),
             Err(Broken::Status(status)) => match attempts.failed(&attempt, &status) {
-                // No chunk is missing before this one: the refusal is an old answer.
+                // No earlier chunk is missing, so this rejection is the stored response to an
+                // earlier attempt.
                 Err(error)
                     if error.is_rejected_with("CHUNK_GAP")
                         && (report.resumptions > 0 || window.follows_the_day) =>
@@ -132,8 +133,8 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
     Ok(report)
 }
 
-/// How many chunks the day has; 0 when the registry refuses to tell, for then
-/// it refuses the chunks for the same reason.
+/// Returns the number of chunks that the day has. Returns 0 if the query is rejected, because the
+/// chunks will then be rejected for the same reason.
 async fn chunks_taken(connector: &Connector, date: &str) -> Result<u32, ClientError> {
     let consistency = Consistency::Linearizable.into();
     let request = GetDayRequest { date: date.to_owned(), consistency };
@@ -144,14 +145,15 @@ async fn chunks_taken(connector: &Connector, date: &str) -> Result<u32, ClientEr
     }
 }
 
-/// What waits for an answer behind one that came.
+/// The chunks that are still unacknowledged after a response.
 struct Left<'a> {
     front_id: Option<&'a str>,
-    /// Some of it was sent over a stream that broke: it may be taken, or not.
+    /// Whether some of these chunks were sent over a stream that broke, so that their outcome is
+    /// unknown.
     in_doubt: bool,
 }
 
-/// Why a stream ended before the last answer.
+/// Why a stream ended before the last response.
 enum Broken {
     Status(Status),
     Silent,
@@ -198,7 +200,7 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
         let expected = window.front_number();
         if reply.chunk_number != expected {
             return Err(Broken::Protocol(format!(
-                "answer for chunk {} where chunk {expected} was due",
+                "received the response for chunk {} instead of chunk {expected}",
                 reply.chunk_number
             )));
         }
@@ -212,20 +214,20 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
     }
 }
 
-/// Unanswered chunks, encoded, and where the next come from.
+/// The encoded, unacknowledged chunks, and the source of further chunks.
 pub(crate) struct Window<I> {
     date: String,
     run: String,
     renewals: u32,
     limit: usize,
-    /// Number of the last chunk that goes alone.
+    /// Number of the last chunk that is sent on its own, without pipelining.
     alone_through: u32,
-    /// The first chunk given is one that the day has, or the next.
+    /// Whether the first supplied chunk is one that the day already has, or the next one.
     follows_the_day: bool,
     chunks: Fuse<I>,
     next_number: u32,
     unanswered: VecDeque<SubmitTradesRequest>,
-    /// So many of them, from the first on, went over a stream that broke.
+    /// Number of chunks at the front of the window that were sent over a stream that broke.
     in_doubt: usize,
 }
 
@@ -253,19 +255,19 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
             unanswered: VecDeque::new(),
             in_doubt: 0,
         };
-        // Only one while it is not known what the day has.
+        // This takes only one chunk, because the day's chunk count is not known yet.
         window.fill();
         Ok(window)
     }
 
-    /// Lets chunks behind the day's last go several at a time.
+    /// Enables pipelining for the chunks after the day's last accepted chunk.
     pub(crate) fn pipeline_after(&mut self, chunks_taken: u32) {
         self.alone_through = chunks_taken;
         self.follows_the_day = self.front_number() <= chunks_taken.saturating_add(1);
         self.fill();
     }
 
-    /// Takes as many chunks as may be unanswered now; they are answered back.
+    /// Fills the window, and returns the chunks that were added.
     fn fill(&mut self) -> Vec<SubmitTradesRequest> {
         let mut taken = Vec::new();
         while self.has_room() {
@@ -311,7 +313,8 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
         Some(request)
     }
 
-    /// Drops the first chunk; those that may be sent now are answered back.
+    /// Removes the first chunk after its acknowledgement, and returns the chunks that can now be
+    /// sent.
     pub(crate) fn answered(&mut self) -> Vec<SubmitTradesRequest> {
         self.unanswered.pop_front();
         self.in_doubt = self.in_doubt.saturating_sub(1);
@@ -325,10 +328,11 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
         }
     }
 
-    /// A leader that lost a chunk and then logged a later one has answered
-    /// `CHUNK_GAP` under the later one's id for ever. Now that the gap is
-    /// filled the rest needs new ids; the chunk numbers still keep any chunk
-    /// from being taken twice.
+    /// Gives the unacknowledged chunks new request ids.
+    ///
+    /// If a leader lost a chunk and then logged a later one, the later chunk's id keeps returning
+    /// `CHUNK_GAP`. Once the gap is filled, the remaining chunks need new ids. Chunk numbers still
+    /// prevent any chunk from being accepted twice.
     fn renew_ids(&mut self) -> Result<(), ()> {
         if self.renewals >= MAX_RENEWALS {
             return Err(());
@@ -343,7 +347,8 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
         Ok(())
     }
 
-    /// Answers come in order, so a rejection is about the first unanswered chunk.
+    /// Adds the chunk number to a rejection. Responses arrive in order, so it concerns the first
+    /// unacknowledged chunk.
     fn locate(&self, mut error: ClientError) -> ClientError {
         if let ClientError::Rejected(rejected) = &mut error {
             rejected.metadata.insert("chunk_number".to_owned(), self.front_number().to_string());

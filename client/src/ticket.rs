@@ -1,6 +1,7 @@
-//! Whether a request was sent that nobody waits for any more. A channel sends what it was
-//! given once it has a connection: until that very moment a caller may give up and know
-//! that nothing was, and never will be.
+//! Tracks whether an abandoned request was sent.
+//!
+//! A channel sends a queued request as soon as it has a connection. A caller that gives up before
+//! that moment knows that the request was not sent and never will be.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -17,17 +18,18 @@ const WAITING: u8 = 0;
 const SENT: u8 = 1;
 const GIVEN_UP: u8 = 2;
 
-/// One request's, shared by who sends it and who waits: the first one decides.
+/// The send state of one request, shared by the sender and the waiting caller. Whichever acts first
+/// decides the state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ticket(Arc<AtomicU8>);
 
 impl Ticket {
-    /// Whether it may be sent, and counts as that from now on.
+    /// Marks the request as sent. Returns `false` if it was already abandoned and must not be sent.
     pub(crate) fn is_sent_now(&self) -> bool {
         self.settle(SENT)
     }
 
-    /// Gives it up; whether it was never sent, and never will be.
+    /// Abandons the request. Returns `true` if it was never sent, in which case it never will be.
     pub(crate) fn give_up(&self) -> bool {
         self.settle(GIVEN_UP)
     }
@@ -54,7 +56,7 @@ impl Way {
         &self.ticket
     }
 
-    /// The same channel for what does not end with this attempt.
+    /// Returns the same channel with a new ticket, for a stream that outlives this attempt.
     pub(crate) fn apart(&self) -> Self {
         Self::new(self.channel.clone())
     }
@@ -75,7 +77,7 @@ impl Service<http::Request<Body>> for Way {
     }
 }
 
-/// What is asked; it is read when there is a connection to write it to.
+/// A request body. It is first polled when there is a connection to write it to.
 struct Message {
     message: Body,
     ticket: Ticket,
@@ -90,7 +92,7 @@ impl http_body::Body for Message {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         if !self.ticket.is_sent_now() {
-            return Poll::Ready(Some(Err(Status::cancelled("nobody waits for it any more"))));
+            return Poll::Ready(Some(Err(Status::cancelled("the caller abandoned the request"))));
         }
         Pin::new(&mut self.message).poll_frame(context)
     }

@@ -1,4 +1,4 @@
-//! TLS failures that no waiting heals.
+//! Recognises and explains TLS failures that retrying cannot fix.
 
 use std::error::Error as StdError;
 
@@ -9,8 +9,8 @@ use tonic::Status;
 
 use crate::identity::Credentials;
 
-/// Alerts by which a node says that it does not take our certificate, or that
-/// both sides have no way to talk.
+/// TLS alerts which mean that a node rejects the client's certificate, or that the two sides are
+/// incompatible.
 const LASTING_ALERTS: [AlertDescription; 12] = [
     AlertDescription::NoCertificate,
     AlertDescription::BadCertificate,
@@ -26,9 +26,8 @@ const LASTING_ALERTS: [AlertDescription; 12] = [
     AlertDescription::CertificateRequired,
 ];
 
-/// Whether the status comes from certificates that do not fit: of the node, or
-/// ours in the eyes of the node. The handshake did not end well for either side,
-/// so no request was taken. `told` is everything that is known about the status.
+/// Returns whether the status was caused by either side rejecting the other's TLS certificate. The
+/// handshake then failed, so no request was processed. `told` is the status's full description.
 pub(crate) fn is_lasting(status: &Status, told: &str) -> bool {
     let mut source = StdError::source(status);
     while let Some(error) = source {
@@ -37,7 +36,7 @@ pub(crate) fn is_lasting(status: &Status, told: &str) -> bool {
         }
         source = error.source();
     }
-    // Of a stream that broke HTTP/2 keeps the alert's text only.
+    // For a broken stream, HTTP/2 preserves only the alert's text.
     LASTING_ALERTS.iter().any(|alert| says(told, *alert))
 }
 
@@ -45,12 +44,12 @@ fn says(told: &str, alert: AlertDescription) -> bool {
     told.contains(&TlsError::AlertReceived(alert).to_string())
 }
 
-/// What is wrong with whose certificate, and who mends it, by what an attempt met.
+/// Explains which certificate is at fault and how to fix it, based on an attempt's error text.
 pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
     let issuer = || credentials.holder.as_ref().map_or("somebody", |holder| holder.issuer.as_str());
     let foreign = [
         AlertDescription::UnknownCA,
-        // Of an authority that has the name of theirs, and another key.
+        // Sent for a certificate from a CA with the same name as the nodes' CA but a different key.
         AlertDescription::DecryptError,
         AlertDescription::BadCertificate,
     ];
@@ -62,22 +61,22 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
                 utc(end)
             ),
             false => format!(
-                "the certificate is good until {}, but not by the nodes' clocks: compare them \
-                 with this machine's",
+                "the certificate is valid until {}, but the nodes consider it expired or not \
+                 yet valid: compare their clocks with this machine's",
                 utc(end)
             ),
         });
     }
     if foreign.iter().any(|alert| says(told, *alert)) {
         return Some(format!(
-            "the nodes do not take certificates that {} issued: use one of this registry's \
-             client authority",
+            "the nodes do not accept certificates issued by {}: use a certificate from this \
+             registry's client CA",
             issuer()
         ));
     }
     if told.contains("invalid peer certificate: certificate expired") {
-        let told = "a node's certificate has ended: its operators renew it \
-                    (`registryctl runbook certificates`)";
+        let told = "a node's certificate has expired: its operators must renew it (`registryctl \
+             runbook certificates`)";
         return Some(told.to_owned());
     }
     if told.contains(&TlsError::from(CertificateError::Revoked).to_string()) {
@@ -88,11 +87,11 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
     None
 }
 
-/// How the caller's own certificate is said to be at fault.
+/// The start of the message that reports the caller's own expired certificate.
 #[doc(hidden)]
 pub const ENDED: &str = "the certificate ended on";
 
-/// To the minute.
+/// Formats Unix seconds as UTC, to the minute.
 fn utc(at_s: i64) -> String {
     let format = format_description!("[year]-[month]-[day] [hour]:[minute] UTC");
     let at = OffsetDateTime::from_unix_timestamp(at_s).ok();

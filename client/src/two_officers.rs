@@ -1,4 +1,4 @@
-//! Two registry officers: what one proposes, the other approves.
+//! A maker-checker pair of registry officers: one proposes and the other approves.
 
 use std::collections::BTreeMap;
 
@@ -17,12 +17,15 @@ use crate::error::ClientError;
 use crate::registry::RegistryClient;
 use registry_core::ids::{MAX_REQUEST_ID_BYTES, new_request_id};
 
-/// Longest request id here: two are made of it, one for each officer.
+/// Maximum length of a shared request id. Each officer's request id is derived from it by adding a
+/// suffix.
 pub const MAX_SHARED_ID_BYTES: usize = MAX_REQUEST_ID_BYTES - ":propose".len();
 
-/// For jobs that are trusted with both officers' identities, such as filling a
-/// registry for a test. People use [`RegistryClient::propose`] and
-/// [`RegistryClient::approve`], each with their own.
+/// A maker and a checker, for jobs that are trusted with both officers' identities, such as
+/// populating a test registry.
+///
+/// People instead call [`RegistryClient::propose`] and [`RegistryClient::approve`], each with their
+/// own identity.
 #[derive(Clone, Debug)]
 pub struct TwoOfficers {
     maker: RegistryClient,
@@ -31,30 +34,33 @@ pub struct TwoOfficers {
 }
 
 impl TwoOfficers {
-    /// The two must be different people.
+    /// Creates the pair. Maker and checker must be different people.
     #[must_use]
     pub fn new(maker: RegistryClient, checker: RegistryClient) -> Self {
         Self { maker, checker, banks: BTreeMap::new() }
     }
 
-    /// Who proposes, and does what needs nobody else.
+    /// Returns the maker's client, which proposes commands and executes those that need no
+    /// approval.
     #[must_use]
     pub fn maker(&self) -> &RegistryClient {
         &self.maker
     }
 
-    /// Who approves.
+    /// Returns the checker's client, which approves proposals.
     #[must_use]
     pub fn checker(&self) -> &RegistryClient {
         &self.checker
     }
 
-    /// Proposes and approves a command. Under the same `request_id`, at most 56
-    /// characters, it is carried out once; empty for a random one. A proposal whose
-    /// approval is refused is withdrawn: nobody else is to approve it later.
+    /// Proposes and approves a command.
+    ///
+    /// The command is executed at most once per `request_id`, which has at most 56 characters. An
+    /// empty id is replaced with a random one. If the approval is rejected, the proposal is
+    /// withdrawn, so that no other officer can approve it later.
     ///
     /// # Errors
-    /// Any [`ClientError`]; `Unknown` names the shared id, and a retry with that id resolves it.
+    /// Any [`ClientError`]. `Unknown` contains the shared id, and a retry with that id resolves it.
     pub async fn carry_out(
         &self,
         request_id: &str,
@@ -77,7 +83,8 @@ impl TwoOfficers {
             other => other,
         };
         let content = ControlledCommand { command: Some(command) }.encode_to_vec();
-        // Computed here, not taken from the answer: this is what is approved.
+        // Computed locally instead of taken from the response, so that the checker approves exactly
+        // this content.
         let content_sha256 = Sha256::digest(&content).to_vec();
         let propose = ProposeRequest {
             request_id: format!("{id}:propose"),
@@ -93,18 +100,19 @@ impl TwoOfficers {
         let approved = self.checker.approve(approve).await.map_err(with_shared_id);
         if let Err(ClientError::Rejected(_) | ClientError::Denied { .. }) = &approved {
             let withdraw = WithdrawRequest { request_id: format!("{id}:undo"), proposal_id };
-            // The refusal is the answer, also where the proposal is gone already.
+            // The approval's error is returned even if the withdrawal fails because the proposal is
+            // already gone.
             if let Err(error) = self.maker.withdraw(withdraw).await {
-                tracing::warn!(proposal_id, %error, "the refused proposal was not withdrawn");
+                tracing::warn!(proposal_id, %error, "failed to withdraw the proposal after its approval was rejected");
             }
         }
         approved
     }
 
-    /// Creates units in an account's registered position.
+    /// Issues units into an account's registered position.
     ///
     /// # Errors
-    /// As [`TwoOfficers::carry_out`].
+    /// Same as [`TwoOfficers::carry_out`].
     pub async fn issue(&self, request_id: &str, units: Issuance) -> Result<Holding, ClientError> {
         match self.carry_out(request_id, Command::Issuance(units)).await?.result {
             Some(Approved::Holding(holding)) => Ok(holding),
@@ -112,10 +120,10 @@ impl TwoOfficers {
         }
     }
 
-    /// Opens many accounts with what each holds, all or none.
+    /// Atomically opens many accounts with their opening balances.
     ///
     /// # Errors
-    /// As [`TwoOfficers::carry_out`].
+    /// Same as [`TwoOfficers::carry_out`].
     pub async fn load_books(
         &self,
         request_id: &str,
@@ -127,10 +135,10 @@ impl TwoOfficers {
         }
     }
 
-    /// Recognises, enforces or, for a court, releases a pledge.
+    /// Activates a pledge, enforces it, or releases it on a court's order.
     ///
     /// # Errors
-    /// As [`TwoOfficers::carry_out`].
+    /// Same as [`TwoOfficers::carry_out`].
     pub async fn pledge_step(
         &self,
         request_id: &str,
@@ -142,10 +150,10 @@ impl TwoOfficers {
         }
     }
 
-    /// Imposes a court's freeze, takes what it holds, or lifts it.
+    /// Imposes a court freeze, seizes the frozen assets, or lifts the freeze.
     ///
     /// # Errors
-    /// As [`TwoOfficers::carry_out`].
+    /// Same as [`TwoOfficers::carry_out`].
     pub async fn freeze_step(
         &self,
         request_id: &str,
@@ -157,10 +165,10 @@ impl TwoOfficers {
         }
     }
 
-    /// Lets a platform credit more; its first quota admits it.
+    /// Increases a platform's credit quota. The first quota also admits the platform.
     ///
     /// # Errors
-    /// As [`TwoOfficers::carry_out`].
+    /// Same as [`TwoOfficers::carry_out`].
     pub async fn grant_quota(
         &self,
         request_id: &str,
@@ -172,19 +180,19 @@ impl TwoOfficers {
         }
     }
 
-    /// Stops a settlement day.
+    /// Suspends a settlement day.
     ///
     /// # Errors
-    /// As [`TwoOfficers::carry_out`].
+    /// Same as [`TwoOfficers::carry_out`].
     pub async fn suspend_day(&self, request_id: &str, date: &str) -> Result<Day, ClientError> {
         let command = Command::Suspension(Suspension { date: date.to_owned() });
         self.day_step(request_id, command).await
     }
 
-    /// Lets a stopped settlement day go on.
+    /// Resumes a suspended settlement day.
     ///
     /// # Errors
-    /// As [`TwoOfficers::carry_out`].
+    /// Same as [`TwoOfficers::carry_out`].
     pub async fn resume_day(&self, request_id: &str, date: &str) -> Result<Day, ClientError> {
         let command = Command::Resumption(Resumption { date: date.to_owned() });
         self.day_step(request_id, command).await
@@ -199,7 +207,7 @@ impl TwoOfficers {
 }
 
 fn unexpected(result: &Option<Approved>) -> ClientError {
-    ClientError::Protocol(format!("the approval was answered with {result:?}"))
+    ClientError::Protocol(format!("unexpected response to the approval: {result:?}"))
 }
 
 #[cfg(test)]
@@ -212,7 +220,8 @@ mod tests {
     use crate::Connector;
     use crate::fake_node::{FakeNode, Script, outcome_unknown, status};
 
-    /// What the maker and the checker are answered, and what was withdrawn.
+    /// Suspends a day with a scripted approval. Returns the outcome and the withdrawals that the
+    /// node received.
     async fn suspend(
         approve: impl Fn() -> Result<ApproveReply, Status> + Send + Sync + 'static,
     ) -> (Result<Day, ClientError>, Vec<String>) {

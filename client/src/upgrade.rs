@@ -1,13 +1,15 @@
-//! What must hold before a version of the ledger's rules is put in force: the ledger
-//! knows its own rules only, and a node that does not know the new ones stops.
+//! Checks before a new version of the rules is activated.
+//!
+//! The ledger cannot check this itself, because it knows only its own rules. A node that does not
+//! know the new version stops.
 
 use registry_proto::registry::{GetStatusReply, NodeRecord, Topology, VoterSet};
 
 use crate::operator::NodeStatus;
 use crate::preflight::Check;
 
-/// Everything that is looked at, in the order in which people read it. Members of the
-/// names in `without` need not answer: they are dead, or stop when they come back.
+/// Runs all activation checks and returns them in display order. Members named in `without` need
+/// not respond: they are down, and stop if they return with an older release.
 #[must_use]
 pub fn check_activation(
     nodes: &[NodeStatus],
@@ -20,10 +22,10 @@ pub fn check_activation(
         .iter()
         .max_by_key(|status| (status.recovery_epoch, status.term, status.applied_log_index));
     let Some(topology) = newest.and_then(|status| status.topology.as_ref()) else {
-        let found = "no node that belongs to a formed cluster answers".to_owned();
+        let found = "no node of a bootstrapped cluster responds".to_owned();
         return vec![Check { what: "cluster", passed: false, found }];
     };
-    // One whose place was given away is needed until it votes no more.
+    // A replaced node is still needed until it stops voting.
     let votes = |id: u64| topology.in_force.iter().any(|set| set.node_ids.contains(&id));
     let present = topology.nodes.iter();
     let present = present.filter(|node| node.standing != "retired" || votes(node.node_id));
@@ -38,11 +40,11 @@ pub fn check_activation(
 
 fn next(in_force: u32, rules_version: u32) -> Check {
     let passed = in_force.checked_add(1) == Some(rules_version);
-    let found = format!("version {in_force} is in force, {rules_version} is asked for");
+    let found = format!("version {in_force} is in force, {rules_version} is requested");
     Check { what: "next version", passed, found }
 }
 
-/// Those that are left out stop when they come back: the others must do without them.
+/// Checks that the cluster has a quorum without the excluded nodes, which stop if they return.
 fn enough(topology: &Topology, present: &[&NodeRecord], without: &[String]) -> Check {
     let left_out = |id: &&u64| {
         present.iter().any(|node| node.node_id == **id && without.contains(&node.node_name))
@@ -53,13 +55,14 @@ fn enough(topology: &Topology, present: &[&NodeRecord], without: &[String]) -> C
     };
     let stopped = topology.in_force.iter().find(stops);
     let found = match stopped {
-        None => "the others are most voters of each city".to_owned(),
+        None => "the remaining voters are a majority in each city".to_owned(),
         Some(set) => format!("too few of the voters {:?} would be left", set.node_ids),
     };
     Check { what: "rest", passed: stopped.is_none(), found }
 }
 
-/// Every member, also one that does not vote, must say that it knows the rules.
+/// Checks that every member, including non-voting members, reports that it supports the rules
+/// version.
 fn known(
     answers: &[&GetStatusReply],
     present: &[&NodeRecord],
@@ -68,7 +71,7 @@ fn known(
 ) -> Check {
     let is_member = |name: &&String| present.iter().any(|node| node.node_name == **name);
     if let Some(name) = without.iter().find(|name| !is_member(name)) {
-        let found = format!("{name}, to be left out, is no member");
+        let found = format!("{name} cannot be left out because it is not a member");
         return Check { what: "rules known", passed: false, found };
     }
     let mut passed = !present.is_empty();
@@ -96,7 +99,7 @@ mod tests {
     use super::*;
     use crate::ClientError;
 
-    /// Three members that know version 2; a fourth was retired.
+    /// Builds three members that support version 2, and a fourth that is retired.
     fn cluster() -> Vec<NodeStatus> {
         let standings = [(11, "voter"), (21, "voter"), (24, "learner"), (12, "retired")];
         let record = |(node_id, standing): &(u64, &str)| NodeRecord {
@@ -143,7 +146,7 @@ mod tests {
             let told = check_activation(&nodes, 2, &[]).remove(1).found;
             assert!(told.contains("does not answer"), "{told}");
         }
-        // One that is dead may be left out; one that answers, and no member, may not.
+        // A node that is down may be excluded. A responding node or a non-member may not.
         let without = |nodes: &[NodeStatus], name: &str| {
             check_activation(nodes, 2, &[name.to_owned()]).iter().all(|check| check.passed)
         };

@@ -1,5 +1,5 @@
-//! Verifications of pledges. Many go over one stream: pipelined, answered in the order in which
-//! they were asked, and retried at another node when the stream breaks.
+//! Pledge verification. Many verifications share one stream: they are pipelined, get their
+//! responses in order, and are retried at another node if the stream breaks.
 
 use futures::future::BoxFuture;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
@@ -16,11 +16,11 @@ use crate::leader::{Attempt, Attempts, Call};
 use crate::shared_stream::{Opened, Question, Requests, SharedStreams, empty, refused};
 use crate::ticket::Way;
 
-/// Verifications of one connector that are calls of their own at a time; further ones share a
-/// stream, where each costs a tenth.
+/// Number of concurrent verifications per connector that use their own unary calls. Further
+/// verifications share a stream, where each costs a tenth as much.
 const CALLS: usize = 4;
 
-/// How the single verifications of a connector travel.
+/// The unary call permits and the shared streams for a connector's single verifications.
 #[derive(Debug)]
 pub(crate) struct Verifications {
     calls: Semaphore,
@@ -39,7 +39,7 @@ pub(crate) async fn verify_pledge(
 ) -> Result<VerifyPledgeReply, ClientError> {
     let Verifications { calls, streams } = connector.verifications();
     let (call, place) = (Call::read("verify_pledge"), calls.try_acquire());
-    // Who accepts an old answer must not stand behind those who wait for a quorum.
+    // A stale read must not queue behind reads that are waiting for a quorum.
     if place.is_err() && request.consistency() != Consistency::StaleOk {
         return connector.call(call, Route::Any, |attempt| streams.ask(attempt, request)).await;
     }
@@ -66,7 +66,7 @@ impl Question for VerifyPledgeRequest {
     }
 }
 
-/// Verifies pledges; one outcome per number, in their order.
+/// Verifies pledges, and returns one outcome per pledge id in the same order.
 pub(crate) async fn verify_pledges(
     connector: &Connector,
     pledge_ids: &[u64],
@@ -131,7 +131,7 @@ async fn run_stream(
         };
         match reply {
             VerifyPledgesReply { pledge_id, outcome: Some(outcome) } if pledge_id == *expected => {
-                // Not this node's to answer now: another one may.
+                // This node cannot serve the request now, but another node may.
                 if let Outcome::Refused(refused) = &outcome
                     && refused.code == i32::from(tonic::Code::Unavailable)
                 {
@@ -143,7 +143,7 @@ async fn run_stream(
                 }
                 outcomes.push(outcome);
             }
-            other => return Ended::Protocol(format!("{other:?} in place of pledge {expected}")),
+            other => return Ended::Protocol(format!("received {other:?} instead of pledge {expected}")),
         }
     }
     Ended::Answered

@@ -1,9 +1,9 @@
-//! Events as they happen, across broken streams: none missed, none twice.
+//! Streams events as they happen, without gaps or duplicates, across broken streams.
 //!
-//! Behind every message the stream's place is known; a broken stream is opened
-//! anew behind it, at another node. A quiet registry gives a sign of life every few
-//! seconds, and a node that is cut off ends its stream. So silence is no night without
-//! trades: the node is lost, or of the first release, and another one is asked.
+//! Every message gives the stream's position, and a broken stream is reopened after that position
+//! at another node. An idle registry sends a heartbeat every few seconds, and a partitioned node
+//! ends its stream. Silence therefore does not mean an idle market: the node is down or runs the
+//! first release, and the client moves to another node.
 
 use std::ops::ControlFlow;
 
@@ -19,33 +19,33 @@ use crate::error::ClientError;
 use crate::events::in_order;
 use crate::leader::{Attempt, Attempts, Call};
 
-/// What was seen until the watch was ended.
+/// Summary of a watch that has ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WatchReport {
-    /// Events handed over.
+    /// Number of events passed to the caller.
     pub events: u64,
-    /// All events up to here were looked at: watch on behind this number.
+    /// Number of the last event that was scanned. Pass it as `after_event` to resume.
     pub through_event: u64,
-    /// Times the stream had to be opened anew.
+    /// Number of times the stream was reopened.
     pub resumptions: u32,
 }
 
 enum Ended {
     ByCaller,
     ByStatus(Status),
-    /// The node does not open the stream.
+    /// The node did not open the stream in time.
     Silent,
-    /// The node has said nothing for a while.
+    /// The open stream delivered nothing within the stall timeout.
     Idle,
     Protocol(String),
 }
 
-/// Which stream of events.
+/// The stream of events to watch.
 #[derive(Clone, Debug)]
 pub(crate) enum Watched {
-    /// Those of the journal; all without a filter.
+    /// The journal's events, optionally filtered.
     Events(Option<EventFilter>),
-    /// Those of the pledges of a bank.
+    /// The events of one bank's pledges.
     Pledges(u32),
 }
 
@@ -133,7 +133,8 @@ async fn run_stream(
 }
 
 impl WatchReport {
-    /// Counts each event once: a message goes on where the last one ended.
+    /// Counts each event once. Fails unless the message continues from the end of the previous
+    /// message.
     fn take(&mut self, reply: &WatchEventsReply, all: bool) -> Result<(), String> {
         let (after, through) = (self.through_event, reply.through_event);
         in_order(&reply.events, after)?;

@@ -10,12 +10,12 @@ tokio::task_local! {
     static CURRENT: WriteTracker;
 }
 
-/// What became of the writes of a job.
+/// The outcomes of a job's writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WriteSummary {
     /// The request ids of the writes whose outcome is unknown. For a stream of trade chunks, this
-    /// has the first unanswered chunk.
+    /// has the first unacknowledged chunk.
     pub unresolved: BTreeSet<String>,
     /// The request id of the write that was acknowledged last.
     pub last_applied: Option<String>,
@@ -39,7 +39,7 @@ impl WriteTracker {
         CURRENT.scope(self.clone(), job)
     }
 
-    /// The writes so far.
+    /// Returns the outcomes of the writes so far.
     #[must_use]
     pub fn summary(&self) -> WriteSummary {
         self.state().summary.clone()
@@ -82,8 +82,8 @@ impl TrackedWrite {
         Self(Some((tracker, request_id.to_owned())))
     }
 
-    /// Records that a stream's write was applied, and that `next_id` is now its first unanswered
-    /// write. `next_id` is empty at the end of the stream.
+    /// Records that a stream's write was applied, and that `next_id` is now its first
+    /// unacknowledged write. `next_id` is empty at the end of the stream.
     pub(crate) fn advance(&mut self, next_id: &str) {
         let Some((tracker, request_id)) = self.0.take() else { return };
         if !next_id.is_empty() {

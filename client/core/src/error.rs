@@ -11,10 +11,12 @@ pub const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
 /// Why a call failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ClientError {
-    /// The request was refused. With `log_index` in its metadata, the refusal is final for the
-    /// request id: no attempt was applied, and a retry gets the same response. The exception is
-    /// `REQUEST_ID_REUSED`, where the id belongs to a request with other content. Without
-    /// `log_index`, the refusal says nothing about an earlier call with the same request id.
+    /// The request was rejected.
+    ///
+    /// With `log_index` in its metadata, the rejection is final for the request id: no attempt was
+    /// applied, and a retry gets the same response. The exception is `REQUEST_ID_REUSED`, where the
+    /// id belongs to a request with other content. Without `log_index`, the rejection says nothing
+    /// about an earlier call with the same request id.
     #[error("{0}")]
     Rejected(Box<RejectedError>),
     /// The caller's TLS certificate does not authorise this call.
@@ -25,10 +27,11 @@ pub enum ClientError {
         /// The node's error message.
         message: String,
     },
-    /// The deadline passed without a response. If the call was a write, this call was not
-    /// applied, but an earlier call with the same request id may still be: keep the id.
-    /// A stale read also ends this way once no reachable node knows the requested item: see
-    /// [`ClientError::is_not_known_here`].
+    /// The deadline passed without a response.
+    ///
+    /// If the call was a write, this call was not applied, but an earlier call with the same
+    /// request id may still be: keep the id. A stale read also ends this way once no reachable node
+    /// knows the requested item: see [`ClientError::is_not_known_here`].
     #[error("{call}: {}: {cause}", unanswered(*write, cause))]
     Unavailable {
         /// Name of the RPC.

@@ -1,4 +1,4 @@
-//! One trade of a sample day, and the file that holds a day's trades.
+//! A trade of a sample day, and the file format for a day's trades.
 
 use std::collections::HashSet;
 use std::io::{Read, Write};
@@ -23,7 +23,7 @@ const COLUMNS: &[Column] = &[
     Column::needed("price_yuan", &["成交价", "成交价格", "价格", "单价", "price"], Holds::Yuan),
     Column::needed("traded_at", &["成交时间", "交易时间"], Holds::Moment),
 ];
-/// The numbers are the exchange's codes.
+/// Accepted names of each trade method. The numbers are the exchange's codes.
 const KINDS: &[(&str, &[&str])] = &[
     ("listed", &["挂牌协议", "挂牌", "挂牌协议交易", "10"]),
     ("block", &["大宗协议", "大宗", "大宗协议交易", "20"]),
@@ -33,7 +33,7 @@ const KINDS: &[(&str, &[&str])] = &[
 /// Beijing time, in which the market's days begin and end.
 pub const BEIJING: UtcOffset = offset!(+8);
 
-/// How a trade was made.
+/// The method of a trade, excluding auctions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TradeKind {
     /// Listed (挂牌): under 100,000 t, within 10 % of the previous close.
@@ -42,45 +42,47 @@ pub enum TradeKind {
     Block,
 }
 
-/// How a trade was made, auctions included: programs match [`TradeKind`], so that cannot grow.
+/// The method of a trade, including auctions. It is separate because existing programs match
+/// exhaustively on [`TradeKind`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Method {
-    /// As [`TradeKind::Listed`].
+    /// Same as [`TradeKind::Listed`].
     Listed,
-    /// As [`TradeKind::Block`].
+    /// Same as [`TradeKind::Block`].
     Block,
-    /// One-way auction (单向竞价): of any size, within the prices of its notice.
+    /// One-way auction (单向竞价): any size, within the price range of its notice.
     Auction,
 }
 
 /// A listed trade or a block trade.
 pub type SampleTrade = TradeOf<TradeKind>;
-/// A trade of any method. What takes a [`SampleTrade`] has a twin for it, with `day` in its name.
+/// A trade of any method. Each function that takes a [`SampleTrade`] has a counterpart for this
+/// type, with `day` in its name.
 pub type DayTrade = TradeOf<Method>;
 
 /// One trade as the exchange would send it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TradeOf<Kind> {
-    /// The exchange's number, unique in the day.
+    /// The exchange's trade number, unique within the day.
     pub trade_number: u64,
-    /// How it was made.
+    /// The trade's method.
     pub kind: Kind,
-    /// Such as `CEA-2020`.
+    /// The instrument code, such as `CEA-2020`.
     pub instrument: String,
     /// Account that receives the allowances.
     pub buyer_account: u64,
-    /// Account that gives them.
+    /// Account that delivers the allowances.
     pub seller_account: u64,
     /// Settlement bank that pays for the buyer.
     pub buyer_bank: u32,
     /// Settlement bank that receives for the seller.
     pub seller_bank: u32,
-    /// Whole tonnes.
+    /// Quantity in whole tonnes.
     pub quantity_tco2e: i64,
-    /// Fen per tonne.
+    /// Price in fen per tonne.
     pub price_fen: i64,
-    /// Milliseconds since 1970-01-01 UTC.
+    /// Time of the trade, in Unix milliseconds.
     pub traded_at_ms: i64,
 }
 
@@ -102,13 +104,13 @@ impl<Kind> TradeOf<Kind> {
 }
 
 impl DayTrade {
-    /// The same trades, as they stand among those of auctions.
+    /// Converts listed and block trades to the type that can also represent auction trades.
     #[must_use]
     pub fn all_of(trades: &[SampleTrade]) -> Vec<Self> {
         trades.iter().map(Self::from).collect()
     }
 
-    /// None of an auction's.
+    /// Converts the trade to a `SampleTrade`. Returns `None` for an auction trade.
     #[must_use]
     pub fn as_sample(&self) -> Option<SampleTrade> {
         match self.kind {
@@ -128,14 +130,13 @@ impl From<&SampleTrade> for DayTrade {
     }
 }
 
-/// Reads a day's listed trades and block trades in their order.
+/// Reads a day's listed and block trades in file order.
 ///
-/// Checks form, not the market's rules: which trades to accept is the
-/// registry's to decide.
+/// Only the format is checked. The registry decides whether a trade satisfies the market's rules.
 ///
 /// # Errors
-/// The first bad row, with the column, its value and what to do; a trade number that comes
-/// twice.
+/// Returns the first bad row, with the column, its value and how to correct it. Trade numbers must
+/// be unique.
 pub fn read_trades<R: Read>(input: R) -> Result<Vec<SampleTrade>, SampleFileError> {
     let table = read_as(input, |trade, row| {
         let remedy = "write listed (挂牌协议) or block (大宗协议)";
@@ -144,10 +145,11 @@ pub fn read_trades<R: Read>(input: R) -> Result<Vec<SampleTrade>, SampleFileErro
     Ok(table?.rows)
 }
 
-/// As [`read_trades`], with auctions, where each trade stands and what people should know of the file.
+/// Reads trades like [`read_trades`], but including auction trades. Also returns each trade's line
+/// number and notes about the file.
 ///
 /// # Errors
-/// As [`read_trades`].
+/// Same as [`read_trades`].
 pub fn read_trade_table<R: Read>(input: R) -> Result<Table<DayTrade>, Fault> {
     read_as(input, |trade, _| Ok(trade))
 }
@@ -160,15 +162,15 @@ fn read_as<T>(
     registry_tables::read(input, COLUMNS, |row| {
         let trade = read_row(row)?;
         if !numbers.insert(trade.trade_number) {
-            let remedy = "give every trade of the day a number of its own; this one stands above";
+            let remedy = "give every trade of the day a unique number; this number already appears above";
             return Err(row.refuse("trade_number", remedy));
         }
         taken(trade, row)
     })
 }
 
-/// What nodes call an instrument that the exchange publishes as `CEA` or `CEA21`. Any other text
-/// stays as it is.
+/// Converts an instrument code that the exchange publishes, such as `CEA` or `CEA21`, to the
+/// registry's code. Any other text is returned unchanged.
 #[must_use]
 pub fn instrument_on_wire(code: &str) -> String {
     match code.strip_prefix("CEA") {
@@ -189,7 +191,7 @@ fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
     };
     let instrument = instrument_on_wire(row.text("instrument"));
     if !is_instrument(&instrument) {
-        return Err(row.refuse("instrument", "write an instrument: CEA-2020 and the like, or CCER"));
+        return Err(row.refuse("instrument", "write an instrument, such as CEA-2020 or CCER"));
     }
     let quantity_tco2e = row.quantity_tco2e("quantity_tco2e")?;
     if quantity_tco2e == 0 {
@@ -214,7 +216,7 @@ fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
         quantity_tco2e,
         price_fen: row.price_fen("price_yuan")?,
         traded_at_ms: parse_time(row.text("traded_at")).ok_or_else(|| {
-            row.refuse("traded_at", "write day and time in Beijing, such as 2021-12-16 09:30:00")
+            row.refuse("traded_at", "write the date and time in Beijing time, such as 2021-12-16 09:30:00")
         })?,
     })
 }
@@ -222,7 +224,7 @@ fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
 /// Writes trades in the form that [`read_trades`] reads.
 ///
 /// # Errors
-/// A fault of `output`, or a time outside the years 0 to 9999.
+/// Fails if writing to `output` fails, or if a time is outside the years 0 to 9999.
 pub fn write_trades<W: Write>(output: W, trades: &[SampleTrade]) -> Result<(), SampleFileError> {
     write_day_trades(output, &DayTrade::all_of(trades))
 }
@@ -230,14 +232,14 @@ pub fn write_trades<W: Write>(output: W, trades: &[SampleTrade]) -> Result<(), S
 /// Writes trades in the form that [`read_trade_table`] reads.
 ///
 /// # Errors
-/// As [`write_trades`].
+/// Same as [`write_trades`].
 pub fn write_day_trades<W: Write>(output: W, trades: &[DayTrade]) -> Result<(), SampleFileError> {
     let mut writer = csv::Writer::from_writer(output);
     writer.write_record(COLUMNS.iter().map(|column| column.name))?;
     for trade in trades {
         let traded_at = format_time(trade.traded_at_ms).ok_or_else(|| {
             csv::Error::from(std::io::Error::other(format!(
-                "trade {} has no calendar time: {} ms",
+                "trade {} has a time that is out of range: {} ms",
                 trade.trade_number, trade.traded_at_ms
             )))
         })?;
@@ -263,7 +265,7 @@ pub fn write_day_trades<W: Write>(output: W, trades: &[DayTrade]) -> Result<(), 
     Ok(())
 }
 
-/// `CEA-` and a four-digit vintage, or `CCER`.
+/// Returns whether the text is `CEA-` with a four-digit vintage, or `CCER`.
 pub(super) fn is_instrument(text: &str) -> bool {
     let vintage = text.strip_prefix("CEA-");
     text == "CCER"
@@ -279,7 +281,7 @@ fn format_time(unix_ms: i64) -> Option<String> {
     time.checked_to_offset(BEIJING)?.format(form).ok()
 }
 
-/// Reads what `format_time` writes, and nothing else.
+/// Parses exactly the format that `format_time` writes.
 fn parse_time(text: &str) -> Option<i64> {
     const SIGNS: [(usize, u8); 6] =
         [(4, b'-'), (7, b'-'), (10, b'T'), (13, b':'), (16, b':'), (19, b'.')];

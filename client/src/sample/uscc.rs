@@ -7,10 +7,10 @@
 /// The 31 characters in the order of their values: no I, O, S, V, Z.
 pub const ALPHABET: &[u8; 31] = b"0123456789ABCDEFGHJKLMNPQRTUWXY";
 
-/// Why a text is no unified social credit code.
+/// Why a text is not a valid unified social credit code.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UsccError {
-    /// Not 18 characters long.
+    /// The code is not 18 characters long.
     #[error("a unified social credit code has 18 characters, not {0}")]
     Length(usize),
     /// A character outside the alphabet.
@@ -18,31 +18,31 @@ pub enum UsccError {
         "character {position} of a unified social credit code cannot be {found:?} (digits and capitals without I, O, S, V, Z)"
     )]
     Character {
-        /// Position from 1.
+        /// Position of the character, starting at 1.
         position: usize,
-        /// What stands there.
+        /// The invalid character.
         found: char,
     },
-    /// The last character is not the check character of the others.
+    /// The last character does not match the check character of the first 17.
     #[error(
         "the check character of this unified social credit code is {expected:?}, not {found:?}"
     )]
     Check {
         /// The check character of the first 17.
         expected: char,
-        /// What stands in its place.
+        /// The actual last character.
         found: char,
     },
 }
 
-/// The GB 32100 check character of the first 17 characters.
+/// Computes the GB 32100 check character of the first 17 characters.
 ///
 /// # Errors
 /// `Length` or `Character`, if `body` is not 17 characters of the alphabet.
 pub fn check_character(body: &str) -> Result<char, UsccError> {
     let length = body.chars().count();
     if length != 17 {
-        // Said of the whole code, to which the check character belongs.
+        // The error reports the length of the whole code, including the check character.
         return Err(UsccError::Length(length + 1));
     }
     let mut sum = 0;
@@ -56,11 +56,10 @@ pub fn check_character(body: &str) -> Result<char, UsccError> {
     Ok(char::from(ALPHABET[(31 - sum % 31) % 31]))
 }
 
-/// Accepts a code with 18 characters of the alphabet and the right check
-/// character.
+/// Checks that a code has 18 valid characters and the correct check character.
 ///
 /// # Errors
-/// What is wrong with it first, from left to right.
+/// Returns the first problem, checking from left to right.
 pub fn validate(code: &str) -> Result<(), UsccError> {
     let length = code.chars().count();
     let Some((last, found)) = code.char_indices().next_back().filter(|_| length == 18) else {
@@ -76,8 +75,8 @@ pub fn validate(code: &str) -> Result<(), UsccError> {
     Ok(())
 }
 
-/// The GB 11714 check character of an organisation code's first 8 characters,
-/// or `None` if they are not 8 digits or capitals.
+/// Computes the GB 11714 check character of an organisation code's first 8 characters. Returns
+/// `None` unless they are 8 digits or capital letters.
 #[must_use]
 pub fn organisation_check_character(body: &str) -> Option<char> {
     const WEIGHTS: [u32; 8] = [3, 7, 9, 10, 5, 8, 4, 2];
@@ -100,8 +99,8 @@ pub fn organisation_check_character(body: &str) -> Option<char> {
     }
 }
 
-/// A code from its parts: 2 characters of department and category, a 6-digit
-/// administrative division, an 8-character organisation code body.
+/// Builds a code from 2 characters for department and category, a 6-digit administrative division
+/// and an 8-character organisation code body.
 pub(super) fn compose(kind: &str, division: &str, organisation: &str) -> Option<String> {
     let check = organisation_check_character(organisation)?;
     let body = format!("{kind}{division}{organisation}{check}");

@@ -1,4 +1,4 @@
-//! Notices for auctions of which only the trades are known.
+//! Derives auction notices for auctions of which only the trades are known.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,22 +11,25 @@ use super::{During as _, WorkflowError};
 use crate::ExchangeClient;
 use crate::amount::{AmountError, format_fen, parse_fen};
 
-/// By this reference everybody sees that no such notice was published.
+/// Prefix of a derived notice's reference. It shows that the notice was never actually published.
 const REFERENCE: &str = "from-trades:";
 
-/// Enters the notices that a day's trades of auctions need, each for the whole day and with just
-/// its trades' tonnes and prices. An instrument that has a notice of the exchange's own or of an
-/// authority gets none: its trades must keep to that. Without such trades no node is asked.
+/// Records the notices that a day's auction trades need.
+///
+/// Each notice covers the whole day, with exactly the quantity and price range of its trades. An
+/// instrument that already has a notice from the exchange or a regulator gets no derived notice,
+/// and its trades must comply with the existing one. No request is sent if there are no auction
+/// trades.
 ///
 /// # Errors
-/// A price that is no amount; a notice that is refused. It may be run again.
+/// Fails if a price is invalid or a notice is rejected. The call is safe to repeat.
 pub async fn announce_auctions(
     exchange: &ExchangeClient,
     date: &str,
     trades: &[Trade],
 ) -> Result<(), WorkflowError> {
     let needed = notices(date, trades)
-        .map_err(|error| WorkflowError::Plan(format!("a price of an auction: {error}")))?;
+        .map_err(|error| WorkflowError::Plan(format!("invalid auction price: {error}")))?;
     if needed.is_empty() {
         return Ok(());
     }
@@ -43,7 +46,7 @@ pub async fn announce_auctions(
 }
 
 fn is_lacking(notice: &AuctionNotice, entered: &[AuctionNotice]) -> bool {
-    // The registry writes the whole day's hours in its own way.
+    // Ignore the hours, because the registry stores "the whole day" in its own form.
     let is_same = |other: &AuctionNotice| {
         *notice == AuctionNotice { hours: notice.hours.clone(), ..other.clone() }
     };
@@ -51,8 +54,8 @@ fn is_lacking(notice: &AuctionNotice, entered: &[AuctionNotice]) -> bool {
     !others.any(|other| other.reference != notice.reference || is_same(other))
 }
 
-/// Of each instrument the side with fewer accounts has applied; notices of one side never
-/// conflict.
+/// Derives the notices. For each instrument, the side with fewer accounts is taken as the
+/// applicant. Notices on the same side never conflict.
 fn notices(date: &str, trades: &[Trade]) -> Result<Vec<AuctionNotice>, AmountError> {
     let mut by_instrument: BTreeMap<&str, Vec<&Trade>> = BTreeMap::new();
     for trade in trades.iter().filter(|trade| trade.kind() == TradeKind::Auction) {

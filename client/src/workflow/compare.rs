@@ -1,4 +1,4 @@
-//! Whether a day in the registry is the plan's day: same trades, same sums.
+//! Checks that a day in the registry has the same trades and totals as the plan.
 
 use registry_proto::registry::{Day, DayState};
 use time::OffsetDateTime;
@@ -10,7 +10,7 @@ use crate::formats::{ClearingHasher, TradeTotals, TradesHasher};
 use crate::hex;
 use crate::sample::BEIJING;
 
-/// What the exchange's own books say about the day.
+/// The day's totals and hashes according to the exchange's own books.
 pub(super) struct PlanBooks<'p> {
     plan: &'p DayPlan,
     pub(super) totals: TradeTotals,
@@ -19,10 +19,10 @@ pub(super) struct PlanBooks<'p> {
 }
 
 impl<'p> PlanBooks<'p> {
-    /// Sums up the plan.
+    /// Computes the plan's totals and hashes.
     ///
     /// # Errors
-    /// A trade of another date, or one that cannot be hashed or summed.
+    /// Fails if a trade has another date, or cannot be hashed or summed.
     pub(super) fn of(plan: &'p DayPlan) -> Result<Self, WorkflowError> {
         let mut trades_hasher = TradesHasher::new(&plan.date)?;
         let mut clearing_hasher = ClearingHasher::new(&plan.date)?;
@@ -45,10 +45,10 @@ impl<'p> PlanBooks<'p> {
         })
     }
 
-    /// Compares the books with the day as it stands.
+    /// Compares the books with the day's current state.
     ///
     /// # Errors
-    /// `ClearingDiffers` while the difference can be disputed, else `OtherTrades`.
+    /// `ClearingDiffers` while the difference can still be disputed, otherwise `OtherTrades`.
     pub(super) fn must_match(&self, day: &Day) -> Result<(), WorkflowError> {
         match day.state() {
             DayState::Open => self.must_begin_with_chunks(day),
@@ -74,13 +74,13 @@ impl<'p> PlanBooks<'p> {
                     ),
                 ))
             }
-            // The job does nothing to such a day.
+            // The job does not change a day in these states.
             DayState::Disputed | DayState::Suspended | DayState::Unspecified => Ok(()),
         }
     }
 
-    /// An open day holds the plan's first chunks and nothing else. Their
-    /// content is compared by the registry when they are sent again.
+    /// Checks that an open day has exactly the totals of the plan's first chunks. The registry
+    /// compares their content when they are resent.
     fn must_begin_with_chunks(&self, day: &Day) -> Result<(), WorkflowError> {
         let mut taken = TradesHasher::new(&self.plan.date)?;
         let chunk_count = usize::try_from(day.chunk_count).unwrap_or(usize::MAX);
@@ -92,7 +92,7 @@ impl<'p> PlanBooks<'p> {
             }
         }
         if chunks < chunk_count {
-            let difference = format!("it has {chunk_count} chunks, the plan gives {chunks}");
+            let difference = format!("it has {chunk_count} chunks, but the plan has {chunks}");
             return Err(self.other_trades(day, difference));
         }
         self.must_total(day, taken.totals(), &format!("the plan's first {chunks} chunks"))
@@ -107,7 +107,7 @@ impl<'p> PlanBooks<'p> {
         if registry == own {
             return Ok(());
         }
-        let difference = format!("it has {}, {whose} {}", told(registry), told(own));
+        let difference = format!("it has {}, compared with {whose} at {}", told(registry), told(own));
         Err(self.other_trades(day, difference))
     }
 
@@ -120,7 +120,7 @@ impl<'p> PlanBooks<'p> {
     }
 }
 
-/// A state's name on the wire.
+/// Returns the wire name of the day's state.
 pub(super) fn state_name(day: &Day) -> String {
     day.state().as_str_name().trim_start_matches("DAY_STATE_").to_owned()
 }
@@ -130,7 +130,8 @@ fn told(totals: TradeTotals) -> String {
     format!("{trade_count} trades, {quantity_tco2e} t, {} yuan", format_fen(amount_fen))
 }
 
-/// `YYYY-MM-DD`, or words that are no date for a time out of range.
+/// Formats a time as its Beijing date, `YYYY-MM-DD`. For a time out of range, returns a phrase that
+/// matches no date.
 fn beijing_date(time_ms: i64) -> String {
     OffsetDateTime::from_unix_timestamp(time_ms.div_euclid(1_000))
         .ok()

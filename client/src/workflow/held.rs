@@ -1,4 +1,4 @@
-//! Held trades: what their accounts lack, top-ups, and another try.
+//! Held trades: computes their accounts' shortfalls, makes top-ups, and retries delivery.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,10 @@ use crate::TwoOfficers;
 use crate::amount::{format_fen, parse_fen, parse_signed_fen};
 use crate::{RegistryClient, hex};
 
-/// Trades that one retry may name.
+/// Maximum number of trades in one retry request.
 const RETRY_LIMIT: usize = 1_000;
 
-/// A trade that could not deliver.
+/// A trade that could not be delivered.
 #[derive(Clone, Debug, PartialEq)]
 pub struct HeldTrade {
     /// The trade.
@@ -26,16 +26,16 @@ pub struct HeldTrade {
     pub reason: String,
 }
 
-/// What to do about held trades before they are tried again.
+/// How to handle held trades.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum TopUps {
-    /// Nothing: they stay held and the day stays DELIVERED.
+    /// Does nothing: the trades stay held and the day stays `DELIVERED`.
     #[default]
     Leave,
-    /// Carry out these, then try every held trade again.
+    /// Makes these top-ups, then retries every held trade.
     Given(Vec<TopUp>),
-    /// Deposit what buyers lack and move what sellers lack from their
-    /// registered position, then try again: what the entities are asked to do.
+    /// Deposits the buyers' missing money and moves the sellers' missing allowances from their
+    /// registered position, then retries. In production, the entities are asked to do this.
     CoverShortfall,
 }
 
@@ -44,21 +44,21 @@ pub enum TopUps {
 pub struct TopUp {
     /// The account that is short.
     pub account_id: u64,
-    /// Money or tonnes, and how much of it.
+    /// The kind and size of the top-up.
     pub kind: TopUpKind,
 }
 
-/// Money or goods.
+/// A top-up of money or of allowances.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TopUpKind {
     /// A deposit at a bank.
     Cash {
         /// The settlement bank at which the money is missing.
         bank_id: u32,
-        /// What is to be deposited.
+        /// Amount to deposit, in fen.
         amount_fen: i64,
     },
-    /// Tonnes moved from the registered to the trading position.
+    /// Allowances moved from the registered to the trading position.
     Goods {
         /// Code of the instrument that is short, e.g. `CEA-2020`.
         instrument: String,
@@ -67,7 +67,7 @@ pub enum TopUpKind {
     },
 }
 
-/// The day's held trades in the order of acceptance.
+/// Lists the day's held trades in order of acceptance.
 pub(super) async fn list_held(
     registry: &RegistryClient,
     date: &str,
@@ -84,7 +84,7 @@ fn held(record: TradeRecord) -> Option<HeldTrade> {
     Some(HeldTrade { trade: record.trade?, reason: record.reason })
 }
 
-/// What the accounts of held trades lack, over all their held trades together.
+/// Computes each account's shortfall over all of its held trades.
 pub(super) async fn shortfalls(
     registry: &RegistryClient,
     held: &[HeldTrade],
@@ -141,7 +141,7 @@ async fn read_account(
         .during(|| format!("read account {account_id}"))?;
     reply
         .account
-        .ok_or_else(|| WorkflowError::Plan(format!("the answer for account {account_id} is empty")))
+        .ok_or_else(|| WorkflowError::Plan(format!("the response for account {account_id} is empty")))
 }
 
 fn available_fen(account: &Account, bank_id: u32) -> Result<i64, WorkflowError> {
@@ -151,8 +151,8 @@ fn available_fen(account: &Account, bank_id: u32) -> Result<i64, WorkflowError> 
     }
 }
 
-/// Carries out top-ups. Their ids follow from what is asked and what was held
-/// when it was asked, so a job that starts again does not pay twice.
+/// Makes top-ups. Each request id is derived from the top-up and from the trades that were held, so
+/// a restarted job does not pay twice.
 pub(super) async fn top_up(
     (registry, officers): (&RegistryClient, Option<&TwoOfficers>),
     run: &str,
@@ -204,7 +204,7 @@ fn topup_id(run: &str, date: &str, held: &[HeldTrade], place: usize, topup: &Top
     format!("{run}:top:{}", &hex(&sha256.finalize())[..32])
 }
 
-/// Tries held trades again, in the order of acceptance.
+/// Retries held trades in order of acceptance.
 pub(super) async fn retry(
     registry: &RegistryClient,
     date: &str,
@@ -213,7 +213,7 @@ pub(super) async fn retry(
     let mut results = Vec::with_capacity(held.len());
     for part in held.chunks(RETRY_LIMIT) {
         let request = HeldTradesRequest {
-            // A fresh id each time: an earlier try's answer must not come back.
+            // A new id each time, so that the stored response to an earlier retry is not returned.
             request_id: String::new(),
             date: date.to_owned(),
             trade_numbers: part.iter().map(|held| held.trade.trade_number).collect(),
@@ -221,7 +221,7 @@ pub(super) async fn retry(
         let reply = registry
             .retry_held(request)
             .await
-            .during(|| format!("try held trades of {date} again"))?;
+            .during(|| format!("retry the held trades of {date}"))?;
         results.extend(reply.results);
     }
     Ok(results)

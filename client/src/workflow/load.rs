@@ -1,5 +1,5 @@
-//! Fills an empty registry with a population: banks, the instrument, and per
-//! firm its account, allowances in the trading position, and money.
+//! Loads a population into an empty registry: the banks, the instrument, and each firm's account,
+//! tradable allowances and money.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -18,32 +18,32 @@ use crate::sample::{
 };
 use crate::{ClientError, ReadClient, RegistryClient, TwoOfficers, is_valid_request_id};
 
-/// Longest run name: a credit code and a word still fit into a request id.
+/// Maximum length of a run name. It leaves space in a request id for a credit code and a step name.
 const LONGEST_RUN: usize = 24;
 
-/// How a population is loaded.
+/// Options for loading a population.
 #[derive(Clone, Debug)]
 pub struct LoadOptions {
-    /// Part of every request id, at most 24 characters of `[A-Za-z0-9._:-]`.
-    /// Loading again under the same run changes nothing and goes on where an
-    /// earlier load stopped.
+    /// Part of every request id, at most 24 characters of `[A-Za-z0-9._:-]`. Loading again with the
+    /// same run repeats no change, and resumes where the earlier load stopped.
     pub run: String,
-    /// What the firms hold.
+    /// The instrument that the firms hold.
     pub instrument: String,
     /// Base of the first day's price limits, fen per tonne.
     pub reference_price_fen: i64,
-    /// Firms loaded at once.
+    /// Number of firms loaded concurrently.
     pub in_flight: usize,
-    /// Open the accounts in the order of the file before anything else, so that the
-    /// registry's numbers are the file's; an error if they cannot be.
+    /// Whether to open all accounts first, in file order, so that the registry's account numbers
+    /// equal the file's. The load fails if they cannot.
     pub keep_numbers: bool,
-    /// Tonnes per account of the file that are issued but stay in the
-    /// registered position (登记可用).
+    /// Additional tonnes that are issued but stay in the registered position (登记可用), by the file's
+    /// account number.
     pub registered_tco2e: BTreeMap<u64, i64>,
 }
 
 impl LoadOptions {
-    /// 256 firms at once, holding the sample's instrument, numbered as the registry likes.
+    /// Returns options that load 256 firms concurrently with the sample instrument, and let the
+    /// registry assign the account numbers.
     #[must_use]
     pub fn new(run: &str, reference_price_fen: i64) -> Self {
         Self {
@@ -56,15 +56,14 @@ impl LoadOptions {
         }
     }
 
-    /// Leaves in each seller's registered position what its trading position
-    /// lacks for the day's sales, so that a held sale can be topped up by a
-    /// move (划转) as on a real day.
+    /// Issues to each seller's registered position the quantity that its trading position is short
+    /// of for the day's sales. A held sale can then be topped up by a move (划转), as on a real day.
     #[must_use]
     pub fn with_reserves_for(self, population: &Population, trades: &[SampleTrade]) -> Self {
         self.with_reserves_for_day(population, &DayTrade::all_of(trades))
     }
 
-    /// The same for trades of any method.
+    /// Like `with_reserves_for`, but for trades of any method.
     #[must_use]
     pub fn with_reserves_for_day(mut self, population: &Population, trades: &[DayTrade]) -> Self {
         let mut sold: BTreeMap<u64, i64> = BTreeMap::new();
@@ -83,44 +82,44 @@ impl LoadOptions {
     }
 }
 
-/// How far a load is.
+/// Progress of a load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoadProgress {
-    /// Firms done.
+    /// Number of firms loaded so far.
     pub done: u64,
-    /// Firms in all.
+    /// Total number of firms.
     pub total: u64,
 }
 
-/// What was loaded.
+/// Summary of a load.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LoadReport {
-    /// Settlement banks.
+    /// Number of settlement banks.
     pub banks: usize,
-    /// The registry's number of each account of the file.
+    /// The registry's number for each account in the file.
     pub accounts: AccountNumbers,
     /// Tonnes issued.
     pub issued_tco2e: i64,
     /// Money deposited.
     pub deposited_fen: i64,
-    /// How long it took.
+    /// Duration of the load.
     pub elapsed: Duration,
 }
 
-/// The registry's account numbers by the file's.
+/// Maps the file's account numbers to the registry's.
 ///
-/// The registry numbers accounts in the order in which they reach the log, so
-/// accounts opened side by side get other numbers than the file gave them.
+/// The registry numbers accounts in the order in which they reach the log, so accounts that are
+/// opened concurrently get different numbers than in the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AccountNumbers {
     assigned: BTreeMap<u64, u64>,
 }
 
 impl AccountNumbers {
-    /// The numbers of a population that was loaded before, found by credit code.
+    /// Looks up, by credit code, the account numbers of a population that was loaded earlier.
     ///
     /// # Errors
-    /// A failed read, or a firm that has no account.
+    /// Fails if a query fails or a firm has no account.
     pub async fn resolve(
         reads: &ReadClient,
         population: &Population,
@@ -142,7 +141,8 @@ impl AccountNumbers {
         Ok(Self { assigned })
     }
 
-    /// Notes a firm's number, which may have to be the file's.
+    /// Records a firm's account number. With `as_in_file`, fails unless it equals the file's
+    /// number.
     pub(super) fn assign(
         &mut self,
         firm: &Firm,
@@ -161,19 +161,19 @@ impl AccountNumbers {
         Ok(())
     }
 
-    /// The registry's number of an account of the file.
+    /// Returns the registry's number for an account in the file.
     #[must_use]
     pub fn assigned(&self, file_account_id: u64) -> Option<u64> {
         self.assigned.get(&file_account_id).copied()
     }
 
-    /// How many accounts there are.
+    /// Returns the number of accounts.
     #[must_use]
     pub fn len(&self) -> usize {
         self.assigned.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether there are no accounts.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.assigned.is_empty()
@@ -183,10 +183,9 @@ impl AccountNumbers {
 /// Loads a population.
 ///
 /// # Errors
-/// `ExistsOtherwise` for a bank of another name or an instrument whose price is
-/// not the reference price, before any firm is loaded; the first step that
-/// cannot be done. Run again under the same run, the load goes on where it
-/// stopped.
+/// `ExistsOtherwise`, before any firm is loaded, if a bank exists under another name or the
+/// instrument's price differs from the reference price. Otherwise the error of the first failed
+/// step. Running the load again with the same `run` resumes where it stopped.
 pub async fn load_population(
     officers: &TwoOfficers,
     population: &Population,
@@ -284,7 +283,7 @@ async fn register_instrument(
     compare_instrument(officers.maker(), options).await
 }
 
-/// The price that limits the next day's trades must be the one asked for.
+/// Checks that the base price for the next day's price limits is the requested reference price.
 async fn compare_instrument(
     registry: &RegistryClient,
     options: &LoadOptions,
@@ -314,7 +313,7 @@ async fn compare_instrument(
     })
 }
 
-/// False when the record exists already.
+/// Returns `true` if the request was accepted, and `false` if the record already exists.
 fn taken_or_exists<T>(outcome: Result<T, ClientError>, exists: &str) -> Result<bool, ClientError> {
     match outcome {
         Ok(_) => Ok(true),
@@ -327,7 +326,7 @@ fn request_id(options: &LoadOptions, what: &str, firm: &Firm) -> String {
     format!("load:{}:{what}:{}", options.run, firm.uscc)
 }
 
-/// One firm's account; its number.
+/// Opens one firm's account and returns its number.
 pub(super) async fn open_account(
     officers: &TwoOfficers,
     firm: &Firm,
@@ -343,7 +342,8 @@ pub(super) async fn open_account(
     Ok(opened.during(|| format!("open the account of {}", firm.uscc))?.account_id)
 }
 
-/// One firm's account, unless it is open, its allowances and money; the account's number.
+/// Opens one firm's account unless it is already open, and funds it. Returns the firm and its
+/// account number.
 async fn load_firm<'f>(
     officers: &TwoOfficers,
     firm: &'f Firm,
@@ -358,7 +358,7 @@ async fn load_firm<'f>(
     Ok((firm, account_id))
 }
 
-/// One firm's allowances and money.
+/// Issues one firm's allowances and deposits its money.
 async fn fund(
     officers: &TwoOfficers,
     firm: &Firm,

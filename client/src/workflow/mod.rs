@@ -1,5 +1,5 @@
-//! Whole jobs made of many calls. Each can be run again after it was cut
-//! short and goes on where the registry stands.
+//! Jobs that consist of many calls. Each can be run again after an interruption, and resumes from
+//! the registry's current state.
 
 mod auctions;
 mod compare;
@@ -31,55 +31,55 @@ pub enum WorkflowError {
     /// A call failed.
     #[error("{step}: {cause}")]
     Call {
-        /// What the job was doing.
+        /// The step that the job was performing.
         step: String,
         /// Why it failed.
         cause: ClientError,
     },
-    /// A trade that cannot be hashed or summed.
+    /// A trade cannot be hashed or summed.
     #[error(transparent)]
     Format(#[from] FormatError),
-    /// An amount in an answer that is no amount.
-    #[error("in the registry's answer: {0}")]
+    /// A response contains an invalid amount.
+    #[error("in the registry's response: {0}")]
     Amount(#[from] AmountError),
-    /// The registry's clearing is not the exchange's; nothing was confirmed.
+    /// The registry's clearing differs from the exchange's. Nothing was confirmed.
     #[error(
-        "day {date}: the registry's clearing hash {registry_sha256} is not the exchange's \
-         {own_sha256}; `day confirm` with the same file names the first row that differs, and \
-         disputes the clearing only if told to"
+        "day {date}: the registry's clearing hash {registry_sha256} differs from the exchange's \
+         {own_sha256}; `day confirm` with the same file shows the first row that differs, and \
+         disputes the clearing only on request"
     )]
     ClearingDiffers {
         /// Settlement day, YYYY-MM-DD.
         date: String,
-        /// Over the exchange's own trades.
+        /// The clearing hash of the exchange's own trades.
         own_sha256: String,
-        /// As the registry answers it.
+        /// The clearing hash that the registry reports.
         registry_sha256: String,
     },
-    /// The day holds other trades than the plan; the job went no further.
-    #[error("day {date} is {state} with other trades than the plan's: {difference}")]
+    /// The day's trades differ from the plan's, so the job stopped.
+    #[error("day {date} is {state} and its trades differ from the plan's: {difference}")]
     OtherTrades {
         /// Settlement day, YYYY-MM-DD.
         date: String,
-        /// Its state's name on the wire.
+        /// The wire name of the day's state.
         state: String,
-        /// What the registry has and what the plan gives.
+        /// Description of the difference between the registry and the plan.
         difference: String,
     },
-    /// The day stands where the job cannot go on.
+    /// The day is in a state from which the job cannot continue.
     #[error("day {date} is {state}: {advice}")]
     DayState {
         /// Settlement day, YYYY-MM-DD.
         date: String,
-        /// Its state's name on the wire.
+        /// The wire name of the day's state.
         state: String,
-        /// What to do.
+        /// The action needed to continue.
         advice: String,
     },
-    /// The registry numbered an account otherwise than the population file.
+    /// The registry's number for an account differs from the number in the population file.
     #[error(
-        "{name} ({uscc}) got account {assigned}, the file says {expected}: the registry already \
-         holds accounts that the file does not know; load into an empty registry or renumber"
+        "{name} ({uscc}) got account {assigned}, but the file says {expected}: the registry \
+         already has accounts that are not in the file; load into an empty registry or renumber"
     )]
     AccountNumber {
         /// Credit code.
@@ -91,22 +91,22 @@ pub enum WorkflowError {
         /// The file's number.
         expected: u64,
     },
-    /// The registry has a record of the same name with other content.
-    #[error("{record} exists already with {existing}, the load gives {given}")]
+    /// The registry already has a record of the same name with different content.
+    #[error("{record} already exists with {existing}, but the load specifies {given}")]
     ExistsOtherwise {
-        /// Which record.
+        /// The conflicting record.
         record: String,
-        /// What the registry has.
+        /// The value in the registry.
         existing: String,
-        /// What was to be loaded.
+        /// The value that the load specifies.
         given: String,
     },
-    /// The plan cannot be carried out as it is.
+    /// The plan cannot be executed as given.
     #[error("{0}")]
     Plan(String),
 }
 
-/// Names what a job was doing when a call failed.
+/// Adds the job's current step to the error of a failed call.
 pub(crate) trait During<T> {
     fn during(self, step: impl FnOnce() -> String) -> Result<T, WorkflowError>;
 }

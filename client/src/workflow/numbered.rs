@@ -1,5 +1,5 @@
-//! Accounts with the numbers of their file: the registry numbers those of one request in
-//! their order.
+//! Opens accounts with the numbers that they have in the file. The registry numbers the accounts of
+//! one request in order.
 
 use registry_proto::registry::{AccountKind, BookLoading, Consistency, OpeningBooks};
 
@@ -8,11 +8,11 @@ use super::{During as _, WorkflowError};
 use crate::TwoOfficers;
 use crate::sample::Firm;
 
-/// Accounts of one request; with the longest names they fit into a message.
+/// Number of accounts per request. Even with the longest names, they fit into one message.
 const ACCOUNTS_PER_REQUEST: usize = 2_000;
 
-/// Opens the firms' accounts, still without tonnes and money. Before the first is opened
-/// it is certain that all would get their numbers, if nobody else opens any.
+/// Opens the firms' accounts, without allowances or money. It first checks that all will get the
+/// file's numbers, provided that no other caller opens accounts.
 pub(super) async fn open_accounts(
     officers: &TwoOfficers,
     firms: &[Firm],
@@ -37,7 +37,8 @@ pub(super) async fn open_accounts(
                     numbers.assign(firm, assigned, true)?;
                 }
             }
-            // A load that opened them one by one was interrupted: it knows its own again.
+            // An interrupted load opened these accounts one by one. Repeating its requests returns
+            // their numbers.
             Err(error) if error.is_rejected_with("ACCOUNT_EXISTS") => {
                 for firm in part {
                     numbers.assign(firm, open_account(officers, firm, options).await?, true)?;
@@ -45,14 +46,14 @@ pub(super) async fn open_accounts(
             }
             Err(error) => {
                 return Err(error)
-                    .during(|| format!("open {} accounts from {first} on", part.len()));
+                    .during(|| format!("open {} accounts starting at {first}", part.len()));
             }
         }
     }
     Ok(numbers)
 }
 
-/// That each firm has the file's number, or would get it next.
+/// Checks that each firm already has the file's account number, or would get it next.
 async fn check_numbers(officers: &TwoOfficers, firms: &[Firm]) -> Result<(), WorkflowError> {
     let reads = officers.maker().reads();
     let accounts = reads.all_accounts(Consistency::Linearizable).await;

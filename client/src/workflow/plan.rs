@@ -1,4 +1,4 @@
-//! What a day's job is given, tells while it runs, and answers.
+//! The input, progress reports and result of the job that settles a day.
 
 use std::time::Duration;
 
@@ -7,30 +7,30 @@ use registry_proto::registry::{ClearingReply, Day, Trade};
 use super::held::{HeldTrade, TopUp, TopUps};
 use crate::formats::TradeTotals;
 
-/// What to settle and how.
+/// The day to settle, and the options for settling it.
 #[derive(Clone, Debug)]
 pub struct DayPlan {
-    /// `YYYY-MM-DD`.
+    /// The settlement day, as `YYYY-MM-DD`.
     pub date: String,
     /// All trades of the day's stream, in order.
     pub trades: Vec<Trade>,
-    /// Prefix of request ids, at most 24 characters of `[A-Za-z0-9._:-]`. A
-    /// job that is run again keeps it.
+    /// Prefix of request ids, at most 24 characters of `[A-Za-z0-9._:-]`. Use the same value when
+    /// running the job again.
     pub run: String,
-    /// Trades per chunk, at most 8,192. A job that goes on with an open day
-    /// keeps it, for the registry compares chunk by chunk.
+    /// Trades per chunk, at most 8,192. Use the same value when resuming an open day, because the
+    /// registry compares the day chunk by chunk.
     pub chunk_trades: usize,
-    /// Chunks that may be unanswered at once.
+    /// Maximum number of unacknowledged chunks.
     pub in_flight: usize,
-    /// Time for top-ups once delivery ends; 0 for the registry's default.
+    /// Time allowed for top-ups after delivery ends, or 0 for the registry's default.
     pub topup_window_ms: i64,
-    /// What to do about held trades.
+    /// How to handle held trades.
     pub topups: TopUps,
 }
 
 impl DayPlan {
-    /// A plan with chunks of 4,096 trades, 8 in flight, the registry's top-up
-    /// window and held trades left alone.
+    /// Creates a plan with chunks of 4,096 trades, 8 chunks in flight, the registry's default
+    /// top-up window and no top-ups.
     #[must_use]
     pub fn new(date: &str, trades: Vec<Trade>, run: &str) -> Self {
         Self {
@@ -45,7 +45,7 @@ impl DayPlan {
     }
 }
 
-/// A part of the job.
+/// A stage of the job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// The registry opens the day.
@@ -60,7 +60,7 @@ pub enum Stage {
     Confirm,
     /// Delivery versus payment, trade by trade.
     Deliver,
-    /// Top-ups and another try for held trades.
+    /// Top-ups are made and held trades are retried.
     Held,
     /// The registry issues statements.
     Statements,
@@ -69,7 +69,7 @@ pub enum Stage {
 }
 
 impl Stage {
-    /// A word for a person.
+    /// Returns the stage's name for display.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -86,29 +86,29 @@ impl Stage {
     }
 }
 
-/// How far a stage is.
+/// Progress within a stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SettleProgress {
-    /// Which stage.
+    /// The current stage.
     pub stage: Stage,
-    /// Trades done.
+    /// Number of trades processed so far.
     pub done: u64,
-    /// Trades in all.
+    /// Total number of trades.
     pub total: u64,
 }
 
-/// What was settled.
+/// Summary of a settlement job.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SettleReport {
-    /// `YYYY-MM-DD`.
+    /// The settlement day, as `YYYY-MM-DD`.
     pub date: String,
-    /// Of the plan's trades.
+    /// Totals of the plan's trades.
     pub totals: TradeTotals,
-    /// The day as the job left it: FINAL when nothing is held.
+    /// The day at the end of the job. It is `FINAL` unless trades are still held.
     pub day: Day,
-    /// What every bank pays and receives.
+    /// The amounts that each bank pays and receives.
     pub clearing: ClearingReply,
-    /// Trades held after the first try.
+    /// The trades that were held after the first delivery attempt.
     pub first_held: Vec<HeldTrade>,
     /// Top-ups that were made.
     pub topups: Vec<TopUp>,
@@ -116,6 +116,6 @@ pub struct SettleReport {
     pub still_held: Vec<HeldTrade>,
     /// Time each stage of this run took.
     pub stages: Vec<(Stage, Duration)>,
-    /// Times a stream had to be opened anew.
+    /// Number of times a stream was reopened.
     pub resumptions: u32,
 }

@@ -1,7 +1,7 @@
-//! A settlement day from the exchange's trades to its final state.
+//! Settles a day, from the exchange's trades to its final state.
 //!
-//! The day's own state drives the job: each turn reads where the day stands
-//! and does the next step, so that a job cut short anywhere can be run again.
+//! The day's state drives the job: each iteration reads the state and performs the next step. A job
+//! that was interrupted at any point can therefore be run again.
 
 use std::time::{Duration, Instant};
 
@@ -18,21 +18,23 @@ use super::{During as _, WorkflowError};
 use crate::amount::format_fen;
 use crate::{ExchangeClient, RegistryClient, SubmitOptions, TwoOfficers};
 
-/// The refusals of a step that the day has already passed.
+/// Reason codes for a step that the day has already passed.
 const STEP_PASSED: [&str; 3] = ["DAY_STATE", "DAY_CLOSED", "DAY_ORDER"];
 
-/// Settles one day: open, chunks, manifest, clear, compare, confirm, deliver,
-/// top up and retry what is held, statements, final. Trades of auctions get their
-/// notices from [`announce_auctions`].
+/// Settles one day, from opening it to making it final.
 ///
-/// Before every step the day is compared with the plan, so that neither is a
-/// day with other trades changed nor its end reported as this plan's.
+/// The steps are: open, submit chunks, submit the manifest, clear, compare, confirm, deliver, top
+/// up and retry held trades, issue statements, and finalize. Auction trades get their notices from
+/// [`announce_auctions`].
+///
+/// The day is compared with the plan before every step. The job therefore never changes a day that
+/// has different trades, and never reports such a day as this plan's result.
 ///
 /// # Errors
-/// A trade of another date, before the first call; `OtherTrades` or
-/// `ClearingDiffers` for a day that is not the plan's; the first step that
-/// cannot be done. Run again with the same plan, the job goes on where the day
-/// stands.
+/// - Fails before the first call if a trade has another date.
+/// - `OtherTrades` or `ClearingDiffers` if the day does not match the plan.
+/// - Otherwise the error of the first failed step. Running the job again with the same plan resumes
+///   from the day's current state.
 pub async fn settle_day(
     registry: &RegistryClient,
     exchange: &ExchangeClient,
@@ -40,14 +42,15 @@ pub async fn settle_day(
     progress: impl FnMut(SettleProgress),
 ) -> Result<SettleReport, WorkflowError> {
     let mut job = Job::new(registry, exchange, plan, progress)?;
-    // Boxed: the job's future holds every step's.
+    // Boxed, because the job's future contains the futures of all its steps.
     Box::pin(job.run()).await
 }
 
-/// [`settle_day`] for a rehearsal under strict controls: the officers' banks book the top-ups.
+/// Runs [`settle_day`] for a rehearsal under strict controls, in which the bank clients of
+/// `officers` book the top-ups.
 ///
 /// # Errors
-/// As [`settle_day`].
+/// Same as [`settle_day`].
 pub async fn settle_day_with_banks(
     officers: &TwoOfficers,
     exchange: &ExchangeClient,
@@ -71,11 +74,11 @@ struct Job<'a, P> {
     still_held: Vec<HeldTrade>,
     stages: Vec<(Stage, Duration)>,
     resumptions: u32,
-    /// How far the day was when the current step was chosen.
+    /// The day's progress when the current step was chosen.
     position: Option<(DayState, bool)>,
 }
 
-/// How far a day is: its state, and whether its statements are issued.
+/// Returns a day's progress: its state, and whether its statements are issued.
 fn position(day: Option<&Day>) -> Option<(DayState, bool)> {
     day.map(|day| (day.state(), day.statements_issued))
 }
@@ -180,8 +183,8 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
         self.day_of(reply)
     }
 
-    /// All chunks, those of an earlier run too: the registry compares them
-    /// with what it took.
+    /// Submits all chunks, including those of an earlier run, which the registry compares with the
+    /// chunks that it accepted.
     async fn submit(&mut self) -> Result<Day, WorkflowError> {
         let total = self.books.totals.trade_count;
         let chunk_trades = self.plan.chunk_trades.max(1);
@@ -264,7 +267,8 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
         self.reread().await
     }
 
-    /// Held trades, then statements, then final; `None` when trades stay held.
+    /// Resolves held trades, issues statements and finalizes the day. Returns `None` if trades stay
+    /// held.
     async fn finish(&mut self, day: &Day) -> Result<Option<Day>, WorkflowError> {
         if day.held_count > 0 && !self.resolve_held().await? {
             return Ok(None);
@@ -278,7 +282,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
                 .during(|| self.step(Stage::Statements))?;
             self.done(Stage::Statements, started);
         }
-        // Held trades and statements took their time; final is for ever.
+        // Compare again, because the previous steps took time and finalizing is irreversible.
         let day = self.reread().await?;
         self.books.must_match(&day)?;
         let started = self.start(Stage::Finalize, 0, 0);
@@ -289,7 +293,8 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
         self.day_of(reply).map(Some)
     }
 
-    /// True when nothing is held any more.
+    /// Tops up and retries held trades as the plan specifies. Returns `true` if no trade is still
+    /// held.
     async fn resolve_held(&mut self) -> Result<bool, WorkflowError> {
         let date = self.plan.date.as_str();
         let held = held::list_held(self.registry, date).await?;
@@ -354,12 +359,12 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
 
     fn day_of(&self, reply: DayReply) -> Result<Day, WorkflowError> {
         reply.day.ok_or_else(|| {
-            WorkflowError::Plan(format!("the answer for day {} holds no day", self.plan.date))
+            WorkflowError::Plan(format!("the response for day {} contains no day", self.plan.date))
         })
     }
 
     fn day_request(&self) -> DayRequest {
-        // A fresh id: an earlier run's refusal must not come back.
+        // A new id, so that the stored rejection of an earlier run is not returned.
         DayRequest { request_id: String::new(), date: self.plan.date.clone() }
     }
 

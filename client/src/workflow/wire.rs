@@ -1,4 +1,4 @@
-//! Sample trades as the exchange sends them.
+//! Converts sample trades to the messages that the exchange sends.
 
 use registry_proto::registry::{Trade, TradeKind};
 
@@ -7,10 +7,10 @@ use super::load::AccountNumbers;
 use crate::amount::format_fen;
 use crate::sample::{DayTrade, Method, SampleTrade, TradeOf};
 
-/// Trades of a file with the registry's account numbers in place of the file's.
+/// Replaces the file's account numbers in trades with the registry's numbers.
 ///
 /// # Errors
-/// A trade of an account that `accounts` does not know.
+/// Fails if a trade uses an account that is not in `accounts`.
 pub fn renumber(
     trades: &[SampleTrade],
     accounts: &AccountNumbers,
@@ -18,10 +18,10 @@ pub fn renumber(
     renumber_day(trades, accounts)
 }
 
-/// As [`renumber`], of trades of any method.
+/// Like [`renumber`], but for trades of any method.
 ///
 /// # Errors
-/// As [`renumber`].
+/// Same as [`renumber`].
 pub fn renumber_day<Kind: Clone>(
     trades: &[TradeOf<Kind>],
     accounts: &AccountNumbers,
@@ -46,10 +46,10 @@ pub fn renumber_day<Kind: Clone>(
         .collect()
 }
 
-/// Trades of a file for the wire, with the registry's account numbers.
+/// Converts a file's trades to wire messages with the registry's account numbers.
 ///
 /// # Errors
-/// As [`renumber`].
+/// Same as [`renumber`].
 pub fn wire_trades(
     trades: &[SampleTrade],
     accounts: &AccountNumbers,
@@ -57,10 +57,10 @@ pub fn wire_trades(
     Ok(renumber(trades, accounts)?.iter().map(wire_trade).collect())
 }
 
-/// As [`wire_trades`], of trades of any method.
+/// Like [`wire_trades`], but for trades of any method.
 ///
 /// # Errors
-/// As [`renumber`].
+/// Same as [`renumber`].
 pub fn wire_day_trades(
     trades: &[DayTrade],
     accounts: &AccountNumbers,
@@ -68,13 +68,13 @@ pub fn wire_day_trades(
     Ok(renumber_day(trades, accounts)?.iter().map(wire_day_trade).collect())
 }
 
-/// One trade for the wire; its account numbers must be the registry's.
+/// Converts one trade to its wire message. Its account numbers must already be the registry's.
 #[must_use]
 pub fn wire_trade(trade: &SampleTrade) -> Trade {
     wire_day_trade(&trade.into())
 }
 
-/// As [`wire_trade`], of a trade of any method.
+/// Like [`wire_trade`], but for a trade of any method.
 #[must_use]
 pub fn wire_day_trade(trade: &DayTrade) -> Trade {
     Trade {

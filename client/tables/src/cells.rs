@@ -1,18 +1,18 @@
-//! Rows of text cut into cells.
+//! Splits rows of text into cells.
 //!
-//! The `csv` package reads `"a" b` as `a b` and does not say in which line a row begins that
-//! follows blank ones. Both matter here, so rows are cut by this file; its tests hold it against
-//! that package for everything that both take.
+//! The `csv` crate reads `"a" b` as `a b`, and does not report the starting line of a row that
+//! follows blank lines. Both matter here, so this module has its own parser. Its tests compare it
+//! with that crate on input that both accept.
 
-/// One row as it stands in the file.
+/// One row as it appears in the file.
 #[derive(Debug, Default)]
 pub(crate) struct Record {
-    /// Where it begins.
+    /// The line on which the row starts.
     pub(crate) line: u64,
-    /// Its cells, one behind the other.
+    /// The text of all cells, concatenated.
     text: String,
     ends: Vec<usize>,
-    /// Formulas without a result, with the places of their cells, which are empty.
+    /// Formulas that have no stored result, each with the index of its empty cell.
     formulas: Vec<(usize, String)>,
 }
 
@@ -34,18 +34,18 @@ impl Record {
         self.push("");
     }
 
-    /// The formula of a cell, if nobody computed it.
+    /// Returns a cell's formula if the file has no result for it.
     pub(crate) fn formula(&self, place: usize) -> Option<&str> {
         let formula = self.formulas.iter().find(|(of_cell, _)| *of_cell == place);
         formula.map(|(_, formula)| formula.as_str())
     }
 
-    /// How many cells it has.
+    /// Returns the number of cells.
     pub(crate) fn width(&self) -> usize {
         self.ends.len()
     }
 
-    /// A cell; empty behind the last.
+    /// Returns a cell's text, or an empty string for an index past the last cell.
     pub(crate) fn cell(&self, place: usize) -> &str {
         let Some(end) = self.ends.get(place) else { return "" };
         let begin = place.checked_sub(1).map_or(0, |before| self.ends[before]);
@@ -62,26 +62,27 @@ impl Record {
     }
 }
 
-/// How much of a text a row takes.
+/// The extent of one row within a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Cut {
     pub(crate) bytes: usize,
     pub(crate) line_ends: u64,
-    /// Whether a line end follows it.
+    /// Whether the row is followed by a line ending.
     pub(crate) is_ended: bool,
 }
 
-/// Why no row can be cut off.
+/// Why a row cannot be parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Uncut {
-    /// Its end is not here yet.
+    /// The row continues past the available text.
     GoesOn,
-    /// By this quotation mark, in the cell of that place.
+    /// The cell at this index has an opening quotation mark that is never closed.
     OpenQuote(usize),
     StrayQuote(usize),
 }
 
-/// Cuts the first row off a text, which is not empty. Behind a text `is_whole` nothing follows.
+/// Parses the first row of a non-empty text. `is_whole` means that the text extends to the end of
+/// the file.
 pub(crate) fn cut(
     text: &str,
     separator: u8,
@@ -124,8 +125,8 @@ pub(crate) fn cut(
     }
 }
 
-/// Takes the cell between the quotation mark at `begin` and the one that closes it; where it ends,
-/// and the line ends within.
+/// Parses the quoted cell that starts at `begin`. Returns its end offset and the number of line
+/// endings inside it.
 fn quoted(
     text: &str,
     begin: usize,
@@ -141,7 +142,7 @@ fn quoted(
         record.text.push_str(&text[at..at + length]);
         at += length + 1;
         match text.as_bytes().get(at) {
-            // Two marks are one within a cell.
+            // Inside a quoted cell, two quotation marks represent one.
             Some(b'"') => record.text.push('"'),
             None if !is_whole => return Err(Uncut::GoesOn),
             _ => {
@@ -157,7 +158,7 @@ fn blanks(bytes: &[u8]) -> usize {
     bytes.iter().take_while(|byte| **byte == b' ').count()
 }
 
-/// Line ends as editors count them: LF, CR and CR LF are one each.
+/// Counts line endings as editors do: LF, CR and CR LF count as one each.
 pub(crate) fn line_ends(text: &str) -> u64 {
     let bytes = text.as_bytes();
     let ends = |at: usize| match bytes[at] {
@@ -173,7 +174,7 @@ mod tests {
 
     use super::*;
 
-    /// All rows of a text with their lines.
+    /// Parses all rows of a text, each with its line number.
     fn rows(text: &str) -> Result<Vec<(u64, Vec<String>)>, Uncut> {
         let (mut rest, mut record, mut rows) = (text, Record::default(), Vec::new());
         record.line = 1;
@@ -221,7 +222,7 @@ mod tests {
         ) {
             let mut writer = csv::WriterBuilder::new().flexible(true).from_writer(Vec::new());
             for row in &table {
-                // Blanks around a cell are no part of it.
+                // Spaces around a cell are not part of it.
                 writer.write_record(row.iter().map(|cell| cell.trim_matches(' '))).expect("memory");
             }
             let text = String::from_utf8(writer.into_inner().expect("memory")).expect("text");

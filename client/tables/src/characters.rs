@@ -1,6 +1,6 @@
-//! Characters that look alike or are not seen.
+//! Normalizes characters that look alike or are invisible.
 
-/// Full-width letters, digits and signs (１Ａ，（) as the usual ones.
+/// Converts full-width letters, digits and punctuation (１Ａ，（) to ASCII.
 pub(crate) fn half_width(c: char) -> char {
     match c {
         '\u{ff01}'..='\u{ff5e}' => char::from_u32(u32::from(c) - 0xfee0).unwrap_or(c),
@@ -9,13 +9,13 @@ pub(crate) fn half_width(c: char) -> char {
     }
 }
 
-/// A blank of any width, or a mark that nobody sees.
+/// Returns whether a character is whitespace of any width, a byte order mark or a zero-width space.
 pub(crate) fn is_blank(c: char) -> bool {
     c.is_whitespace() || matches!(c, '\u{feff}' | '\u{200b}')
 }
 
-/// What was typed into a cell that holds no text: in the usual width, without blanks around it
-/// and without what makes spreadsheets keep it as text (`'0012`, `="0012"`).
+/// Normalizes a cell that is not free text. Converts it to half width, trims it, and removes the
+/// wrappers that make spreadsheets treat it as text (`'0012`, `="0012"`).
 pub(crate) fn typed(cell: &str) -> String {
     let text: String = cell.chars().map(half_width).collect();
     let text = text.trim_matches(is_blank);
@@ -24,7 +24,8 @@ pub(crate) fn typed(cell: &str) -> String {
     inner.unwrap_or(text).to_owned()
 }
 
-/// A heading or a word as far as it tells one from another.
+/// Returns the comparison key of a heading or word, which ignores case, width, blanks and
+/// punctuation.
 pub(crate) fn key(text: &str) -> String {
     let is_mark = |c: &char| is_blank(*c) || "_-*:/()[]【】".contains(*c);
     let letters = text.chars().map(half_width).filter(|c| !is_mark(c));

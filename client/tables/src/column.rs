@@ -1,52 +1,51 @@
-//! What a table's columns are called and what stands in them.
+//! The names and content types of a table's columns.
 
-/// A column of a table that people bring. It must be in the header, unless it is
+/// A column of a user-supplied table. It must be in the header, unless it is marked with
 /// [`Column::or_absent`].
 #[derive(Debug)]
 pub struct Column {
-    /// As the registry's own files call it.
+    /// The column's name in the registry's own files.
     pub name: &'static str,
-    /// What else people call it, in any language. Case, blanks, brackets and the unit do not
-    /// count.
+    /// Alternative names, in any language. Case, blanks, brackets and a trailing unit are ignored.
     pub also: &'static [&'static str],
-    /// What stands in its cells.
+    /// The type of the column's values.
     pub holds: Holds,
-    /// Whether no cell may be empty.
+    /// Whether every cell must have a value.
     pub needed: bool,
-    /// Whether a file may be without it.
+    /// Whether a file may omit the column.
     pub may_be_absent: bool,
 }
 
 impl Column {
-    /// A column in which no cell may be empty.
+    /// Defines a column in which every cell must have a value.
     #[must_use]
     pub const fn needed(name: &'static str, also: &'static [&'static str], holds: Holds) -> Self {
         Self { name, also, holds, needed: true, may_be_absent: false }
     }
 
-    /// A column with cells that may be empty.
+    /// Defines a column whose cells may be empty.
     #[must_use]
     pub const fn optional(name: &'static str, also: &'static [&'static str], holds: Holds) -> Self {
         Self { name, also, holds, needed: false, may_be_absent: false }
     }
 
-    /// The same column, which a file may be without: its cells are empty then.
+    /// Allows a file to omit this column. Its cells are then read as empty.
     #[must_use]
     pub const fn or_absent(self) -> Self {
         Self { may_be_absent: true, ..self }
     }
 }
 
-/// What stands in a column's cells, which decides how they are read.
+/// The type of a column's values, which determines how its cells are parsed.
 #[derive(Debug)]
 pub enum Holds {
-    /// A name, which stays as it was typed but for blanks around it.
+    /// A name. It is kept as typed, except that surrounding blanks are removed.
     Name,
-    /// One of a few words; each may have other names.
+    /// One of a fixed set of words, each of which may have aliases.
     Word(&'static [(&'static str, &'static [&'static str])]),
-    /// Letters and digits that name something: a credit code, an instrument.
+    /// An alphanumeric identifier, such as a credit code or an instrument.
     Code,
-    /// A number that names something: an account, a trade.
+    /// A numeric identifier, such as an account or trade number.
     Id,
     /// Whole tonnes.
     Tonnes,
@@ -54,14 +53,14 @@ pub enum Holds {
     Grams,
     /// Money, or a price per tonne.
     Yuan,
-    /// A day.
+    /// A calendar date.
     Date,
-    /// A moment; without a zone in Beijing time.
+    /// A date and time. Without a time zone, it is read as Beijing time.
     Moment,
 }
 
 impl Holds {
-    /// What may stand behind the column's name, in brackets or not.
+    /// Returns the units that may follow the column's name, with or without brackets.
     pub(crate) fn units(&self) -> &'static [&'static str] {
         match self {
             Self::Tonnes => &["吨", "t", "tco2", "tco2e"],

@@ -1,4 +1,4 @@
-//! Bytes of a text file in whatever encoding a spreadsheet saved it.
+//! Decodes a text file in any of the encodings that spreadsheets commonly save.
 
 use std::io::Read;
 
@@ -6,14 +6,14 @@ use encoding_rs::{Decoder, DecoderResult, Encoding, GB18030, UTF_8};
 
 use crate::fault::Problem;
 
-/// Read at once. The first piece with a character outside ASCII decides about the encoding, so it
-/// must not be small.
+/// Number of bytes read at a time. The first piece with a non-ASCII character determines the
+/// encoding, so pieces must not be small.
 const PIECE_BYTES: u64 = 1 << 18;
 
-/// A file whose text comes in pieces.
+/// Decodes a file piece by piece.
 pub(crate) struct Text<'r> {
     input: &'r mut dyn Read,
-    /// None as long as there is only ASCII.
+    /// The decoder, or `None` while only ASCII has been read.
     decoder: Option<Decoder>,
     is_first: bool,
     bytes: Vec<u8>,
@@ -24,8 +24,8 @@ impl<'r> Text<'r> {
         Self { input, decoder: None, is_first: true, bytes: Vec::new() }
     }
 
-    /// Appends the next piece; false behind the last. What can be read before a fault is appended
-    /// as well.
+    /// Appends the next piece to `text`, and returns `false` at the end of the file. Text decoded
+    /// before an error is appended too.
     pub(crate) fn more(&mut self, text: &mut String) -> Result<bool, Problem> {
         self.bytes.clear();
         let count = (&mut *self.input).take(PIECE_BYTES).read_to_end(&mut self.bytes)?;
@@ -58,11 +58,12 @@ impl<'r> Text<'r> {
     }
 }
 
-/// The encoding of text without a mark: UTF-8 if it can be, else what Chinese Windows saves.
+/// Detects the encoding of text without a byte order mark: UTF-8 if plausible, otherwise GB18030,
+/// which Chinese Windows uses.
 fn encoding_of(bytes: &[u8]) -> Result<&'static Encoding, Problem> {
     match std::str::from_utf8(bytes) {
         Ok(text) => of_valid_utf_8(text),
-        // Only the last character is not whole.
+        // Only the last character is incomplete.
         Err(error) if error.error_len().is_none() => {
             let (whole, _) = bytes.split_at(error.valid_up_to());
             std::str::from_utf8(whole).map_or(Err(Problem::Encoding), of_valid_utf_8)
@@ -72,11 +73,13 @@ fn encoding_of(bytes: &[u8]) -> Result<&'static Encoding, Problem> {
     }
 }
 
-/// Few Chinese characters may by chance be valid UTF-8: 同煤 has the bytes of `ͬú`. Two of them side
-/// by side make no word of another language then, or one in letters that are not Latin, where
-/// nobody can tell which was meant.
+/// Decides whether text that is valid UTF-8 is actually GB18030.
+///
+/// A few Chinese characters are valid UTF-8 by chance: 同煤 has the same bytes as `ͬú`. Adjacent
+/// characters that form no word of another language are therefore taken as Chinese. If they form a
+/// word in a non-Latin alphabet, the encoding is ambiguous.
 fn of_valid_utf_8(text: &str) -> Result<&'static Encoding, Problem> {
-    // A hanzi has two bytes there; those that names are made of end at A1 or above.
+    // In GB18030 a hanzi has two bytes, and those used in names have a second byte of A1 or above.
     let may_be_hanzi = |c: char| c.len_utf8() == 2 && u32::from(c) & 0x3f >= 0x21;
     if text.chars().any(|c| !c.is_ascii() && !may_be_hanzi(c)) {
         return Ok(UTF_8);
@@ -91,7 +94,8 @@ fn of_valid_utf_8(text: &str) -> Result<&'static Encoding, Problem> {
         let is_in_word = before.ends_with(|c: char| c.is_ascii_lowercase())
             || behind.starts_with(|c: char| c.is_ascii_lowercase());
         match run.chars().count() {
-            // `Société`, `·`: no file has a single Chinese character here and there.
+            // A lone character, as in `Société` or `·`, is not Chinese: real files have no isolated
+            // hanzi.
             1 => {}
             _ if is_in_word && run.chars().all(is_latin) => {}
             _ if is_word(run) => is_foreign = true,
@@ -109,7 +113,8 @@ fn is_latin(c: char) -> bool {
     matches!(c, '\u{c0}'..='\u{24f}') && c.is_alphabetic()
 }
 
-/// Letters of one alphabet that is not Latin: Greek, Cyrillic, Armenian, Hebrew, Arabic.
+/// Returns whether the text consists of letters of one non-Latin alphabet: Greek, Cyrillic,
+/// Armenian, Hebrew or Arabic.
 fn is_word(run: &str) -> bool {
     const ALPHABETS: [std::ops::RangeInclusive<char>; 5] = [
         '\u{370}'..='\u{3ff}',
@@ -124,15 +129,16 @@ fn is_word(run: &str) -> bool {
     ALPHABETS.iter().any(of_one)
 }
 
-/// Whether this is UTF-8 with some wrong bytes, which would make other characters in GB18030.
+/// Returns whether this is UTF-8 with a few corrupt bytes, which GB18030 would decode to the wrong
+/// characters.
 fn is_damaged(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let wrong = text.chars().filter(|c| *c == char::REPLACEMENT_CHARACTER).count();
     text.chars().filter(|c| *c >= '\u{800}').count() > 2 * wrong
 }
 
-/// Every Chinese text has characters of GB 2312's first level, two bytes that a Western text in an
-/// encoding of its own (`Société`) has nowhere side by side.
+/// Returns whether the bytes contain a level-1 character of GB 2312. Every Chinese text does, and
+/// Western text in a single-byte encoding (`Société`) does not have such byte pairs.
 fn has_common_hanzi(bytes: &[u8]) -> bool {
     bytes.windows(2).any(|pair| (0xb0..=0xd7).contains(&pair[0]) && pair[1] >= 0xa1)
 }
@@ -195,7 +201,7 @@ mod tests {
             let told = format!("code,name\nA1,{name}\n");
             assert_eq!(text(told.as_bytes()).expect(name), told);
         }
-        // 斜邪蟹邪 or база: only its owner knows.
+        // Ambiguous: this could be 斜邪蟹邪 or база.
         let told = text("code,name\nA1,база\n".as_bytes());
         assert!(matches!(told, Err(Problem::TwoEncodings)), "{told:?}");
         assert_eq!(text("\u{feff}база".as_bytes()).expect("marked"), "база");

@@ -1,4 +1,4 @@
-//! Why a table cannot be read, where, and what to do.
+//! Errors of reading a table: the problem, its location and the remedy.
 
 use std::io;
 
@@ -6,165 +6,166 @@ use crate::text_file::MAX_ROW_BYTES;
 use crate::unpacked::{MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
 
 const MEGABYTE: u64 = 1 << 20;
-/// Of a longer cell only so much is shown.
+/// Maximum number of characters of a cell that an error shows.
 const SHOWN_CHARS: usize = 64;
 
-/// Why a table cannot be read. Displayed it says what is wrong; where, and what to do about it,
-/// stand apart.
+/// Why a table cannot be read. `Display` shows only the problem. The location and the remedy are
+/// available separately.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.message())]
 pub struct Fault {
-    /// What is wrong.
+    /// The problem.
     #[source]
     pub problem: Problem,
-    /// The cell, row or file that has it.
+    /// The cell, row or file that has the problem.
     pub place: Box<Place>,
 }
 
-/// Where in a file a fault lies; empty where it is about the whole file.
+/// The location of a fault. The fields are empty if the fault concerns the whole file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Place {
-    /// The file, which only whoever opened it knows.
+    /// The file's name. The caller that opened the file sets it.
     pub file: Option<String>,
     /// The sheet of a workbook.
     pub sheet: Option<String>,
-    /// The line, the first being 1; in a workbook the row of the sheet.
+    /// The line number, starting at 1. In a workbook, the row of the sheet.
     pub line: Option<u64>,
-    /// The column, by the table's own name for it.
+    /// The column's canonical name.
     pub column: Option<&'static str>,
-    /// The column as the file's header names it.
+    /// The column's name in the file's header.
     pub heading: String,
-    /// What stands there, not all of it if it is long.
+    /// The offending text, truncated if it is long.
     pub found: Option<String>,
 }
 
-/// What can be wrong with a table.
+/// A problem that makes a table unreadable.
 #[derive(Debug, thiserror::Error)]
 pub enum Problem {
     /// The file cannot be read to its end.
     #[error("the file cannot be read")]
     Read(#[from] io::Error),
-    /// Bytes that no known encoding has.
-    #[error("this is no text in UTF-8, UTF-16 or GB18030")]
+    /// The bytes are not text in any supported encoding.
+    #[error("this is not text in UTF-8, UTF-16 or GB18030")]
     Encoding,
-    /// Bytes that are text in two encodings, each with other names.
-    #[error("this can be read as UTF-8 and as GB18030, with other names in each")]
+    /// The bytes are valid in two encodings, which give different names.
+    #[error("this can be read as UTF-8 or as GB18030, and the names differ between the two")]
     TwoEncodings,
-    /// xls, or a workbook with a password.
-    #[error("this is a workbook of the old kind (xls), or one with a password")]
+    /// The file is an xls workbook or is password-protected.
+    #[error("this workbook is in the old xls format or is password-protected")]
     OldWorkbook,
-    /// A zip file that is no xlsx workbook, or a damaged one.
-    #[error("this is no xlsx workbook that can be read: {0}")]
+    /// The file is a zip archive that is not an xlsx workbook, or is a damaged workbook.
+    #[error("this is not a readable xlsx workbook: {0}")]
     Workbook(String),
-    /// Too many bytes.
-    #[error("a workbook may have {} MB, and {} MB unpacked; this one has more", MAX_FILE_BYTES / MEGABYTE, MAX_UNPACKED_BYTES / MEGABYTE)]
+    /// The workbook exceeds the size limit.
+    #[error("the workbook exceeds the limit of {} MB, or of {} MB unpacked", MAX_FILE_BYTES / MEGABYTE, MAX_UNPACKED_BYTES / MEGABYTE)]
     LargeWorkbook,
     /// No row looks like a header.
-    #[error("no row has the names of this table's columns")]
+    #[error("no header row with this table's column names was found")]
     NoHeader {
-        /// The names that are needed.
+        /// The required column names.
         expected: String,
     },
-    /// A header that lacks columns.
-    #[error("the header lacks columns: {missing}")]
+    /// The header is missing required columns.
+    #[error("the header is missing columns: {missing}")]
     MissingColumns {
-        /// Their names.
+        /// Names of the missing columns.
         missing: String,
-        /// All names that are needed.
+        /// All required column names.
         expected: String,
     },
-    /// Nothing but a header.
+    /// The table has a header but no rows.
     #[error("there is no row below the header")]
     NoRows,
-    /// Two headings of one meaning.
+    /// Two headings refer to the same column.
     #[error("two columns have the same meaning: {first} and {second}")]
     SameMeaning {
-        /// A heading.
+        /// The first heading.
         first: String,
-        /// Another one, or the same again.
+        /// The second heading, which may be identical to the first.
         second: String,
     },
     /// A quotation mark opens and never closes.
-    #[error("a quotation mark opens here, and none closes it")]
+    #[error("a quotation mark opens here and is never closed")]
     OpenQuote,
-    /// Text behind a closing quotation mark.
+    /// Text follows a closing quotation mark.
     #[error("text follows a closing quotation mark")]
     StrayQuote,
-    /// A row without end.
-    #[error("a row may have {} MB; this one has more", MAX_ROW_BYTES as u64 / MEGABYTE)]
+    /// A row exceeds the size limit.
+    #[error("the row exceeds the limit of {} MB", MAX_ROW_BYTES as u64 / MEGABYTE)]
     LongRow,
-    /// More cells than the header.
+    /// A row has more cells than the header.
     #[error("the row has more cells than the header: {cells}, not {expected}")]
     ManyCells {
-        /// Of the row.
+        /// Number of cells in the row.
         cells: usize,
-        /// Of the header.
+        /// Number of cells in the header.
         expected: usize,
     },
-    /// Cells are missing, and one number may have become two.
+    /// Cells are missing, and a number may have been split at a thousands separator.
     #[error("the row has fewer cells than the header, and two of them may be one number: {0}")]
     SplitNumber(String),
-    /// The last row ends in its middle.
+    /// The last row is truncated.
     #[error("the file ends within its last row")]
     CutOff,
-    /// A sum of other rows.
-    #[error("this row is a total of others")]
+    /// A row is a total of other rows.
+    #[error("this row is a total of other rows")]
     Total,
-    /// `吨,元` below the header.
-    #[error("this row has the units of the columns, and no values")]
+    /// A row of units, such as `吨,元`, appears below the header.
+    #[error("this row contains the columns' units instead of values")]
     RowOfUnits,
-    /// What stands around a table that was copied from a chat or a page.
-    #[error("this line is a fence of Markdown, and no row of the table")]
+    /// A Markdown code fence surrounds a table that was copied from a chat or a web page.
+    #[error("this line is a Markdown code fence, not a row of the table")]
     Fence,
-    /// Nothing where something must stand.
+    /// A required cell is empty.
     #[error("the cell is empty")]
     Empty {
-        /// What to do about it.
+        /// How to correct the cell.
         remedy: String,
     },
-    /// A name over several lines.
+    /// A name contains a line break.
     #[error("there is a line break within the text")]
     LineBreak,
-    /// A character that is no text.
+    /// A name contains a control character.
     #[error("there is a control character within the text")]
     ControlCharacter,
-    /// #N/A and the like.
+    /// A cell contains a spreadsheet error such as `#N/A`.
     #[error("the spreadsheet could not compute this cell")]
     NotComputed,
-    /// A formula whose cell has no value, as programs write it that do not compute.
-    #[error("the file has this formula without its result")]
+    /// A formula has no stored result, because the program that wrote the file does not evaluate
+    /// formulas.
+    #[error("the file contains this formula but not its result")]
     NoResult,
-    /// `单位：万元`.
-    #[error("the file says that its numbers stand for more than yuan, tonnes or grams")]
+    /// The file declares a scaled unit, such as `单位：万元`.
+    #[error("the file declares a unit larger than yuan, tonnes or grams")]
     Unit,
-    /// `12,5`, which is not `12,500`.
-    #[error("a comma stands where decimals may begin")]
+    /// A comma may be a decimal separator, as in `12,5` (unlike `12,500`).
+    #[error("the comma may be a decimal separator")]
     DecimalComma,
-    /// `1.200`, which may be 1200.
-    #[error("the point may stand before decimals or between thousands")]
+    /// A point may be a thousands separator: `1.200` may mean 1200.
+    #[error("the point may be a decimal point or a thousands separator")]
     PointOrThousands,
-    /// `1.2E+6`.
+    /// A number is in scientific notation, such as `1.2E+6`.
     #[error("the number is written with an exponent, so digits may be lost")]
     Exponent,
-    /// `9.13301E+17` for a credit code.
-    #[error("a spreadsheet took this for a number and rounded it: its last characters are lost")]
+    /// A spreadsheet rounded an identifier, such as a credit code shown as `9.13301E+17`.
+    #[error("a spreadsheet treated this as a number and rounded it: its last characters are lost")]
     Rounded,
-    /// `01/02/2024`.
+    /// A date does not start with the year, such as `01/02/2024`.
     #[error("the year does not come first, so day and month cannot be told apart")]
     YearNotFirst,
-    /// `44398`, which a spreadsheet would show as a date.
-    #[error("this is a spreadsheet's count of days and no date")]
+    /// A date is a spreadsheet's serial day number, such as `44398`.
+    #[error("this is a spreadsheet's serial day number, not a date")]
     DayCount,
-    /// Anything that the table does not take.
-    #[error("this cannot stand here")]
+    /// Any other value that the table does not accept.
+    #[error("this value is not valid here")]
     Value {
-        /// What to do about it.
+        /// How to correct the cell.
         remedy: String,
     },
 }
 
 impl Fault {
-    /// A problem of the whole file.
+    /// Creates a fault that concerns the whole file.
     #[must_use]
     pub fn of_file(problem: impl Into<Problem>) -> Self {
         Self { problem: problem.into(), place: Box::default() }
@@ -190,7 +191,7 @@ impl Fault {
         self
     }
 
-    /// What is wrong, and with what.
+    /// Formats the problem together with the offending text.
     fn message(&self) -> String {
         match &self.place.found {
             Some(found) => format!("{}: {found:?}", self.problem),
@@ -198,13 +199,14 @@ impl Fault {
         }
     }
 
-    /// What to do about it.
+    /// Returns advice on how to correct the problem.
     #[must_use]
     pub fn remedy(&self) -> String {
         self.problem.remedy()
     }
 
-    /// Everything in one line, for those who cannot show it apart.
+    /// Formats location, problem and remedy on one line, for callers that cannot display them
+    /// separately.
     #[must_use]
     pub fn in_full(&self) -> String {
         let (message, remedy) = (self.message(), self.remedy());
@@ -220,78 +222,80 @@ impl Fault {
 impl Problem {
     fn remedy(&self) -> String {
         match self {
-            Self::Read(_) => "see that the file is there, whole and yours to read".to_owned(),
+            Self::Read(_) => "check that the file exists, is complete and is readable by you".to_owned(),
             Self::Encoding | Self::Workbook(_) => {
                 "open it in the program that made it, and save it as xlsx or as CSV in UTF-8"
                     .to_owned()
             }
             Self::TwoEncodings => {
-                "save it as xlsx, or as CSV in UTF-8 from a spreadsheet, which marks it as such"
+                "save it as xlsx, or as UTF-8 CSV from a spreadsheet, which adds a byte order \
+                 mark"
                     .to_owned()
             }
             Self::OldWorkbook => {
-                "open it in a spreadsheet, take its password off, and save it as xlsx".to_owned()
+                "open it in a spreadsheet, remove any password, and save it as xlsx".to_owned()
             }
-            Self::LargeWorkbook => "save the sheet as CSV in UTF-8, which may be larger".to_owned(),
+            Self::LargeWorkbook => "save the sheet as CSV in UTF-8, to which this limit does not apply".to_owned(),
             Self::NoHeader { expected } | Self::MissingColumns { expected, .. } => {
                 format!("give every column its name in the first row: {expected}")
             }
-            Self::NoRows => "see whether this is the right file".to_owned(),
-            Self::SameMeaning { .. } => "take one of them out of the file".to_owned(),
+            Self::NoRows => "check that this is the right file".to_owned(),
+            Self::SameMeaning { .. } => "remove one of them from the file".to_owned(),
             Self::OpenQuote | Self::StrayQuote => {
-                "take the mark out, or write it twice and put the whole cell between quotation \
+                "remove the quotation mark, or double it and put the whole cell in quotation \
                  marks: \"the \"\"Green\"\" company\""
                     .to_owned()
             }
-            Self::LongRow => "see whether a quotation mark is not closed above".to_owned(),
+            Self::LongRow => "check for an unclosed quotation mark above".to_owned(),
             Self::ManyCells { .. } => {
-                "put a name or a number that has a comma between quotation marks, or save the file \
-                 from a spreadsheet"
+                "put quotation marks around a name or number that contains a comma, or save the \
+                 file from a spreadsheet"
                     .to_owned()
             }
             Self::SplitNumber(_) => {
                 "write numbers without commas, and a comma for every empty cell at the end"
                     .to_owned()
             }
-            Self::CutOff => "get the whole file: the rest of it is missing".to_owned(),
-            Self::Total => "take the row out: totals are computed anew".to_owned(),
+            Self::CutOff => "get the complete file: its end is missing".to_owned(),
+            Self::Total => "remove the row: totals are recalculated".to_owned(),
             Self::RowOfUnits => {
-                "take the row out: numbers are read as yuan, tonnes and grams".to_owned()
+                "remove the row: numbers are read as yuan, tonnes and grams".to_owned()
             }
-            Self::Fence => "take out the lines of ``` above and below the table".to_owned(),
+            Self::Fence => "remove the ``` lines above and below the table".to_owned(),
             Self::LineBreak | Self::ControlCharacter => {
-                "write the text anew, in one line".to_owned()
+                "retype the text on one line".to_owned()
             }
             Self::NotComputed => "correct the formula, or write the value itself".to_owned(),
             Self::NoResult => {
-                "open the file in a spreadsheet, which computes it, and save it there; or write the \
-                 value itself"
+                "open the file in a spreadsheet and save it again so that the formula is \
+                 computed; or write the value itself"
                     .to_owned()
             }
             Self::Unit => {
-                "write all digits, in yuan, tonnes or grams, and take the other unit out of the file"
+                "write all digits, in yuan, tonnes or grams, and remove the other unit from the \
+                 file"
                     .to_owned()
             }
             Self::DecimalComma => {
                 "write a point before decimals, and no commas: 21825.50".to_owned()
             }
             Self::PointOrThousands => {
-                "write the number without marks between thousands, and with two decimals at most"
+                "write the number without thousands separators, and with at most two decimals"
                     .to_owned()
             }
             Self::Exponent => {
-                "write all digits; in a spreadsheet, give the column the format of a number with \
-                 no or two decimals before you save it"
+                "write all digits; in a spreadsheet, format the column as a number with zero or \
+                 two decimals before you save it"
                     .to_owned()
             }
             Self::Rounded => {
-                "take the column from where it came from, into cells with the format Text"
+                "copy the column again from its original source, into cells formatted as Text"
                     .to_owned()
             }
             Self::YearNotFirst => "write the year first: 2021-07-21".to_owned(),
             Self::DayCount => {
-                "write the date itself, 2021-07-21; in a spreadsheet, give the column the format \
-                 of a date before you save it"
+                "write the date itself, 2021-07-21; in a spreadsheet, format the column as a \
+                 date before you save it"
                     .to_owned()
             }
             Self::Empty { remedy } | Self::Value { remedy } => remedy.clone(),

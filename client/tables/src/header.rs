@@ -1,4 +1,4 @@
-//! The row that names the columns.
+//! Finds a table's header row and maps its cells to columns.
 
 use crate::cells::Record;
 use crate::characters::{is_blank, key};
@@ -6,36 +6,38 @@ use crate::column::Column;
 use crate::fault::{Fault, Problem, shortened};
 use crate::units;
 
-/// Titles, dates and the like above the header take at most so many rows.
+/// Maximum number of rows searched for the header. Titles, dates and similar rows may precede it.
 const ROWS_ABOVE: usize = 100;
-/// The place of a column that the file is without: no row has a cell there.
+/// The cell index of a column that the file omits. No row has a cell at this index.
 pub(crate) const ABSENT: usize = usize::MAX;
 
-/// Which cell of a row belongs to which column.
+/// The mapping between a row's cells and the table's columns.
 #[derive(Debug)]
 pub(crate) struct Header {
-    /// By column: the place of its cell.
+    /// For each column, the index of its cell.
     pub(crate) places: Vec<usize>,
-    /// By cell: what the file calls it.
+    /// For each cell, its heading in the file.
     pub(crate) headings: Vec<String>,
-    /// Cells of no column.
+    /// Headings that match no column.
     pub(crate) left_out: Vec<String>,
-    /// Places of cells that have their row's unit.
+    /// Indexes of the cells that state the unit of their row.
     pub(crate) units: Vec<usize>,
 }
 
-/// Looks for the header row by row.
+/// Searches for the header row by row.
 pub(crate) struct Search {
     columns: &'static [Column],
-    /// What a heading may be, and the column that it means.
+    /// The key of each accepted heading, with the index of its column.
     names: Vec<(String, usize)>,
-    /// Where it looks.
+    /// The sheet being searched.
     sheet: Option<String>,
     rows: usize,
-    /// The row that had the most columns, with those that it lacks.
+    /// The best partial match so far: its number of columns, and the fault that lists the missing
+    /// columns.
     nearest: Option<(usize, Fault)>,
-    /// The first row that states a unit of another size, and the same of the row that is looked
-    /// at: if it is the header, its columns may have units as they like.
+    /// The fault for the first earlier row that declares a scaled unit. `unit_of_row` holds this
+    /// for the current row, and is ignored if that row is the header, whose other columns may have
+    /// any unit.
     unit: Option<Fault>,
     unit_of_row: Option<Fault>,
 }
@@ -54,14 +56,14 @@ impl Search {
         Self { columns, names, sheet: None, rows: 0, nearest: None, unit, unit_of_row }
     }
 
-    /// Counts a row; false if the header cannot be as far down.
+    /// Advances to the next row. Returns `false` once the search has passed `ROWS_ABOVE` rows.
     pub(crate) fn goes_on(&mut self) -> bool {
         self.rows += 1;
         self.unit = self.unit.take().or(self.unit_of_row.take());
         self.rows <= ROWS_ABOVE
     }
 
-    /// Begins with the first row of a sheet.
+    /// Restarts the search at the first row of a sheet.
     pub(crate) fn begin(&mut self, sheet: &str) {
         (self.rows, self.sheet) = (0, Some(sheet.to_owned()));
         (self.unit, self.unit_of_row) = (None, None);
@@ -71,14 +73,14 @@ impl Search {
         Fault::in_line(problem, line).in_sheet(self.sheet.as_ref())
     }
 
-    /// Notes the unit that a text above the header states.
+    /// Records a scaled unit that a text above the header declares.
     pub(crate) fn heed(&mut self, text: &str, line: u64) {
         if self.unit_of_row.is_none() && units::is_multiple(text) {
             self.unit_of_row = Some(self.fault(Problem::Unit, line).finding(text));
         }
     }
 
-    /// The row as a header, if it is one.
+    /// Returns the header if this row is one.
     pub(crate) fn look(&mut self, record: &Record) -> Result<Option<Header>, Fault> {
         let headings: Vec<String> =
             record.cells().map(|cell| shortened(cell.trim_matches(is_blank))).collect();
@@ -97,7 +99,8 @@ impl Search {
         let found = places.iter().flatten().count();
         let lacking = self.columns.iter().zip(&places).filter(|(_, place)| place.is_none());
         let missing = names(lacking.map(|(column, _)| column));
-        // A single word of the header may stand anywhere above it.
+        // A single column name is not enough, because it may also appear in a title above the
+        // header.
         if missing.is_empty() || (found > 1 && twice.is_some()) {
             if let Some((first, second)) = twice {
                 let [first, second] = [first, second].map(|place| headings[place].clone());
@@ -123,7 +126,7 @@ impl Search {
         Ok(None)
     }
 
-    /// Why there is no header.
+    /// Returns the fault that explains why no header was found.
     pub(crate) fn failed(self) -> Fault {
         let expected = names(self.columns);
         let fault = self.nearest.map(|(_, fault)| fault);
@@ -131,7 +134,7 @@ impl Search {
     }
 }
 
-/// Of those that a header must have.
+/// Joins the names of the required columns.
 fn names<'c>(columns: impl IntoIterator<Item = &'c Column>) -> String {
     let columns = columns.into_iter().filter(|column| !column.may_be_absent);
     columns.map(|column| column.name).collect::<Vec<_>>().join(",")

@@ -1,13 +1,13 @@
-//! One reader for all tables that people bring, and what writes tables for them.
+//! Reads all user-supplied tables, and writes tables for users.
 //!
-//! [`read`] takes text in any ordinary encoding and with any ordinary separator, or an xlsx
-//! workbook. It finds the header, which names the [`Column`]s in any order and language, and gives
-//! every cell the one spelling that the registry reads: `1,200` and `1200.0` arrive as `1200`.
-//! What can mean two things is refused with its place and what to do. What a value may be is
-//! the table's own to say: [`Row::refuse`].
+//! [`read`] accepts text in any common encoding and with any common separator, or an xlsx workbook.
+//! It finds the header, which may name the [`Column`]s in any order and language. It normalizes
+//! every cell, so that `1,200` and `1200.0` both become `1200`. An ambiguous value is refused with
+//! its location and a remedy. The caller validates the values, and rejects them with
+//! [`Row::refuse`].
 //!
-//! [`write_workbook`] writes tables so that Excel and WPS show what was written, and [`read`] gives
-//! the same values back.
+//! [`write_workbook`] writes tables that Excel and WPS display unchanged, and from which [`read`]
+//! returns the same values.
 
 #![warn(missing_docs)]
 

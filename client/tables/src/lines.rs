@@ -1,10 +1,10 @@
-//! Where the rows of a table stand in its file.
+//! Maps a table's rows to line numbers in its file.
 
-/// The lines of a table's rows, the file's first being 1; in a workbook the rows of its sheet.
-/// Rows mostly follow each other, so only where they do not something is kept.
+/// The line numbers of a table's rows, starting at 1. In a workbook they are the sheet's row
+/// numbers. Rows are mostly consecutive, so only the gaps are stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lines {
-    /// The row that each run begins with, and its line.
+    /// The index and line number of the first row of each consecutive run.
     runs: Vec<(usize, u64)>,
     count: usize,
 }
@@ -17,7 +17,8 @@ impl Lines {
         self.count += 1;
     }
 
-    /// The line of a row, the table's first being 0. Behind the last row the lines go on.
+    /// Returns the line number of a row, given its index from 0. Indexes past the last row are
+    /// extrapolated.
     #[must_use]
     pub fn of(&self, row: usize) -> Option<u64> {
         let run = self.runs.partition_point(|(first, _)| *first <= row).checked_sub(1)?;

@@ -1,6 +1,7 @@
-//! Days and moments, brought to `2021-12-16` and `2021-12-16T09:30:00.000+08:00`.
+//! Normalizes dates to `2021-12-16` and timestamps to `2021-12-16T09:30:00.000+08:00`.
 //!
-//! Only what begins with the year is certain. What is no day or moment passes as it stands.
+//! Only dates that start with the year are unambiguous. Text that is not a date or timestamp is
+//! passed through unchanged.
 
 use std::fmt::Write as _;
 
@@ -12,10 +13,10 @@ use crate::characters::typed;
 use crate::fault::Problem;
 
 const BEIJING: UtcOffset = offset!(+8);
-/// The years 2000 to 2099 as a spreadsheet counts days.
+/// A spreadsheet's serial day numbers for the years 2000 to 2099.
 const DAY_COUNTS: std::ops::Range<f64> = 36_526.0..73_051.0;
 
-/// From when a workbook counts its days.
+/// The epoch of a workbook's serial day numbers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DayCount {
     pub(crate) is_from_1904: bool,
@@ -30,7 +31,8 @@ pub(crate) fn date(cell: &str, count: Option<DayCount>, to: &mut String) -> Resu
     let text = counted(typed(cell), count)?;
     match day(&text)? {
         Some((day, "")) => write_to(to, format_args!("{day}")),
-        // A spreadsheet's day begins at midnight, which in another zone may be on the day before.
+        // A spreadsheet stores a date as midnight, which in another time zone may fall on the
+        // previous day.
         Some((day, rest)) => match moment(day, rest).filter(|at| at.time() == Time::MIDNIGHT) {
             Some(midnight) => write_to(to, format_args!("{}", midnight.date())),
             None => to.push_str(&text),
@@ -71,14 +73,16 @@ fn write_to(to: &mut String, text: std::fmt::Arguments<'_>) {
     to.write_fmt(text).expect("a String takes everything");
 }
 
-/// A workbook's moment as text.
+/// Formats a workbook's date-time value as text.
 pub(crate) fn of_workbook(moment: ExcelDateTime) -> String {
     let (year, month, day, hour, minute, second, milli) = moment.to_ymd_hms_milli();
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}.{milli:03}")
 }
 
-/// The moment that a count of days means. Only a workbook says from when it counts; its cells have
-/// the count without the format of a date if that is one of the Chinese formats.
+/// Converts a serial day number to a timestamp.
+///
+/// This works only in a workbook, which specifies its epoch. A date cell that has one of the
+/// Chinese date formats is read as a plain serial number.
 fn counted(text: String, count: Option<DayCount>) -> Result<String, Problem> {
     let is_count = |days: &f64| DAY_COUNTS.contains(days);
     let Some(days) = text.parse::<f64>().ok().filter(is_count) else { return Ok(text) };
@@ -87,7 +91,7 @@ fn counted(text: String, count: Option<DayCount>) -> Result<String, Problem> {
     Ok(of_workbook(moment))
 }
 
-/// The day at the beginning, and what follows it.
+/// Parses the date at the start of the text, and returns it with the remaining text.
 fn day(text: &str) -> Result<Option<(Date, &str)>, Problem> {
     let Some((year, rest)) = number(text, 4) else { return Ok(None) };
     let year_digits = text.len() - rest.len();
@@ -114,7 +118,7 @@ fn calendar_day(year: u32, month: u32, day: u32) -> Option<Date> {
     Date::from_calendar_date(i32::try_from(year).ok()?, month, u8::try_from(day).ok()?).ok()
 }
 
-/// The moment in Beijing that a time behind a day means.
+/// Parses the time that follows a date, and converts the timestamp to Beijing time.
 fn moment(day: Date, rest: &str) -> Option<OffsetDateTime> {
     let rest = rest.strip_prefix('T').unwrap_or_else(|| rest.trim_start());
     let (hour, rest) = number(rest, 2)?;
@@ -133,7 +137,7 @@ fn moment(day: Date, rest: &str) -> Option<OffsetDateTime> {
     moment.checked_to_offset(BEIJING)
 }
 
-/// As many digits as there are; none may stand behind the third but zeros.
+/// Parses fractional seconds into milliseconds. Any digits after the third must be zeros.
 fn milliseconds(text: &str) -> Option<(u16, &str)> {
     let end = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
     let (digits, rest) = text.split_at(end);
@@ -156,7 +160,7 @@ fn zone(text: &str) -> Option<UtcOffset> {
     UtcOffset::from_hms(hours, minutes, 0).ok().filter(|_| rest.is_empty())
 }
 
-/// The number at the beginning, of so many digits at most.
+/// Parses a number of at most `most` digits at the start of the text.
 fn number(text: &str, most: usize) -> Option<(u32, &str)> {
     let end = text.bytes().take(most).take_while(u8::is_ascii_digit).count();
     let (digits, rest) = text.split_at(end);

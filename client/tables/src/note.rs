@@ -1,25 +1,25 @@
-//! What people should know of a table that was read.
+//! Notes for the user about a table that was read successfully.
 
-/// Nothing is wrong, but somebody may have meant something else.
+/// A remark about a table that is valid, but may not have been read as the user intended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Note {
-    /// A workbook with several sheets.
-    #[error("of this workbook only the sheet {0} was read")]
+    /// The workbook has several sheets, and only this one was read.
+    #[error("only the sheet {0} of this workbook was read")]
     OneSheet(String),
-    /// Columns that the table does not have.
-    #[error("columns that are not needed were left out: {0}")]
+    /// These columns of the file are not used by the table.
+    #[error("unneeded columns were ignored: {0}")]
     LeftOut(String),
     /// All long numbers of a column end in zeros.
     #[error(
-        "all long numbers in column {heading} end in zeros, as {found} in line {line}: compare them \
-         with their source, for a spreadsheet may have rounded them"
+        "all long numbers in column {heading} end in zeros, such as {found} in line {line}: \
+         compare them with their source, because a spreadsheet may have rounded them"
     )]
     MayBeRounded {
-        /// The column as the file names it.
+        /// The column's name in the file.
         heading: String,
-        /// The first of them.
+        /// The first such number.
         found: String,
-        /// Its line in the file; the first is 1.
+        /// The line of that number, starting at 1.
         line: u64,
     },
 }

@@ -1,18 +1,19 @@
-//! Numbers as people and spreadsheets write them, brought to digits and a point.
+//! Normalizes numbers, as people and spreadsheets write them, to digits and a decimal point.
 //!
-//! What is no number passes as it stands: the table says what it takes instead.
+//! Text that is not a number is passed through, so that the caller can report which values it
+//! accepts.
 
 use crate::characters::typed;
 use crate::fault::Problem;
 
-/// Digits that a spreadsheet keeps of a number.
+/// Number of significant digits that a spreadsheet preserves.
 const KEPT_DIGITS: usize = 15;
 
-/// What a comma is within numbers.
+/// The meaning of a comma inside a number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Commas {
     BetweenThousands,
-    /// Where semicolons stand between cells, commas do so before decimals.
+    /// A decimal separator, as in files whose cells are separated by semicolons.
     BeforeDecimals,
 }
 
@@ -49,7 +50,7 @@ pub(crate) fn yuan(cell: &str, commas: Commas, to: &mut String) -> Result<(), Pr
     Ok(())
 }
 
-/// What stands before the point and behind it.
+/// Splits a number into the parts before and after the decimal point.
 fn parts(cell: &str, commas: Commas) -> Result<(String, String), Problem> {
     let text = typed(cell);
     if is_exponent(&text) {
@@ -71,7 +72,7 @@ fn parts(cell: &str, commas: Commas) -> Result<(String, String), Problem> {
     }
 }
 
-/// `1,234,567` without its commas.
+/// Removes the thousands separators from a number such as `1,234,567`.
 fn joined(number: &str, commas: Commas) -> Result<String, Problem> {
     let digits = number.trim_start_matches('-');
     if !digits.chars().all(|c| c.is_ascii_digit() || c == ',') {
@@ -79,7 +80,7 @@ fn joined(number: &str, commas: Commas) -> Result<String, Problem> {
     }
     let mut groups = digits.split(',');
     let first = groups.next().unwrap_or_default();
-    // Nobody writes 500 as 0,500.
+    // A leading zero, as in 0,500, rules out a thousands separator.
     let are_thousands = (1..=3).contains(&first.len())
         && !first.starts_with('0')
         && groups.all(|group| group.len() == 3);
@@ -89,7 +90,7 @@ fn joined(number: &str, commas: Commas) -> Result<String, Problem> {
     }
 }
 
-/// `1.2E+6`, `1e9`.
+/// Returns whether the text is in scientific notation, such as `1.2E+6` or `1e9`.
 pub(crate) fn is_exponent(text: &str) -> bool {
     let Some((number, power)) = text.split_once(['e', 'E']) else { return false };
     let power = power.strip_prefix(['+', '-']).unwrap_or(power);
@@ -98,8 +99,8 @@ pub(crate) fn is_exponent(text: &str) -> bool {
     are_digits(power) && are_digits(&number.trim_start_matches('-').replacen('.', "", 1))
 }
 
-/// Whether an identifier ends as if a spreadsheet had taken it for a number: with zeros in place of
-/// all digits that it does not keep.
+/// Returns whether an identifier looks as if a spreadsheet rounded it: all digits after the 15th
+/// are zeros.
 #[must_use]
 pub fn looks_rounded(code: &str) -> bool {
     let is_number = code.bytes().all(|byte| byte.is_ascii_digit());
@@ -107,11 +108,11 @@ pub fn looks_rounded(code: &str) -> bool {
     is_number && !lost.is_empty() && lost.bytes().all(|byte| byte == b'0')
 }
 
-/// A number of a workbook's cell in digits. Of results that differ from what was meant by the
-/// last bits, such as 1832.6000000000001, it takes what the spreadsheet shows.
+/// Formats a workbook's numeric cell. A value with floating-point noise, such as
+/// 1832.6000000000001, is rounded as the spreadsheet displays it.
 pub(crate) fn of_cell(value: f64) -> String {
     if value.abs() >= 1e15 {
-        // The digits behind the fifteenth may be gone.
+        // Digits after the 15th may have been lost.
         return format!("{value:E}").replace('E', "E+");
     }
     let exact = value.to_string();

@@ -1,4 +1,4 @@
-//! A row below the header, with every cell in the one spelling that the registry reads.
+//! A data row, with every cell normalized to the form that the registry reads.
 
 use std::cell::Cell;
 
@@ -12,7 +12,7 @@ use crate::note::Note;
 use crate::numbers::{self, Commas, looks_rounded};
 use crate::{units, words};
 
-/// What a row of sums begins with.
+/// Words that mark a row of totals.
 const TOTALS: [&str; 13] = [
     "合计",
     "总计",
@@ -29,10 +29,10 @@ const TOTALS: [&str; 13] = [
     "sum",
 ];
 
-/// Of a word for a total with everything around it, in bytes.
+/// Maximum length in bytes of a cell that marks a total, including blanks and punctuation.
 const LONGEST_TOTAL: usize = 30;
 
-/// What is the same for all rows of a table.
+/// The context that all rows of a table share.
 #[derive(Debug)]
 pub(crate) struct Head {
     pub(crate) columns: &'static [Column],
@@ -42,18 +42,18 @@ pub(crate) struct Head {
     pub(crate) days: Option<DayCount>,
 }
 
-/// The cells of a row by column.
+/// The normalized cells of a row, by column.
 #[derive(Debug, Default)]
 pub(crate) struct Spelled {
     text: String,
     ends: Vec<usize>,
-    /// The column behind the one that was asked for last.
+    /// The column after the one that was last requested.
     next: Cell<usize>,
     /// Whether long numbers may have been rounded, judged over all rows.
     pub(crate) rounded: Rounded,
 }
 
-/// Long numbers that name something, as long as all of them end as rounded ones do.
+/// Tracks whether all long numeric identifiers so far look rounded.
 #[derive(Debug, Default)]
 pub(crate) enum Rounded {
     #[default]
@@ -71,15 +71,18 @@ pub struct Row<'a> {
 }
 
 impl Row<'_> {
-    /// Where it begins, the file's first line being 1; in a workbook the row of the sheet.
+    /// Returns the line on which the row starts, counting from 1. In a workbook, this is the row of
+    /// the sheet.
     #[must_use]
     pub fn line(&self) -> u64 {
         self.record.line
     }
 
-    /// A cell: digits with at most one point, `2021-12-16`, `2021-12-16T09:30:00.000+08:00`, a
-    /// word of the column's list, capitals and digits, or a name. What is none of these stands as
-    /// it was typed. Empty for a column that the table does not have.
+    /// Returns a cell's normalized text, or an empty string for an unknown column.
+    ///
+    /// Depending on the column, this is digits with at most one point, `2021-12-16`,
+    /// `2021-12-16T09:30:00.000+08:00`, a word from the column's list, capital letters and digits,
+    /// or a name. Text that cannot be normalized is returned as typed.
     #[must_use]
     pub fn text(&self, column: &str) -> &str {
         let Some(place) = self.place(column) else { return "" };
@@ -87,13 +90,15 @@ impl Row<'_> {
         &self.cells.text[begin..self.cells.ends[place]]
     }
 
-    /// The column's name in the file's header. Empty for a column that the file does not have.
+    /// Returns the column's name in the file's header, or an empty string if the file omits the
+    /// column.
     #[must_use]
     pub fn heading(&self, column: &str) -> &str {
         self.place(column).map_or("", |place| self.head.heading(place))
     }
 
-    /// Columns are mostly asked for in their order, so the next one is looked at first.
+    /// Returns a column's index. Callers mostly request columns in order, so the search starts at
+    /// the next column.
     fn place(&self, column: &str) -> Option<usize> {
         let (columns, next) = (self.head.columns, self.cells.next.get());
         let mut places = (next..columns.len()).chain(0..next);
@@ -102,7 +107,8 @@ impl Row<'_> {
         Some(place)
     }
 
-    /// The fault that a cell holds what the table does not take, and what to do about it.
+    /// Builds the fault for a cell whose value the table does not accept, with advice on correcting
+    /// it.
     pub fn refuse(&self, column: &str, remedy: impl Into<String>) -> Fault {
         let remedy = remedy.into();
         self.fault(
@@ -114,7 +120,7 @@ impl Row<'_> {
         )
     }
 
-    /// A fault of a cell.
+    /// Builds a fault located at a cell of this row.
     #[must_use]
     pub fn fault(&self, column: &str, problem: Problem) -> Fault {
         let place = self.head.columns.iter().position(|known| known.name == column);
@@ -126,7 +132,7 @@ impl Row<'_> {
 }
 
 impl Head {
-    /// Writes the row's cells, each as its column is read.
+    /// Normalizes the row's cells into `cells`, each according to its column's type.
     pub(crate) fn spell(&self, record: &Record, cells: &mut Spelled) -> Result<(), Fault> {
         cells.text.clear();
         cells.ends.clear();
@@ -144,7 +150,7 @@ impl Head {
                 Some(_) => Err(Problem::NoResult),
                 None => self.spell_cell(&column.holds, record.cell(of_row), &mut cells.text),
             };
-            // What a total leaves empty or fills with words must not be told as a fault of its own.
+            // In a row of totals, report the row itself instead of its empty or non-numeric cells.
             if let Err(problem) = spelled {
                 return Err(self
                     .total(record, true)
@@ -164,7 +170,7 @@ impl Head {
         }
         match lacking {
             Some(place) => {
-                let remedy = "fill it in, or take the row out".to_owned();
+                let remedy = "fill it in, or remove the row".to_owned();
                 Err(self.fault(record, place, Problem::Empty { remedy }))
             }
             None => Ok(()),
@@ -189,7 +195,7 @@ impl Head {
         }
     }
 
-    /// The fault that this row is about the table, and none of it.
+    /// Returns a fault if this row is not data, but a Markdown fence or a row of units.
     pub(crate) fn no_values(&self, record: &Record) -> Option<Fault> {
         let filled = || record.cells().map(str::trim).filter(|cell| !cell.is_empty());
         // Most rows begin with a number or a long code.
@@ -207,15 +213,16 @@ impl Head {
             return None;
         }
         let unit = of_numbers.map(|(_, place)| record.cell(*place)).find(|cell| is_unit(cell))?;
-        // Whoever only took out a row of 万吨 would have every number misread.
+        // Report a scaled unit first: if the user only removed a row of 万吨, every number would be
+        // misread.
         Some(match filled().find(|cell| units::is_multiple(cell)) {
             Some(multiple) => self.in_row(record, Problem::Unit).finding(multiple),
             None => self.in_row(record, Problem::RowOfUnits).finding(unit),
         })
     }
 
-    /// The fault that this row is a total: its first cell says so, and no name can stand there or
-    /// the row is no whole one.
+    /// Returns a fault if this row is a total. Its first non-empty cell must say so, and either
+    /// that cell is not in a name column or the row is incomplete.
     fn total(&self, record: &Record, is_lacking: bool) -> Option<Fault> {
         // Most rows begin with a number or a long code.
         let first = record.cell(0);
@@ -233,7 +240,7 @@ impl Head {
         (is_lacking || !is_name).then(fault)
     }
 
-    /// Notes whether a number has digits that a spreadsheet would not have kept.
+    /// Records whether a long number looks as if a spreadsheet rounded it.
     fn watch(&self, record: &Record, place: usize, number: &str, rounded: &mut Rounded) {
         if number.len() <= 15 || matches!(rounded, Rounded::No) {
             return;
@@ -252,7 +259,7 @@ impl Head {
         place.and_then(|place| self.header.headings.get(*place)).map_or("", String::as_str)
     }
 
-    /// A fault of a column's cell.
+    /// Builds a fault located at a column's cell.
     pub(crate) fn fault(&self, record: &Record, column: usize, problem: Problem) -> Fault {
         let place = self.header.places.get(column).copied().unwrap_or(ABSENT);
         let name = self.columns.get(column).map(|column| column.name);

@@ -1,4 +1,4 @@
-//! Reads a file of any kind, row by row.
+//! Detects a file's format and reads it row by row.
 
 use std::io::{Cursor, Read};
 
@@ -10,38 +10,38 @@ use crate::note::Note;
 use crate::row::{Head, Rounded, Row, Spelled};
 use crate::{text_file, workbook};
 
-/// With what a zip file begins: an xlsx workbook is one.
+/// The magic bytes of a zip file, and therefore of an xlsx workbook.
 const ZIP: &[u8] = b"PK\x03\x04";
-/// With what old workbooks begin, and new ones with a password.
+/// The magic bytes of an xls workbook or a password-protected xlsx workbook.
 const COMPOUND: &[u8] = b"\xd0\xcf\x11\xe0";
 
-/// What a file holds.
+/// The parsed content of a file.
 #[derive(Debug)]
 pub struct Table<T> {
-    /// What was made of each row, in the file's order.
+    /// The value parsed from each row, in file order.
     pub rows: Vec<T>,
-    /// Where they stand.
+    /// The line number of each row.
     pub lines: Lines,
-    /// The sheet of a workbook.
+    /// The sheet that was read, if the file is a workbook.
     pub sheet: Option<String>,
-    /// What people should know.
+    /// Notes to show to the user.
     pub notes: Vec<Note>,
 }
 
-/// What is known of a file besides its rows.
+/// Information about a file other than its rows.
 #[derive(Debug, Default)]
 pub(crate) struct Origin {
     pub(crate) sheet: Option<String>,
     pub(crate) notes: Vec<Note>,
 }
 
-/// What is done with a row.
+/// The callback that processes each row.
 pub(crate) type Take<'t> = &'t mut dyn FnMut(&Row<'_>) -> Result<(), Fault>;
 
-/// Reads a table that has these columns. `row` makes what is kept of each row.
+/// Reads a table that has these columns. `row` converts each row to the value that is stored.
 ///
 /// # Errors
-/// The first fault, of the file or of `row`.
+/// Returns the first fault, whether from the file or from `row`.
 pub fn read<T>(
     mut input: impl Read,
     columns: &'static [Column],
@@ -73,7 +73,7 @@ fn read_any(
     }
 }
 
-/// Takes the rows below the header, but for blank ones.
+/// Passes each non-blank row below the header to `take`.
 pub(crate) fn read_rows(
     head: &Head,
     mut next: impl FnMut(&mut Record) -> Result<bool, Fault>,

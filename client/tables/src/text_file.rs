@@ -11,9 +11,10 @@ use crate::numbers::Commas;
 use crate::row::Head;
 use crate::table::{Origin, Take, read_rows};
 
-/// A quotation mark that is never closed makes one row of all that follows it.
+/// Maximum size of a row. An unclosed quotation mark would otherwise turn the rest of the file into
+/// one row.
 pub(crate) const MAX_ROW_BYTES: usize = 1 << 20;
-/// What may stand between cells. The header tells which it is.
+/// The supported cell separators. The header determines which one the file uses.
 const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
 
 /// Reads the table of a text file.
@@ -41,22 +42,22 @@ pub(crate) fn read(
     Ok(Origin { sheet: None, notes: read_rows(&head, next, take)? })
 }
 
-/// A text file's rows from some place on.
+/// A cursor over the rows of a text file.
 struct Rows<'r> {
     file: Text<'r>,
-    /// The piece of text around the place.
+    /// The buffered text around the cursor.
     text: String,
     at: usize,
-    /// Nothing follows that piece.
+    /// Whether the buffer extends to the end of the file.
     is_whole: bool,
-    /// Of the place.
+    /// Line number of the cursor.
     line: u64,
     separator: u8,
 }
 
-/// Why the next row cannot be cut off.
+/// Why the next row cannot be parsed.
 enum NoRow {
-    /// It has a fault itself, in the cell of that place.
+    /// The row itself is malformed, in the cell at this index.
     Faulty(Fault, usize),
     Other(Fault),
 }
@@ -68,7 +69,7 @@ impl From<Problem> for NoRow {
 }
 
 impl NoRow {
-    /// The fault, with the column's name.
+    /// Returns the fault with the column's name added.
     fn in_column(self, head: &Head) -> Fault {
         match self {
             Self::Faulty(fault, place) => {
@@ -87,7 +88,7 @@ impl<'r> Rows<'r> {
         Self { file, text, at: 0, is_whole: false, line: 1, separator: SEPARATORS[0] }
     }
 
-    /// Finds the header; the place is behind it then.
+    /// Finds the header and moves the cursor past it.
     fn header(&mut self, columns: &'static [Column]) -> Result<Header, Fault> {
         let (mut search, mut record) = (Search::new(columns), Record::default());
         while search.goes_on() {
@@ -103,7 +104,7 @@ impl<'r> Rows<'r> {
                         }
                         row.get_or_insert(cut);
                     }
-                    // A title may have quotation marks as it likes.
+                    // A title row may contain unbalanced quotation marks.
                     Err(NoRow::Faulty(..)) => {}
                     Err(NoRow::Other(fault)) => return Err(fault),
                 }
@@ -115,7 +116,7 @@ impl<'r> Rows<'r> {
         Err(search.failed())
     }
 
-    /// Cuts the next row off without passing it; none behind the last.
+    /// Parses the next row without advancing the cursor. Returns `None` after the last row.
     fn cut(&mut self, record: &mut Record) -> Result<Option<Cut>, NoRow> {
         record.line = self.line;
         loop {
@@ -142,7 +143,7 @@ impl<'r> Rows<'r> {
         }
     }
 
-    /// Gets more text behind the place.
+    /// Reads more text into the buffer.
     fn fill(&mut self) -> Result<(), NoRow> {
         self.text.drain(..self.at);
         self.at = 0;
@@ -162,7 +163,7 @@ impl<'r> Rows<'r> {
         self.line += cut.line_ends;
     }
 
-    /// The text up to the first line end, whatever its marks.
+    /// Returns the extent of the next line, ignoring quotation marks.
     fn first_line(&self) -> Cut {
         let rest = &self.text[self.at..];
         let end = rest.find(['\n', '\r']).unwrap_or(rest.len());
@@ -175,8 +176,8 @@ impl<'r> Rows<'r> {
     }
 }
 
-/// A row must have the cells of the header: a comma too many shifts what stands behind it. Some
-/// spreadsheets leave out the separators of empty cells at the end.
+/// Checks a row's width against the header, because an extra comma shifts all later cells. Short
+/// rows are usually accepted, because some spreadsheets omit trailing empty cells.
 fn check_width(head: &Head, separator: u8, cut: Cut, record: &Record) -> Result<(), Fault> {
     let (cells, expected) = (record.width(), head.header.headings.len());
     if cells == expected || record.is_blank() {
@@ -197,7 +198,7 @@ fn check_width(head: &Head, separator: u8, cut: Cut, record: &Record) -> Result<
     Err(head.in_row(record, problem))
 }
 
-/// Two cells that may be one number with a comma between thousands.
+/// Finds two adjacent cells that may be one number with a thousands separator.
 fn split_number(record: &Record) -> Option<String> {
     let is_number = |cell: &str, lengths: std::ops::RangeInclusive<usize>| {
         lengths.contains(&cell.len()) && cell.bytes().all(|byte| byte.is_ascii_digit())

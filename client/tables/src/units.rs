@@ -1,18 +1,18 @@
-//! Units above a table or beside its numbers: 单位：万元.
+//! Detects scaled units above a table or next to its numbers, such as 单位：万元.
 //!
-//! Whoever overlooks one reads ten thousand times less than was meant.
+//! Overlooking that example would make every amount 10,000 times too small.
 
 use crate::characters::{half_width, is_blank, key};
 
-/// What a column is called that has each row's unit.
+/// Headings of a column that states each row's unit.
 const HEADINGS: [&str; 7] =
     ["单位", "计量单位", "金额单位", "数量单位", "货币单位", "unit", "units"];
 /// Powers of ten in Chinese.
 const POWERS: [char; 10] = ['十', '百', '千', '仟', '万', '萬', '亿', '億', '兆', '拾'];
-/// The longer ones first.
+/// Unit suffixes. A longer suffix comes before any shorter one that it contains.
 const UNITS: [&str; 10] =
     ["吨二氧化碳当量", "吨二氧化碳", "tco2e", "tco2", "吨", "元", "克", "yuan", "rmb", "t"];
-/// What may stand before the unit without a mark between them.
+/// Words that may directly precede a unit, without a separator.
 const BEFORE: [&str; 5] = ["单位", "人民币", "为", "以", "是"];
 
 const ENGLISH_POWERS: [&str; 12] = [
@@ -33,7 +33,7 @@ const ENGLISH_UNITS: [&str; 15] = [
     "yuan", "rmb", "cny", "renminbi", "t", "ton", "tons", "tonne", "tonnes", "tco2", "tco2e", "g",
     "gram", "grams", "of",
 ];
-/// Units that are multiples by themselves.
+/// Units that are themselves multiples of a tonne or a gram.
 const MULTIPLES: [&str; 12] = [
     "kt",
     "mt",
@@ -49,12 +49,12 @@ const MULTIPLES: [&str; 12] = [
     "公斤",
 ];
 
-/// Whether a heading names the column that has the unit of every row.
+/// Returns whether a heading names the column that states each row's unit.
 pub(crate) fn is_heading(heading: &str) -> bool {
     HEADINGS.contains(&key(heading).as_str())
 }
 
-/// Whether a cell has nothing but a unit that numbers are read in: 吨, (yuan), 元/吨.
+/// Returns whether a cell contains only an unscaled unit, such as 吨, (yuan) or 元/吨.
 pub(crate) fn is_plain(cell: &str) -> bool {
     let is_unit = |part: &str| {
         let part = key(part);
@@ -63,15 +63,15 @@ pub(crate) fn is_plain(cell: &str) -> bool {
     cell.split(['/', '／']).all(is_unit)
 }
 
-/// Whether a heading is no column's name but states a unit: 单位：万元.
+/// Returns whether a heading is not a column name but declares a scaled unit, such as 单位：万元.
 pub(crate) fn is_statement(heading: &str) -> bool {
     let text: String = heading.chars().map(half_width).collect();
     let what = text.split_once(':').map(|(what, _)| what);
     what.is_some_and(is_heading) && is_multiple(heading)
 }
 
-/// Whether a text says that numbers stand in thousands, 万 or the like of a unit. Names that only
-/// have such a word within, such as 百万吨级项目, do not.
+/// Returns whether a text declares that numbers are in thousands, 万 or another multiple of a unit.
+/// A name that merely contains such a word, such as 百万吨级项目, does not count.
 pub(crate) fn is_multiple(text: &str) -> bool {
     let text: String = text.chars().map(half_width).flat_map(char::to_lowercase).collect();
     let is_about_units = text.contains("单位") || text.contains("unit");
@@ -94,18 +94,20 @@ fn is_chinese_multiple(word: &str, is_about_units: bool) -> bool {
     let is_lone = before.is_empty() || BEFORE.iter().any(|lead| before.ends_with(lead));
     match before.len() < number.len() {
         true => is_lone || is_about_units,
-        // 单位：1000元
+        // For example 单位：1000元.
         false => is_about_units && is_power_of_ten(number),
     }
 }
 
-/// In digits; of `10,000` a comma may have left the end only.
+/// Returns whether the digits are a power of ten. Only the zeros may remain if `10,000` was split
+/// at its comma.
 fn is_power_of_ten(word: &str) -> bool {
     let zeros = word.strip_prefix('1').unwrap_or(word);
     !zeros.is_empty() && zeros.bytes().all(|byte| byte == b'0')
 }
 
-/// `in thousand tonnes`, `RMB million`, `Unit: 10,000 yuan`, `kt`.
+/// Recognises English scaled units such as `in thousand tonnes`, `RMB million`, `Unit: 10,000 yuan`
+/// and `kt`.
 fn is_english_multiple(part: &str, is_about_units: bool) -> bool {
     let words: Vec<&str> =
         part.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();

@@ -1,4 +1,5 @@
-//! An xlsx file is a zip and may unpack to far more than it seems.
+//! Guards against zip bombs: an xlsx file is a zip archive, and may unpack to far more than its
+//! size.
 
 use std::io::{self, Cursor, Read as _};
 
@@ -6,14 +7,15 @@ use zip::ZipArchive;
 
 use crate::fault::{Fault, Problem};
 
-/// Largest workbook that is read.
+/// Maximum size of a workbook file.
 pub(crate) const MAX_FILE_BYTES: u64 = 128 << 20;
-/// Largest sum of what is packed in it: some five million cells with content.
+/// Maximum unpacked size of a workbook, which is about five million non-empty cells.
 pub(crate) const MAX_UNPACKED_BYTES: u64 = 1 << 30;
 
-/// Refuses a zip that unpacks to more than `room` bytes.
+/// Refuses a zip archive that unpacks to more than `room` bytes.
 ///
-/// Everything is unpacked once, without keeping it, since what a zip says of its sizes may be wrong.
+/// Everything is unpacked once and discarded, because the sizes that an archive declares may be
+/// wrong.
 pub(crate) fn check(bytes: &[u8], mut room: u64) -> Result<(), Fault> {
     let broken = |error: &dyn ToString| Fault::of_file(Problem::Workbook(error.to_string()));
     let mut parts = ZipArchive::new(Cursor::new(bytes)).map_err(|error| broken(&error))?;

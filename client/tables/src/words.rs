@@ -1,28 +1,29 @@
-//! Names, identifiers and words out of a list.
+//! Normalizes names, identifiers and words from a fixed list.
 
 use crate::characters::{half_width, is_blank, key, typed};
 use crate::fault::Problem;
 use crate::numbers::is_exponent;
 
-/// What a spreadsheet shows in place of a result.
+/// The error values that a spreadsheet shows instead of a result.
 const ERRORS: [&str; 10] = [
     "#DIV/0!", "#N/A", "#NAME?", "#NULL!", "#NUM!", "#REF!", "#VALUE!", "#SPILL!", "#CALC!",
     "#DATA!",
 ];
 
-/// Whether spreadsheets may take a text for a formula, also behind marks that keep it from that.
+/// Returns whether a spreadsheet might treat the text as a formula, ignoring leading apostrophes
+/// that escape it.
 pub(crate) fn looks_like_formula(text: &str) -> bool {
     let text = text.trim_start_matches('\'');
     let sign = text.trim_start_matches(is_blank).chars().next().map(half_width);
     text.starts_with(['\t', '\r']) || matches!(sign, Some('=' | '+' | '-' | '@'))
 }
 
-/// Whether the spreadsheet had no value for this cell.
+/// Returns whether the cell contains a spreadsheet error value.
 pub(crate) fn is_not_computed(cell: &str) -> bool {
     cell.starts_with('#') && ERRORS.contains(&cell.trim())
 }
 
-/// A name as it was typed, without blanks around it.
+/// Appends a name as typed, without surrounding blanks.
 pub(crate) fn name(cell: &str, to: &mut String) -> Result<(), Problem> {
     let text = cell.trim_matches(is_blank);
     if text.contains(['\n', '\r']) {
@@ -31,7 +32,7 @@ pub(crate) fn name(cell: &str, to: &mut String) -> Result<(), Problem> {
     if text.contains(char::is_control) {
         return Err(Problem::ControlCharacter);
     }
-    // The mark that `write` puts before what looks like a formula.
+    // Remove the apostrophe that `write` puts before text that looks like a formula.
     let text = match text.strip_prefix('\'') {
         Some(formula) if looks_like_formula(formula) => formula,
         _ => text,
@@ -40,10 +41,10 @@ pub(crate) fn name(cell: &str, to: &mut String) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Capital letters and digits without blanks.
+/// Appends a code in upper case, without blanks.
 pub(crate) fn code(cell: &str, to: &mut String) -> Result<(), Problem> {
     let begin = to.len();
-    // Without a way out before the end it takes many bytes at once.
+    // The fold has no early exit, so the compiler can vectorize it.
     let is_other = |byte: u8| !(byte.is_ascii_alphanumeric() | (byte == b'-'));
     if !cell.bytes().fold(false, |any, byte| any | is_other(byte)) {
         to.push_str(cell);
@@ -60,7 +61,7 @@ pub(crate) fn code(cell: &str, to: &mut String) -> Result<(), Problem> {
     Ok(())
 }
 
-/// The word of the list that the cell means; what is none of them stays as it is.
+/// Appends the listed word that the cell matches, or the cell unchanged if it matches no word.
 pub(crate) fn word(cell: &str, words: &[(&str, &[&str])], to: &mut String) {
     if words.iter().any(|(word, _)| *word == cell) {
         return to.push_str(cell);

@@ -19,10 +19,10 @@ use crate::table::{Origin, Take, read_rows};
 use crate::unpacked::{self, MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
 
 type Book = Xlsx<Cursor<Vec<u8>>>;
-/// With its formula: one that was never computed has no value, as an empty cell.
+/// A cell with its formula. Without the formula, a cell that was never computed would look empty.
 type Cell<'b> = XlsxCellFormulaMetadataRecord<'b>;
 
-/// Reads the table of the first visible sheet that has its header.
+/// Reads the table from the first visible sheet that contains its header.
 pub(crate) fn read(
     input: &mut dyn Read,
     columns: &'static [Column],
@@ -68,9 +68,9 @@ fn broken(error: XlsxError) -> Fault {
     })
 }
 
-/// A sheet's rows that have cells.
+/// Iterates over a sheet's rows that have cells.
 struct Rows<'b> {
-    /// None behind the last cell, where the reader must not be asked again.
+    /// The cell reader, or `None` after the last cell, because it must not be called again.
     cells: Option<XlsxCellReader<'b, Cursor<Vec<u8>>>>,
     /// The first cell of the next row.
     ahead: Option<Cell<'b>>,
@@ -96,7 +96,7 @@ impl<'b> Rows<'b> {
         record.begin(u64::from(row) + 1);
         loop {
             let place = cell.pos.1 as usize;
-            // Cells without content may be left out.
+            // The file may omit empty cells.
             while record.width() < place {
                 record.push("");
             }
@@ -115,7 +115,8 @@ impl<'b> Rows<'b> {
     }
 }
 
-/// A formula as people see it. That of a cell which shares another's stands with the other only.
+/// Formats a formula as a spreadsheet shows it. A shared formula is stored only with its first
+/// cell, so the other cells get a placeholder.
 fn shown(formula: &XlsxFormulaMetadata) -> String {
     match formula {
         XlsxFormulaMetadata::Normal { formula } | XlsxFormulaMetadata::Shared { formula, .. } => {
@@ -125,7 +126,7 @@ fn shown(formula: &XlsxFormulaMetadata) -> String {
     }
 }
 
-/// A cell's value as it would stand in a text file.
+/// Formats a cell's value as it would appear in a text file.
 fn text(value: &DataRef<'_>) -> String {
     match value {
         DataRef::Empty => String::new(),

@@ -1,4 +1,5 @@
-//! Tables that open right in Excel and WPS, and that [`crate::read`] gives back unchanged.
+//! Writes tables that Excel and WPS display correctly, and that [`crate::read`] reads back
+//! unchanged.
 
 use std::borrow::Cow;
 
@@ -6,35 +7,35 @@ use rust_xlsxwriter::{Format, Workbook, XlsxError};
 
 use crate::words::looks_like_formula;
 
-/// Digits of a number that spreadsheets keep.
+/// Number of significant digits that a spreadsheet preserves.
 const KEPT_DIGITS: usize = 15;
-/// Columns of a workbook are as wide as their longest cell, up to so many characters.
+/// Maximum column width in characters. Below it, a column is as wide as its longest cell.
 const WIDEST: usize = 48;
 
-/// A value, by how a spreadsheet is to take it.
+/// A cell's value, typed by how a spreadsheet should treat it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cell<'a> {
-    /// What people wrote, or an identifier: neither a formula nor a number.
+    /// Free text or an identifier. It is never treated as a formula or a number.
     Text(Cow<'a, str>),
-    /// Digits, at most one point and a minus.
+    /// A number: digits, with an optional decimal point and minus sign.
     Number(Cow<'a, str>),
 }
 
 /// A sheet of a workbook.
 #[derive(Clone, Debug)]
 pub struct Sheet<'a> {
-    /// What its tab says.
+    /// The name on the sheet's tab.
     pub name: &'a str,
-    /// What the columns are called.
+    /// The column headings.
     pub header: Vec<&'a str>,
-    /// The rows below it.
+    /// The rows below the header.
     pub rows: Vec<Vec<Cell<'a>>>,
 }
 
-/// The bytes of an xlsx workbook.
+/// Encodes sheets as an xlsx workbook.
 ///
 /// # Errors
-/// A sheet with a name that Excel does not take, or with more rows than it takes.
+/// Fails if a sheet has a name that Excel does not allow, or more rows than Excel supports.
 pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
     let mut book = Workbook::new();
     let heading = Format::new().set_bold();
@@ -57,7 +58,8 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
                     (_, Some(number)) => {
                         page.write_number(line, column, number)?;
                     }
-                    // Reading takes an apostrophe off, so one that belongs to the text gets another.
+                    // Reading removes one leading apostrophe, so an apostrophe that is part of the
+                    // text is doubled.
                     (Cell::Text(text), None)
                         if text.starts_with('\'') && looks_like_formula(text) =>
                     {
@@ -74,7 +76,7 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
 }
 
 impl Cell<'_> {
-    /// The number, if a spreadsheet keeps all its digits.
+    /// Returns the numeric value, if a spreadsheet can preserve all its digits.
     fn number(&self) -> Option<f64> {
         match self {
             Self::Number(text) => {
@@ -91,7 +93,7 @@ impl Cell<'_> {
     }
 }
 
-/// Columns of a terminal, near enough: Chinese characters take two.
+/// Returns the approximate display width of a text. A Chinese character counts as two columns.
 fn width(text: &str) -> usize {
     text.chars().map(|c| if c >= '\u{1100}' { 2 } else { 1 }).sum()
 }

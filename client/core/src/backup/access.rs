@@ -32,8 +32,10 @@ pub fn create_private_folder(folder: &Path) -> io::Result<()> {
 }
 
 /// Gives `file` the mode of its predecessor, and also its owner and group where this process may
-/// set them. If the group cannot be set, the file's own group gets no access: the predecessor's
-/// group bits were meant for other people.
+/// set them.
+///
+/// If the group cannot be set, the file's own group gets no access: the predecessor's group bits
+/// were meant for other people.
 ///
 /// # Errors
 /// Fails if the mode cannot be changed.
