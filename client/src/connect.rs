@@ -284,7 +284,10 @@ impl Connector {
         let named = metadata.get(crate::leader::RECOVERY_EPOCH);
         let Some(epoch) = named.and_then(|value| value.to_str().ok()?.parse().ok()) else { return };
         if self.shared.recovery_epoch.fetch_max(epoch, Ordering::Relaxed) < epoch {
-            tracing::warn!(epoch, "the cluster was recovered; nodes of earlier recovery epochs will not be used");
+            tracing::warn!(
+                epoch,
+                "the cluster was recovered; nodes of earlier recovery epochs will not be used"
+            );
         }
     }
 

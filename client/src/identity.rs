@@ -190,8 +190,9 @@ pub(crate) struct Credentials {
 
 impl Credentials {
     pub(crate) fn new(identity: &Identity, server_name: &str) -> Result<Self, ClientError> {
-        let name = ServerName::try_from(server_name.to_owned())
-            .map_err(|_| ClientError::Setup(format!("server name {server_name:?}: not a valid DNS name")))?;
+        let name = ServerName::try_from(server_name.to_owned()).map_err(|_| {
+            ClientError::Setup(format!("server name {server_name:?}: not a valid DNS name"))
+        })?;
         let tls = Some((identity.client_config()?, name));
         let (files, signing_key) = (identity.files.clone(), identity.signing_key.clone());
         let revocation_lists = identity.revocation_lists.clone();

@@ -424,7 +424,9 @@ impl Connector {
         tracked.end(outcome.as_ref().err());
         outcome?;
         let answer = answer.into_inner().unwrap_or_else(PoisonError::into_inner);
-        answer.ok_or_else(|| ClientError::Protocol(format!("{name}: the response contains no message")))
+        answer.ok_or_else(|| {
+            ClientError::Protocol(format!("{name}: the response contains no message"))
+        })
     }
 
     async fn until_answered(

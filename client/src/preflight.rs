@@ -136,9 +136,11 @@ impl Seen<'_> {
         let cities = names(self.topology.cities.iter().map(|of| of.city.as_str()));
         match self.topology.cities.iter().find(|of| of.city == city) {
             None => check("city", false, format!("{city} is not one of {cities}")),
-            Some(of) if of.is_witness => {
-                check("city", false, format!("{city} is the witness site, which cannot have the leader"))
-            }
+            Some(of) if of.is_witness => check(
+                "city",
+                false,
+                format!("{city} is the witness site, which cannot have the leader"),
+            ),
             Some(_) => check("city", true, format!("{city}, one of {cities}")),
         }
     }
@@ -146,15 +148,21 @@ impl Seen<'_> {
     fn settled(&self) -> Check {
         let Topology { commanded, in_force, one_city, .. } = &self.topology;
         match one_city {
-            _ if commanded != in_force => {
-                check("membership", false, "the voters are changing; wait until the change is complete")
-            }
+            _ if commanded != in_force => check(
+                "membership",
+                false,
+                "the voters are changing; wait until the change is complete",
+            ),
             Some(one) => check(
                 "membership",
                 false,
                 format!("{} is out of the quorum; bring it back first", one.city_out),
             ),
-            None => check("membership", true, "matches the desired membership, both cities are in the quorum"),
+            None => check(
+                "membership",
+                true,
+                "matches the desired membership, both cities are in the quorum",
+            ),
         }
     }
 

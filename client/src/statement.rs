@@ -98,7 +98,9 @@ impl PeriodStatement {
         for entry in &self.entries {
             let place = (entry.event, entry.sequence);
             if place <= last || entry.event > self.through_event {
-                return Err(format!("entry {place:?} after {last:?} is out of order or outside the period"));
+                return Err(format!(
+                    "entry {place:?} after {last:?} is out of order or outside the period"
+                ));
             }
             last = place;
             for posting in &entry.postings {
@@ -138,7 +140,10 @@ impl Sums {
             ];
             let total = parts.iter().try_fold(0_i64, |sum, (_, part)| sum.checked_add(*part));
             if total != Some(held.total_tco2e) {
-                return Err(format!("the positions of {} do not add up to its total", held.instrument));
+                return Err(format!(
+                    "the positions of {} do not add up to its total",
+                    held.instrument
+                ));
             }
             for (part, tonnes) in parts {
                 sums.goods(&held.instrument, part.into(), tonnes)?;

@@ -143,7 +143,9 @@ async fn run_stream(
                 }
                 outcomes.push(outcome);
             }
-            other => return Ended::Protocol(format!("received {other:?} instead of pledge {expected}")),
+            other => {
+                return Ended::Protocol(format!("received {other:?} instead of pledge {expected}"));
+            }
         }
     }
     Ended::Answered

@@ -121,7 +121,9 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
                 Ok(copy) => {
                     tracing::warn!(copy = %copy.display(), "storage copied; restarting")
                 }
-                Err(why) => tracing::error!(%why, "the recovery was not started on this node; restarting"),
+                Err(why) => {
+                    tracing::error!(%why, "the recovery was not started on this node; restarting")
+                }
             }
             Ok(true)
         }

@@ -100,11 +100,18 @@ fn main() -> ExitCode {
     plant_bug();
     let mut config = config;
     if let Some(rules) = args.rules_up_to {
-        tracing::warn!(rules, known = RULES_KNOWN, "upgrade rehearsal: this node will not apply later versions of the rules");
+        tracing::warn!(
+            rules,
+            known = RULES_KNOWN,
+            "upgrade rehearsal: this node will not apply later versions of the rules"
+        );
         config.rules_known = rules;
     }
     if args.clock_offset_ms != 0 {
-        tracing::warn!(offset_ms = args.clock_offset_ms, "clock skew rehearsal: this node's clock is deliberately wrong");
+        tracing::warn!(
+            offset_ms = args.clock_offset_ms,
+            "clock skew rehearsal: this node's clock is deliberately wrong"
+        );
         config.clock_offset_ms = args.clock_offset_ms;
     }
     let ended = match &args.serve_copy {

@@ -332,7 +332,8 @@ impl Books {
     fn check_bank(&self, bank: u64) -> Checked {
         let Some(books) = self.banks.get(&bank) else { return Ok(()) };
         let outside: i128 = books.pots_fen.iter().map(|fen| i128::from(*fen)).sum();
-        let what = format!("money of all accounts at bank {bank} against its control accounts, fen");
+        let what =
+            format!("money of all accounts at bank {bank} against its control accounts, fen");
         same(what, -outside, books.money_fen.into())
     }
 
@@ -424,7 +425,11 @@ impl Books {
         let what = format!("trade {}", trade.number);
         if trade.tonnes <= 0 || trade.price_fen <= 0 || trade.buyer == trade.seller {
             let found = format!("{} t at {} fen", trade.tonnes, trade.price_fen);
-            return Err(Wrong::new(what, "positive tonnes and price, and two different accounts", found));
+            return Err(Wrong::new(
+                what,
+                "positive tonnes and price, and two different accounts",
+                found,
+            ));
         }
         let Some(fen) = trade.amount_fen() else {
             return Err(Wrong::new(what, "an amount of 64 bits", "more"));

@@ -208,7 +208,11 @@ impl Day {
         self.step(&[State::Cleared], State::Disputed)?;
         match *of_exchange == self.clearing_sha256 {
             false => Ok(()),
-            true => Err(Wrong::new("exchange's clearing hash", "different from the registry's", "the same")),
+            true => Err(Wrong::new(
+                "exchange's clearing hash",
+                "different from the registry's",
+                "the same",
+            )),
         }
     }
 

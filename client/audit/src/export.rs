@@ -130,8 +130,9 @@ impl<W: Write> ExportWriter<W> {
     }
 
     fn record(&mut self, tag: u8, content: &[u8]) -> io::Result<()> {
-        let length = u32::try_from(content.len())
-            .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "a record is 4 GiB or larger"))?;
+        let length = u32::try_from(content.len()).map_err(|_| {
+            io::Error::new(io::ErrorKind::InvalidData, "a record is 4 GiB or larger")
+        })?;
         self.write(&[tag])?;
         self.write(&length.to_be_bytes())?;
         self.write(content)

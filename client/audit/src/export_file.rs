@@ -136,7 +136,10 @@ fn trades<R: Read>(
 ) -> Result<Vec<TradeLine>, AuditError> {
     let (tag, content) = records.next()?;
     if tag != TRADES {
-        return Err(AuditError::Damaged(format!("the trades of {} are missing after their event", range.date)));
+        return Err(AuditError::Damaged(format!(
+            "the trades of {} are missing after their event",
+            range.date
+        )));
     }
     let mut from = Reader::new(&content);
     let (date, first) = (from.read().map_err(damaged)?, from.read().map_err(damaged)?);

@@ -52,8 +52,10 @@ impl Feed {
         let log_index = journal.stamp.unwrap_or_default().log_index;
         if log_index < self.complete_at {
             let at = self.complete_at;
-            let text = format!("the node reported its journal at log index {log_index} after reporting it at \
-                 {at}");
+            let text = format!(
+                "the node reported its journal at log index {log_index} after reporting it at \
+                 {at}"
+            );
             return Err(ClientError::Protocol(text));
         }
         self.complete_at = log_index;
@@ -98,7 +100,9 @@ impl Feed {
     async fn look(&mut self, log_index: u64) -> Result<(), ClientError> {
         let at = self.journal().await?.stamp.unwrap_or_default().log_index;
         if at < log_index {
-            let text = format!("the node returned events as of log index {at} after a response as of {log_index}");
+            let text = format!(
+                "the node returned events as of log index {at} after a response as of {log_index}"
+            );
             return Err(ClientError::Protocol(text));
         }
         Ok(())

@@ -263,7 +263,10 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
     async fn advance(&mut self, stamp: Option<Stamp>) -> Result<(), AuditError> {
         let log_index = stamp.unwrap_or_default().log_index;
         if log_index < self.reached {
-            let text = format!("the node responded as of log index {log_index} after a response as of {}", self.reached);
+            let text = format!(
+                "the node responded as of log index {log_index} after a response as of {}",
+                self.reached
+            );
             return Err(ClientError::Protocol(text).into());
         }
         while let Some(told) = self.feed.next_through(log_index).await? {

@@ -73,7 +73,11 @@ impl Locks {
                 self.get(parties)?.must_be_accepted(true)?;
                 let mut accounts = event.postings.iter().filter_map(Posting::account);
                 let none = || {
-                    Wrong::new("receiver of the tonnes of a lock", "an account other than the holder", "none")
+                    Wrong::new(
+                        "receiver of the tonnes of a lock",
+                        "an account other than the holder",
+                        "none",
+                    )
                 };
                 let receiver =
                     accounts.find(|account| *account != parties.holder).ok_or_else(none)?;

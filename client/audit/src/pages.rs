@@ -88,8 +88,10 @@ impl Pages {
         if events.is_empty() {
             let as_of = self.as_of;
             if log_index < as_of {
-                let text = format!("the node returned events as of log index {log_index} after a response as \
-                     of {as_of}");
+                let text = format!(
+                    "the node returned events as of log index {log_index} after a response as \
+                     of {as_of}"
+                );
                 return Err(ClientError::Protocol(text).into());
             }
             // The node has fewer events than it reported. The caller detects this when it compares
@@ -216,8 +218,10 @@ impl Source {
                 let line = TradeLine::from_wire(&trade).map_err(ClientError::Protocol)?;
                 if record.sequence != after_sequence {
                     let found = record.sequence;
-                    let text = format!("the node returned the trade at position {found} instead of \
-                         {after_sequence}");
+                    let text = format!(
+                        "the node returned the trade at position {found} instead of \
+                         {after_sequence}"
+                    );
                     return Err(ClientError::Protocol(text).into());
                 }
                 trades.push(line);

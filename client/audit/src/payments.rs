@@ -76,7 +76,11 @@ impl Payments {
     pub(crate) fn refer(&mut self, event: &Event, bank: u64, reference: &str) -> Checked {
         let what = format!("payment {reference} of bank {bank}");
         let Some(last) = self.last.take() else {
-            return Err(Wrong::new(what, "directly after the event that booked it", "after another event"));
+            return Err(Wrong::new(
+                what,
+                "directly after the event that booked it",
+                "after another event",
+            ));
         };
         same("log index of a payment's reference", last.log_index, event.log_index)?;
         same("actor of a payment's reference", &last.actor, &event.actor)?;

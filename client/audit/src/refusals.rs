@@ -58,7 +58,11 @@ impl Auditor {
                 let pledge = self.pledges.get(parties.pledge)?;
                 let stands = self.day_of_last_close(pledge.instrument).is_none_or(Day::stands);
                 let has_matured = event.ledger_time_ms >= pledge.matured_ms();
-                same("whether the close that a default is based on is confirmed", true, stands || has_matured)
+                same(
+                    "whether the close that a default is based on is confirmed",
+                    true,
+                    stands || has_matured,
+                )
             }
             EventKind::RepoProposed { terms, .. } => {
                 self.check_usable_on(terms.instrument, terms.return_date)

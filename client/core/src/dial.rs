@@ -145,7 +145,9 @@ impl NodeConnector {
             return Err("it does not support HTTP/2".into());
         }
         let left = patience.saturating_sub(begun.elapsed());
-        let said = within("it completed the TLS handshake but sent no data", left, stream.fill_buf()).await?;
+        let said =
+            within("it completed the TLS handshake but sent no data", left, stream.fill_buf())
+                .await?;
         if said.is_empty() {
             return Err("it closed the connection without sending any data".into());
         }

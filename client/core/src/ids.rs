@@ -51,9 +51,9 @@ pub fn random_bytes<const N: usize>() -> Result<[u8; N], ClientError> {
     if is_seeded {
         return Ok(bytes);
     }
-    SYSTEM
-        .fill(&mut bytes)
-        .map_err(|_| ClientError::Setup("cannot get random bytes from the operating system".to_owned()))?;
+    SYSTEM.fill(&mut bytes).map_err(|_| {
+        ClientError::Setup("cannot get random bytes from the operating system".to_owned())
+    })?;
     Ok(bytes)
 }
 

@@ -15,7 +15,9 @@ pub const OVERRIDE_FORMAT: u32 = 1;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum OverrideError {
     /// No node has signed the override.
-    #[error("no node has signed it: after the second approval, run `registryctl failover seal FILE`")]
+    #[error(
+        "no node has signed it: after the second approval, run `registryctl failover seal FILE`"
+    )]
     NotSealed,
     /// A statement does not have a valid node signature.
     #[error("signature {place}: {cause}")]
@@ -63,7 +65,10 @@ pub fn verify_override(
     for (place, statement) in (1..).zip(&statements) {
         let OverrideStatement { node_id, node_city, .. } = statement.clone();
         if *statement != (OverrideStatement { node_id, node_city, ..first.clone() }) {
-            let why = format!("the statement of node {node_id} differs from that of node {}", first.node_id);
+            let why = format!(
+                "the statement of node {node_id} differs from that of node {}",
+                first.node_id
+            );
             return Err(OverrideError::Contradiction { place, why });
         }
     }

@@ -149,7 +149,9 @@ pub fn verify(
         None,
         None,
     );
-    path.map_err(|e| refused(format!("it does not verify against the CA {}: {e}", authority.name)))?;
+    path.map_err(|e| {
+        refused(format!("it does not verify against the CA {}: {e}", authority.name))
+    })?;
     let bytes = signed_bytes(purpose, document.signed_at_ms, &document.content);
     if !fits(&certificate, algorithms, document, &bytes) {
         return Err(SignedError::Signature);

@@ -73,7 +73,9 @@ impl FromStr for Certificate {
         let (head, note) = text.split_once("\n\n").unwrap_or((text, ""));
         let mut lines = head.split('\n');
         if lines.next() != Some(FIRST_LINE) {
-            return Err(Malformed("it is not a proof certificate, which begins with c2sp.org/tlog-proof@v1"));
+            return Err(Malformed(
+                "it is not a proof certificate, which begins with c2sp.org/tlog-proof@v1",
+            ));
         }
         let mut named = |name| lines.next()?.strip_prefix(name);
         let event = named("extra ").and_then(from_base64);

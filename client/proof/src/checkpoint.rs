@@ -47,7 +47,9 @@ impl FromStr for Checkpoint {
             let (size, root) = (number(size)?, hash_from_base64(root)?);
             is_origin.then(|| Self { origin: origin.to_owned(), size, root })
         };
-        read().ok_or(Malformed("its checkpoint does not consist of three lines: origin, size and root"))
+        read().ok_or(Malformed(
+            "its checkpoint does not consist of three lines: origin, size and root",
+        ))
     }
 }
 

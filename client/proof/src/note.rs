@@ -46,7 +46,9 @@ impl NamedKey {
     pub fn new(name: &str, kind: KeyKind, public: PublicKey) -> Result<Self, Malformed> {
         match is_name(name) {
             true => Ok(Self { name: name.to_owned(), kind, public }),
-            false => Err(Malformed("the name of a key must not be empty or contain a space or a +")),
+            false => {
+                Err(Malformed("the name of a key must not be empty or contain a space or a +"))
+            }
         }
     }
 

@@ -193,7 +193,9 @@ impl Policy {
     fn new_key(&self, text: &str, kind: KeyKind) -> Result<NamedKey, Malformed> {
         let key: NamedKey = text.parse()?;
         if key.kind() != kind {
-            return Err(Malformed("the key is of the wrong kind: log keys and witness keys are not interchangeable"));
+            return Err(Malformed(
+                "the key is of the wrong kind: log keys and witness keys are not interchangeable",
+            ));
         }
         let mut all = self.logs.iter().chain(self.witnesses.iter().map(|it| &it.key));
         match all.any(|known| known.public() == key.public()) {
@@ -209,7 +211,9 @@ impl Policy {
             digits => number(digits).and_then(|needs| usize::try_from(needs).ok()),
         };
         let needs = needs.filter(|needs| (1..=members.len()).contains(needs));
-        let needs = needs.ok_or(Malformed("a group's threshold must be all, any, or a number from 1 to its member count"))?;
+        let needs = needs.ok_or(Malformed(
+            "a group's threshold must be all, any, or a number from 1 to its member count",
+        ))?;
         let mut group = Group { name: self.new_name(name)?, needs, members: Vec::new() };
         for member in members {
             if !self.is_defined(member) {
@@ -232,7 +236,9 @@ impl Policy {
             ["log", key] | ["log", key, _] => {
                 let key = self.new_key(key, KeyKind::Log)?;
                 if !self.logs.is_empty() && key.name() != self.origin() {
-                    return Err(Malformed("a policy covers one log, and this key belongs to another"));
+                    return Err(Malformed(
+                        "a policy covers one log, and this key belongs to another",
+                    ));
                 }
                 self.logs.push(key);
             }
@@ -246,8 +252,10 @@ impl Policy {
                 name.clone_into(&mut self.quorum);
             }
             ["quorum", ..] => {
-                return Err(Malformed("there must be one quorum line, which names a witness or group defined \
-                     above it"));
+                return Err(Malformed(
+                    "there must be one quorum line, which names a witness or group defined \
+                     above it",
+                ));
             }
             _ => return Err(Malformed("it is not a valid log, witness, group or quorum line")),
         }

@@ -53,7 +53,9 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
             let rpc = message.split_once(between).map(|(_, rpc)| rpc);
             if let Some(roles) = rpc.and_then(pages::roles_of) {
                 let roles = roles.join(", ");
-                return format!("only these roles may do this: {roles}; use --as to call with one of them");
+                return format!(
+                    "only these roles may do this: {roles}; use --as to call with one of them"
+                );
             }
             "use an identity whose role may do this; `registryctl runbook access` lists the \
              roles for each call"
@@ -164,7 +166,9 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
             "finish the previous day: `day show`, `day finalize`; a carry-over cannot name a \
              later day"
         }
-        "FUTURE_DAY" | "DAY_ORDER" => "settlement days must be opened in order, and not before their date",
+        "FUTURE_DAY" | "DAY_ORDER" => {
+            "settlement days must be opened in order, and not before their date"
+        }
         "UNKNOWN_DAY" if asked.task == Task::Prices => {
             "no settlement day; `price list` shows the days that have a price"
         }
@@ -249,13 +253,19 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
             "list the recorded emissions: `compliance emissions`"
         }
         "NO_OBLIGATION" => "the emissions must be verified first: `compliance record-emissions`",
-        "OVER_SURRENDER" | "CCER_SHARE" => "check the remaining obligation: `compliance obligation`",
-        "UNKNOWN_SURRENDER" | "SURRENDER_CLOSED" => "list the pending surrenders: `compliance surrenders`",
+        "OVER_SURRENDER" | "CCER_SHARE" => {
+            "check the remaining obligation: `compliance obligation`"
+        }
+        "UNKNOWN_SURRENDER" | "SURRENDER_CLOSED" => {
+            "list the pending surrenders: `compliance surrenders`"
+        }
         "VINTAGE_NOT_ALLOWED" => {
             "check which vintages the year accepts: `compliance obligation`; a carry-over must \
              go into a later vintage"
         }
-        "HELP_NOT_GIVEN" => "wait until the helper has provided the allowances: `compliance surrenders`",
+        "HELP_NOT_GIVEN" => {
+            "wait until the helper has provided the allowances: `compliance surrenders`"
+        }
         "TOO_MANY_REQUESTS" => {
             "list the pending requests with `compliance surrenders`, and withdraw some: \
              `compliance decline-help`"
@@ -273,10 +283,12 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
         }
         "SWITCHED_OFF" => "check when and by which notice it was switched off: `parameter list`",
         "CARRY_OVER_LIMIT" => {
-"check the remaining limit and earlier carry-overs: `carry-over limit`, `compliance carry-overs`"
-}
+            "check the remaining limit and earlier carry-overs: `carry-over limit`, `compliance carry-overs`"
+        }
         "UNKNOWN_OFFSET" | "OFFSET_NOT_ELIGIBLE" => "list the offsets: `offset list`",
-        "UNKNOWN_APPLICATION" | "APPLICATION_CLOSED" => "list the pending applications: `carry-over applications`",
+        "UNKNOWN_APPLICATION" | "APPLICATION_CLOSED" => {
+            "list the pending applications: `carry-over applications`"
+        }
         "FIGURES_DIFFER" => "compare the figures with `carry-over limit`, and propose again",
         "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
         "RESERVE_OWED" => "repay it first: `cash reserve repay`, `cash return-tonnes`",
@@ -334,7 +346,9 @@ fn about_accounts(reason: &str, asked: &Asked) -> Option<&'static str> {
             "list the restrictions in force: `account get`; use --by-exchange to lift a \
              restriction by the exchange",
         ),
-        "ACCOUNT_IN_USE" => of_account("check the account's remaining assets and obligations: `query overview`"),
+        "ACCOUNT_IN_USE" => {
+            of_account("check the account's remaining assets and obligations: `query overview`")
+        }
         "ACCOUNT_CLOSED" => of_account("see whether the account has a successor: `account get`"),
         _ => return None,
     })

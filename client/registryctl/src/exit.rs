@@ -336,7 +336,9 @@ fn backup_hint(error: &BackupError) -> String {
         BackupError::File { .. } if error.reason() == "NO_SPACE" => {
             "free some disk space, then repeat the command: it continues where it stopped"
         }
-        BackupError::File { .. } => "check that the folder exists and that you can read and write it",
+        BackupError::File { .. } => {
+            "check that the folder exists and that you can read and write it"
+        }
         BackupError::Broken { .. } => {
             "do not restore from it; use another copy, or create a new one: `backup create`, \
              `backup follow --from-backup`"
@@ -356,9 +358,7 @@ fn backup_hint(error: &BackupError) -> String {
              follow --from-backup`; keep the old ones, which hold the registry up to the \
              recovery"
         }
-        BackupError::OtherCluster { .. } => {
-            "use a backup and an archive from the same cluster"
-        }
+        BackupError::OtherCluster { .. } => "use a backup and an archive from the same cluster",
     };
     hint.to_owned()
 }
@@ -397,8 +397,10 @@ fn restore_hint(reason: &str) -> &'static str {
         "SAME_CLUSTER" => {
             "in every node's configuration, set a cluster_id that this registry has never used"
         }
-        _ => "check that --node-config is the node's configuration file and that --node-program \
-             runs on this machine",
+        _ => {
+            "check that --node-config is the node's configuration file and that --node-program \
+             runs on this machine"
+        }
     }
 }
 

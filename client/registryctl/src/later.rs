@@ -45,8 +45,7 @@ pub(crate) fn explained(
 /// A caller that names another party's account or province is denied with a different message. That
 /// error gets no advice, because an upgrade would not help.
 pub(crate) fn upgraded(error: ClientError, global: &Global, roles: &[&str]) -> Error {
-    let advice =
-        "the node runs an older release: use an upgraded node (--endpoints)";
+    let advice = "the node runs an older release: use an upgraded node (--endpoints)";
     match &error {
         ClientError::Denied { message, .. } if !message.contains("registry.v1.") => error.into(),
         _ => explained(error, global, roles, advice),

@@ -63,7 +63,9 @@ impl BackupClient {
             match tokio::time::timeout(BEGIN_TIMEOUT, begun).await {
                 Ok(Ok(reply)) => {
                     return reply.into_inner().manifest.ok_or_else(|| {
-                        ClientError::Protocol("the response to a backup request has no manifest".to_owned())
+                        ClientError::Protocol(
+                            "the response to a backup request has no manifest".to_owned(),
+                        )
                     });
                 }
                 Ok(Err(status)) => patience.again("begin_backup", endpoint, &status).await?,
@@ -89,7 +91,11 @@ impl BackupClient {
         let ended = Box::pin(stub.end_backup(self.connector.named(request)));
         match tokio::time::timeout(self.connector.attempt_timeout(), ended).await {
             Ok(Ok(_)) => {}
-            failed => tracing::debug!(?failed, backup_id, "failed to release the backup's RocksDB checkpoint"),
+            failed => tracing::debug!(
+                ?failed,
+                backup_id,
+                "failed to release the backup's RocksDB checkpoint"
+            ),
         }
     }
 }

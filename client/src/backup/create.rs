@@ -328,7 +328,9 @@ impl<P: FnMut(u64, u64) + Send> Download<'_, P> {
             let chunk = match tokio::time::timeout(stall, chunks.message()).await {
                 Ok(Ok(Some(chunk))) => chunk.data,
                 Ok(Ok(None)) => {
-                    let short = tonic::Status::unavailable("the node's file is shorter than the manifest states");
+                    let short = tonic::Status::unavailable(
+                        "the node's file is shorter than the manifest states",
+                    );
                     return Ok(Ended::ByStatus(short));
                 }
                 Ok(Err(status)) => return Ok(Ended::ByStatus(status)),

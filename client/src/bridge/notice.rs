@@ -39,9 +39,7 @@ pub enum Notice {
         why: String,
     },
     /// The CCER registry declined an instruction, and its response has been recorded.
-    #[error(
-        "the CCER registry declined instruction {instruction_id} for item {reference}: {why}"
-    )]
+    #[error("the CCER registry declined instruction {instruction_id} for item {reference}: {why}")]
     Declined {
         /// The instruction's id in this registry.
         instruction_id: u64,

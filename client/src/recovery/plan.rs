@@ -30,8 +30,10 @@ pub enum PlanError {
         answering: String,
     },
     /// The city is not in the cluster, is a witness site, or is the cluster's only city.
-    #[error("cannot fail over from {city:?}: the lost city must be one of two main cities, not a \
-         witness site; the cluster has {cities}")]
+    #[error(
+        "cannot fail over from {city:?}: the lost city must be one of two main cities, not a \
+         witness site; the cluster has {cities}"
+    )]
     City {
         /// The requested city.
         city: String,

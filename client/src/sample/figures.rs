@@ -144,7 +144,9 @@ pub fn read_figure_table<R: Read>(input: R) -> Result<Table<DayFigures>, Fault> 
     registry_tables::read(input, COLUMNS, |row| {
         let figures = read_row(row)?;
         if !dates.insert(figures.date) {
-            return Err(row.refuse("date", "give every day one row; this day already appears above"));
+            return Err(
+                row.refuse("date", "give every day one row; this day already appears above")
+            );
         }
         Ok(figures)
     })
@@ -172,10 +174,14 @@ pub(super) fn read_new_row(
     let instrument = read_instrument(row)?;
     if !seen.insert((figures.date, instrument.clone())) {
         let remedy = match row.text("instrument") {
-            "" => "give every day one row, or add the column instrument; this day already appears \
-                 above",
-            _ => "give every day one row for each instrument; this day and instrument already \
-                 appear above",
+            "" => {
+                "give every day one row, or add the column instrument; this day already appears \
+                 above"
+            }
+            _ => {
+                "give every day one row for each instrument; this day and instrument already \
+                 appear above"
+            }
         };
         return Err(row.refuse("date", remedy));
     }

@@ -131,7 +131,9 @@ impl Population {
             next_id += 1;
             let firm = read_row(row, next_id)?;
             if !codes.insert(firm.uscc.clone()) {
-                return Err(row.refuse("uscc", "give every firm one row; this firm already appears above"));
+                return Err(
+                    row.refuse("uscc", "give every firm one row; this firm already appears above")
+                );
             }
             Ok(firm)
         })?;

@@ -162,7 +162,8 @@ fn read_as<T>(
     registry_tables::read(input, COLUMNS, |row| {
         let trade = read_row(row)?;
         if !numbers.insert(trade.trade_number) {
-            let remedy = "give every trade of the day a unique number; this number already appears above";
+            let remedy =
+                "give every trade of the day a unique number; this number already appears above";
             return Err(row.refuse("trade_number", remedy));
         }
         taken(trade, row)
@@ -216,7 +217,10 @@ fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
         quantity_tco2e,
         price_fen: row.price_fen("price_yuan")?,
         traded_at_ms: parse_time(row.text("traded_at")).ok_or_else(|| {
-            row.refuse("traded_at", "write the date and time in Beijing time, such as 2021-12-16 09:30:00")
+            row.refuse(
+                "traded_at",
+                "write the date and time in Beijing time, such as 2021-12-16 09:30:00",
+            )
         })?,
     })
 }

@@ -107,7 +107,8 @@ impl<'p> PlanBooks<'p> {
         if registry == own {
             return Ok(());
         }
-        let difference = format!("it has {}, compared with {whose} at {}", told(registry), told(own));
+        let difference =
+            format!("it has {}, compared with {whose} at {}", told(registry), told(own));
         Err(self.other_trades(day, difference))
     }
 

@@ -139,9 +139,9 @@ async fn read_account(
         .get_account(GetAccountRequest { account_id, consistency })
         .await
         .during(|| format!("read account {account_id}"))?;
-    reply
-        .account
-        .ok_or_else(|| WorkflowError::Plan(format!("the response for account {account_id} is empty")))
+    reply.account.ok_or_else(|| {
+        WorkflowError::Plan(format!("the response for account {account_id} is empty"))
+    })
 }
 
 fn available_fen(account: &Account, bank_id: u32) -> Result<i64, WorkflowError> {

@@ -222,7 +222,9 @@ impl Fault {
 impl Problem {
     fn remedy(&self) -> String {
         match self {
-            Self::Read(_) => "check that the file exists, is complete and is readable by you".to_owned(),
+            Self::Read(_) => {
+                "check that the file exists, is complete and is readable by you".to_owned()
+            }
             Self::Encoding | Self::Workbook(_) => {
                 "open it in the program that made it, and save it as xlsx or as CSV in UTF-8"
                     .to_owned()
@@ -235,7 +237,9 @@ impl Problem {
             Self::OldWorkbook => {
                 "open it in a spreadsheet, remove any password, and save it as xlsx".to_owned()
             }
-            Self::LargeWorkbook => "save the sheet as CSV in UTF-8, to which this limit does not apply".to_owned(),
+            Self::LargeWorkbook => {
+                "save the sheet as CSV in UTF-8, to which this limit does not apply".to_owned()
+            }
             Self::NoHeader { expected } | Self::MissingColumns { expected, .. } => {
                 format!("give every column its name in the first row: {expected}")
             }
@@ -262,9 +266,7 @@ impl Problem {
                 "remove the row: numbers are read as yuan, tonnes and grams".to_owned()
             }
             Self::Fence => "remove the ``` lines above and below the table".to_owned(),
-            Self::LineBreak | Self::ControlCharacter => {
-                "retype the text on one line".to_owned()
-            }
+            Self::LineBreak | Self::ControlCharacter => "retype the text on one line".to_owned(),
             Self::NotComputed => "correct the formula, or write the value itself".to_owned(),
             Self::NoResult => {
                 "open the file in a spreadsheet and save it again so that the formula is \

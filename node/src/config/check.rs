@@ -35,17 +35,29 @@ impl Config {
                 return invalid(key("id"), member.id, "duplicate id; every id must be unique");
             }
             if !names.insert(&member.name) {
-                return invalid(key("name"), &member.name, "duplicate name; every member needs a unique name");
+                return invalid(
+                    key("name"),
+                    &member.name,
+                    "duplicate name; every member needs a unique name",
+                );
             }
             for (field, address, seen) in [
                 ("peer_address", &member.peer_address, &mut peers),
                 ("client_address", &member.client_address, &mut clients),
             ] {
                 if !is_host_and_port(address) {
-                    return invalid(key(field), address, "use the form host:port, with a port from 1 to 65535");
+                    return invalid(
+                        key(field),
+                        address,
+                        "use the form host:port, with a port from 1 to 65535",
+                    );
                 }
                 if !seen.insert(address) {
-                    return invalid(key(field), address, "duplicate address; two members cannot share an address");
+                    return invalid(
+                        key(field),
+                        address,
+                        "duplicate address; two members cannot share an address",
+                    );
                 }
             }
         }
@@ -58,10 +70,18 @@ impl Config {
             return invalid("node.id", node.id, "add an entry with this id to members");
         };
         if own.name != node.name {
-            return invalid("node.name", &node.name, "must match the name of this node's entry in members");
+            return invalid(
+                "node.name",
+                &node.name,
+                "must match the name of this node's entry in members",
+            );
         }
         if own.city != node.city {
-            return invalid("node.city", &node.city, "must match the city of this node's entry in members");
+            return invalid(
+                "node.city",
+                &node.city,
+                "must match the city of this node's entry in members",
+            );
         }
         if node.data_dir.as_os_str().is_empty() {
             return invalid("node.data_dir", "\"\"", "specify a folder that only this node uses");
@@ -75,7 +95,11 @@ impl Config {
         }
         let ports = [node.client_listen, node.peer_listen];
         if let Some(listen) = node.metrics_listen.filter(|listen| ports.contains(listen)) {
-            return invalid("node.metrics_listen", listen, "must differ from client_listen and peer_listen; monitoring needs a separate port");
+            return invalid(
+                "node.metrics_listen",
+                listen,
+                "must differ from client_listen and peer_listen; monitoring needs a separate port",
+            );
         }
         Ok(())
     }
@@ -108,11 +132,19 @@ impl Config {
         let mut ids = BTreeSet::new();
         for (i, dial) in self.dial.iter().enumerate() {
             if !ids.insert(dial.id) {
-                return invalid(format!("dial[{i}].id"), dial.id, "duplicate id; every id must be unique");
+                return invalid(
+                    format!("dial[{i}].id"),
+                    dial.id,
+                    "duplicate id; every id must be unique",
+                );
             }
             if !is_host_and_port(&dial.peer_address) {
                 let key = format!("dial[{i}].peer_address");
-                return invalid(key, &dial.peer_address, "use the form host:port, with a port from 1 to 65535");
+                return invalid(
+                    key,
+                    &dial.peer_address,
+                    "use the form host:port, with a port from 1 to 65535",
+                );
             }
         }
         Ok(())

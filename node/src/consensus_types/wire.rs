@@ -94,7 +94,8 @@ pub(crate) fn membership_in(membership: peer::Membership) -> Result<Membership, 
         membership.voter_sets.into_iter().map(|set| set.node_ids.into_iter().collect()).collect();
     let nodes: BTreeMap<u64, EmptyNode> =
         membership.node_ids.into_iter().map(|id| (id, EmptyNode {})).collect();
-    Membership::new(sets, nodes).map_err(|_| malformed("membership", "the voter sets do not match the node list"))
+    Membership::new(sets, nodes)
+        .map_err(|_| malformed("membership", "the voter sets do not match the node list"))
 }
 
 pub(crate) fn stored_membership_out(stored: &StoredMembership) -> peer::StoredMembership {

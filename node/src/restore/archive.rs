@@ -145,7 +145,10 @@ impl ArchivedEntries {
         }
         let next = Segment::open(path, first_index, &self.of)?;
         if first_index != ended.next_index || next.chain != ended.chain {
-            return Err(damaged(&next.path, "it does not continue from the end of the previous segment"));
+            return Err(damaged(
+                &next.path,
+                "it does not continue from the end of the previous segment",
+            ));
         }
         self.open = Some(next);
         Ok(())
@@ -229,7 +232,8 @@ impl Segment {
         }
         let entry = decode_entry(&bytes).map_err(|e| damaged(&self.path, e.to_string()))?;
         if entry.log_id.index != index {
-            let why = format!("found entry {} where entry {index} was expected", entry.log_id.index);
+            let why =
+                format!("found entry {} where entry {index} was expected", entry.log_id.index);
             return Err(damaged(&self.path, why));
         }
         self.check_format(&entry)?;
@@ -258,7 +262,10 @@ impl Segment {
 
     fn checked(&self, length: u32, most: u32) -> Result<u32, RestoreError> {
         if length > most {
-            return Err(damaged(&self.path, format!("a field of {length} bytes exceeds the limit")));
+            return Err(damaged(
+                &self.path,
+                format!("a field of {length} bytes exceeds the limit"),
+            ));
         }
         Ok(length)
     }

@@ -110,7 +110,10 @@ fn check_files(manifest: &BackupManifest, folder: &Path) -> Result<(), RestoreEr
     for file in &manifest.files {
         let path = folder.join(&file.name);
         if Path::new(&file.name).file_name().is_none_or(|name| name != file.name.as_str()) {
-            return Err(damaged(folder, format!("its manifest has the invalid file name {:?}", file.name)));
+            return Err(damaged(
+                folder,
+                format!("its manifest has the invalid file name {:?}", file.name),
+            ));
         }
         if !path.exists() {
             return Err(damaged(&path, "it is missing"));

@@ -116,8 +116,10 @@ pub(crate) enum RestoreError {
         found: String,
     },
     /// The requested entry precedes the backup, which cannot be rolled back.
-    #[error("the backup ends with log entry {last_index}, and cannot be rolled back to entry \
-         {asked_index}")]
+    #[error(
+        "the backup ends with log entry {last_index}, and cannot be rolled back to entry \
+         {asked_index}"
+    )]
     BeforeBackup {
         /// The requested index.
         asked_index: u64,
@@ -125,7 +127,9 @@ pub(crate) enum RestoreError {
         last_index: u64,
     },
     /// The requested entry is after the last available entry.
-    #[error("cannot restore up to log entry {asked_index}: the last available entry is {last_index}")]
+    #[error(
+        "cannot restore up to log entry {asked_index}: the last available entry is {last_index}"
+    )]
     BeyondArchive {
         /// The requested index.
         asked_index: u64,
@@ -204,8 +208,8 @@ pub(crate) fn restore(plan: &RestorePlan<'_>) -> Result<Restored, RestoreError> 
 
 fn make(plan: &RestorePlan<'_>, backup: &Backup, into: &Path) -> Result<Restored, RestoreError> {
     let (last_applied, _) = read_mark(&backup.mark)?;
-    let last_applied =
-        last_applied.ok_or_else(|| damaged(plan.backup, "its ledger has not applied any log entry"))?;
+    let last_applied = last_applied
+        .ok_or_else(|| damaged(plan.backup, "its ledger has not applied any log entry"))?;
     let backup_index = last_applied.index;
     if let Some(asked_index) = plan.through_index.filter(|asked| *asked < backup_index) {
         return Err(RestoreError::BeforeBackup { asked_index, last_index: backup_index });

@@ -209,8 +209,10 @@ impl Principal {
         let canonical_number =
             principal.id().is_some_and(|id| id > 0 && id.to_string() == principal.number());
         if role.has_numeric_name() && !canonical_number {
-            return Err(refused("the name of a node, bank, firm, province or clearing house must be its numeric \
-                 id"));
+            return Err(refused(
+                "the name of a node, bank, firm, province or clearing house must be its numeric \
+                 id",
+            ));
         }
         Ok(principal)
     }

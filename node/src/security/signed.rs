@@ -44,9 +44,9 @@ pub(crate) fn sign(
     let key = PrivateKeyDer::from_pem_slice(&key_pem(&tls.peer_key)?)
         .map_err(|_| not_pem(&tls.peer_key, "private key"))?;
     let key = any_supported_type(&key).map_err(|e| cannot(e.to_string()))?;
-    let signer = key
-        .choose_scheme(SCHEMES)
-        .ok_or_else(|| cannot("it is not an Ed25519, ECDSA P-256, ECDSA P-384 or RSA key".to_owned()))?;
+    let signer = key.choose_scheme(SCHEMES).ok_or_else(|| {
+        cannot("it is not an Ed25519, ECDSA P-256, ECDSA P-384 or RSA key".to_owned())
+    })?;
     let chain = certificates(&tls.peer_cert, &certificate_pem(&tls.peer_cert)?)?;
     let pair = CertifiedKey::new(chain, key.clone());
     if let Err(rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) = pair.keys_match() {

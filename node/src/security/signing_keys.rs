@@ -45,5 +45,7 @@ pub(crate) fn among<'a>(
     let own = read(tls, kind)?;
     let secret = |key: &NamedKey| own.iter().find(|own| own.public() == key.public()).cloned();
     let found = named.find_map(|key| Some((key, secret(key)?)));
-    found.ok_or_else(|| format!("the policy names none of the keys in {}", path(tls, kind).display()))
+    found.ok_or_else(|| {
+        format!("the policy names none of the keys in {}", path(tls, kind).display())
+    })
 }

@@ -112,8 +112,10 @@ pub(super) async fn check_holdings(
             return Ok(());
         };
         if end.now < beijing_day_end(cut_off) {
-            let message = format!("the cut-off date {cut_off} had not ended when this was proposed; submit a new \
-                 proposal after that date");
+            let message = format!(
+                "the cut-off date {cut_off} had not ended when this was proposed; submit a new \
+                 proposal after that date"
+            );
             return Err(Rejection::new(Reason::FutureDay, "cut_off_date", message).into());
         }
         for (index, firm) in firms.iter().enumerate().filter(|(_, firm)| !firm.is_taken_over) {

@@ -42,7 +42,9 @@ impl Sees {
             Role::Firm => fields::account(own, "account_id").map(Self::Itself),
             Role::Bank => fields::bank(short, "bank_id").map(Self::CustomersOf),
             Role::Province => fields::province(short, "province").map(Self::FirmsOf),
-            _ => return Err(status::fault("the caller's role has no accounts of its own to search")),
+            _ => {
+                return Err(status::fault("the caller's role has no accounts of its own to search"));
+            }
         };
         sees.map_err(|refused| status::rejected(&refused))
     }

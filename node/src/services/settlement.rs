@@ -235,6 +235,9 @@ fn unknown_day(date: Date) -> Rejection {
 }
 
 fn not_cleared(day: &DaySummary) -> Rejection {
-    let message = format!("{} is {:?}; its clearing result is available only after the day is cleared", day.date, day.state);
+    let message = format!(
+        "{} is {:?}; its clearing result is available only after the day is cleared",
+        day.date, day.state
+    );
     Rejection::new(Reason::DayState, "date", message)
 }

@@ -193,7 +193,9 @@ fn told(rejection: &Rejection) -> &str {
         (Reason::NotCounterparty, "pledge_id") => {
             "this step of the pledge must be taken by another party"
         }
-        (Reason::NotMaker, _) => "another user submitted this proposal; only its maker may withdraw it",
+        (Reason::NotMaker, _) => {
+            "another user submitted this proposal; only its maker may withdraw it"
+        }
         (Reason::GoodsShort, "repo_id") => {
             "the delivering party has fewer tradable allowances than the repo requires"
         }
@@ -426,8 +428,10 @@ pub(crate) fn unavailable(
                 Code::Unavailable,
                 transport::NOT_LEADER,
                 &[("leader_id", &id.to_string()), ("leader_address", &address), NOT_APPLIED],
-                format!("this node is a follower; send the request to the leader, node {id} at \
-                     {address}"),
+                format!(
+                    "this node is a follower; send the request to the leader, node {id} at \
+                     {address}"
+                ),
             )
         }
         Unavailable::NotLeader { leader_id: None } => status(
@@ -576,8 +580,10 @@ pub(crate) fn later_epoch(own: u64) -> Status {
         Code::Unavailable,
         transport::SUPERSEDED,
         &[("recovery_epoch", &own.to_string()), ("outcome", "not_applied")],
-        format!("this node is in recovery epoch {own}, but the caller has seen a later epoch; try \
-             another node"),
+        format!(
+            "this node is in recovery epoch {own}, but the caller has seen a later epoch; try \
+             another node"
+        ),
     )
 }
 
@@ -675,8 +681,10 @@ pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
             Code::FailedPrecondition,
             transport::LOG_PURGED,
             &[("from_index", &from_index.to_string()), ("begins_at", &begins_at.to_string())],
-            format!("log entry {from_index} has been purged on this node: the log begins at \
-                 {begins_at}"),
+            format!(
+                "log entry {from_index} has been purged on this node: the log begins at \
+                 {begins_at}"
+            ),
         ),
         BackupRefusal::OtherCluster { own, asked } => status(
             Code::FailedPrecondition,

@@ -216,7 +216,9 @@ impl ArrivingSnapshot {
         })?;
         let held = self.part_bytes(&wanted);
         if offset_bytes > held {
-            let why = format!("{name} resumes at byte {offset_bytes}, but only {held} bytes were received");
+            let why = format!(
+                "{name} resumes at byte {offset_bytes}, but only {held} bytes were received"
+            );
             return Err(bad(why));
         }
         let started = self.exclusively(|snapshot| {
@@ -393,7 +395,8 @@ impl ArrivingSnapshot {
 }
 
 fn free_bytes(folder: &Path) -> Result<u64, StorageError> {
-    let space = rustix::fs::statvfs(folder).map_err(|e| io_error("get the free space of", folder, e.into()))?;
+    let space = rustix::fs::statvfs(folder)
+        .map_err(|e| io_error("get the free space of", folder, e.into()))?;
     Ok(space.f_bavail.saturating_mul(space.f_frsize))
 }
 
@@ -404,7 +407,10 @@ fn bad(why: String) -> StorageError {
 /// Decodes a received manifest, and validates its size, cluster and file names.
 fn check(snapshots: &SnapshotStore, manifest: &[u8]) -> Result<SnapshotManifest, StorageError> {
     if manifest.len() > MAX_MANIFEST_BYTES {
-        return Err(bad(format!("its manifest has {} bytes, which exceeds the limit", manifest.len())));
+        return Err(bad(format!(
+            "its manifest has {} bytes, which exceeds the limit",
+            manifest.len()
+        )));
     }
     let manifest = match decode_manifest(manifest, "an arriving snapshot") {
         // Report a bad snapshot, because this node's own data is not corrupt.

@@ -134,7 +134,10 @@ impl FolderCopy {
 fn behind_its_log(opened: &OpenedLedger, log: LogExtent) -> Option<String> {
     let applied = opened.mark.last_applied.map_or(0, |last| last.index);
     (applied < log.purged_index).then(|| {
-        format!("the ledger ends at log index {applied}, but its log begins after {}", log.purged_index)
+        format!(
+            "the ledger ends at log index {applied}, but its log begins after {}",
+            log.purged_index
+        )
     })
 }
 

@@ -209,7 +209,9 @@ fn read_through(shared: &Shared) -> Result<(), StorageError> {
         let by = Some(LeaderId::new(by.term, by.node_id));
         if id.index != found || by < leader {
             let calls_itself = format!("it has index {} and leader {by:?}", id.index);
-            return Err(corrupt(format!("{calls_itself}, and the previous entry has leader {leader:?}")));
+            return Err(corrupt(format!(
+                "{calls_itself}, and the previous entry has leader {leader:?}"
+            )));
         }
         (next, leader) = (next + 1, by);
         Ok(true)

@@ -58,7 +58,10 @@ impl StorageThreads {
             };
             // The work is polled first, so it is abandoned only while it is idle.
             if let Either::Right(_) = block_on(future::select(pin!(work), pin!(given_up))) {
-                tracing::warn!(thread = thread::current().name(), "closed a storage thread that still had a sender");
+                tracing::warn!(
+                    thread = thread::current().name(),
+                    "closed a storage thread that still had a sender"
+                );
             }
         })?;
         self.running.lock().push(Running { handle, alive, give_up });

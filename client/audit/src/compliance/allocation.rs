@@ -57,7 +57,11 @@ impl Compliance {
     pub(super) fn allocates(&mut self, account: u64, books: &Books) -> Checked {
         self.allocators.insert(account);
         let kind = books.account(account)?.holder.as_ref().and_then(|holder| holder.kind);
-        same("kind of the allocating account", HolderKind::Province, kind.unwrap_or(HolderKind::Province))
+        same(
+            "kind of the allocating account",
+            HolderKind::Province,
+            kind.unwrap_or(HolderKind::Province),
+        )
     }
 
     /// Records a pre-allocation and checks its limit. Pre-allocations under older rules had no

@@ -85,7 +85,9 @@ impl InForce<'_> {
     pub(super) fn check_allowance_serves(&self, instrument: Instrument, year: u64) -> Checked {
         match instrument.vintage() {
             Some(_) => self.check_serves(instrument, year),
-            None => Err(Wrong::new("instrument that is given for a firm", "an allowance", instrument)),
+            None => {
+                Err(Wrong::new("instrument that is given for a firm", "an allowance", instrument))
+            }
         }
     }
 }

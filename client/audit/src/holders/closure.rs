@@ -55,7 +55,10 @@ impl Auditor {
             ("an obligation", self.compliance.has_unmet_obligation(account)),
             ("a repo", self.repos.has_running(account)),
             ("a trade", self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account))),
-            ("its use as a province's own account", self.compliance.is_provinces_own(account, &self.books)),
+            (
+                "its use as a province's own account",
+                self.compliance.is_provinces_own(account, &self.books),
+            ),
         ];
         Ok(obstacles.into_iter().find_map(|(obstacle, stands)| stands.then_some(obstacle)))
     }

@@ -65,7 +65,10 @@ pub fn decode_manifest(
     let mut names = BTreeSet::new();
     for file in &manifest.files {
         if !is_plain(&file.name) || !names.insert(file.name.as_str()) {
-            return Err(broken(path, format!("it lists an invalid or duplicate file name {:?}", file.name)));
+            return Err(broken(
+                path,
+                format!("it lists an invalid or duplicate file name {:?}", file.name),
+            ));
         }
     }
     Ok(manifest)
@@ -92,7 +95,8 @@ pub fn signer_of(
         if signer.node_id == manifest.node_id {
             return Ok(signer);
         }
-        let why = format!("it belongs to node {}, not to node {}", signer.node_id, manifest.node_id);
+        let why =
+            format!("it belongs to node {}, not to node {}", signer.node_id, manifest.node_id);
         Err(SignedError::Certificate(why))
     });
     signer.map_err(|cause| BackupError::Signed { path: path.to_owned(), cause })

@@ -29,7 +29,8 @@ pub const MANIFEST_PURPOSE: &str = "backup-manifest";
 pub const MANIFEST_FORMAT: u32 = 1;
 
 /// Why an unknown file in a backup is refused. RocksDB might read it if the backup is served.
-const NOT_IN_MANIFEST: &str = "the manifest does not list it, and a backup must contain only listed files";
+const NOT_IN_MANIFEST: &str =
+    "the manifest does not list it, and a backup must contain only listed files";
 /// Why an unknown file in an archive is refused. It might be a segment that was renamed.
 const NOT_A_SEGMENT: &str = "an archive folder must contain only segments";
 

@@ -221,7 +221,9 @@ impl Create {
             let names = names.join(", ");
             answering.retain(|(_, status)| status.node_name == *name);
             if answering.is_empty() {
-                bail!(Usage(format!("--node {name}: no node of this name responds; responding nodes: {names}")));
+                bail!(Usage(format!(
+                    "--node {name}: no node of this name responds; responding nodes: {names}"
+                )));
             }
         }
         // Prefer the leader to a follower that lags far behind, whose backup would be outdated.

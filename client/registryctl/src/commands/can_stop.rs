@@ -119,7 +119,10 @@ impl Answer<'_> {
                  voters"
                     .to_owned()
             }
-            Some("recovery") => "finish the recovery first: run `failover recover` again with the same arguments".to_owned(),
+            Some("recovery") => {
+                "finish the recovery first: run `failover recover` again with the same arguments"
+                    .to_owned()
+            }
             Some("leader") => "wait until `cluster status` names a leader".to_owned(),
             Some("voters left") => self.before_stopping(&found.left),
             _ => "see `cluster status`, which compares the nodes' states".to_owned(),
@@ -160,7 +163,9 @@ impl Answer<'_> {
         }
         for VotersLeft { cities, voters, left, needed, .. } in &found.left {
             if left == needed && left < voters {
-                cautions.push(format!("until the stopped nodes are back, no other node of {cities} may fail"));
+                cautions.push(format!(
+                    "until the stopped nodes are back, no other node of {cities} may fail"
+                ));
             }
         }
         let newest = Health::new(self.nodes).newest();

@@ -267,7 +267,8 @@ fn page(nodes: &[NodeStatus], at_index: u64) -> Page {
     let headline = match faults.is_empty() {
         true => {
             let silent = health.silent_cities().into_iter();
-            let silent = silent.map(|city| format!("a majority of {city} is unreachable from here"));
+            let silent =
+                silent.map(|city| format!("a majority of {city} is unreachable from here"));
             let told = Some(one_city.clone()).filter(|told| !told.is_empty());
             let fenced = health.fenced().join(", ");
             let fenced = (!fenced.is_empty())

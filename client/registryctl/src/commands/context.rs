@@ -142,7 +142,10 @@ impl Add {
         let is_said = |source: &Source| !matches!(source, Source::Current(_));
         let endpoints = connection.endpoints()?.filter(|(source, _)| is_said(source));
         let Some((_, endpoints)) = endpoints else {
-            bail!(Usage("a context needs --endpoints: the client addresses of the cluster's nodes".to_owned()));
+            bail!(Usage(
+                "a context needs --endpoints: the client addresses of the cluster's nodes"
+                    .to_owned()
+            ));
         };
         let (source, caller) = connection.caller()?;
         if !is_said(&source) {
@@ -236,7 +239,9 @@ impl Named {
                 document.remove("current");
             }
             let contexts = document.get_mut("contexts").and_then(Item::as_table_like_mut);
-            contexts.and_then(|contexts| contexts.remove(name)).context("the context no longer exists")?;
+            contexts
+                .and_then(|contexts| contexts.remove(name))
+                .context("the context no longer exists")?;
             Ok(())
         })?;
         let headline = match was_current {
@@ -256,7 +261,9 @@ impl Chosen {
         let (name, settings) = match &self.name {
             Some(name) => (name.as_str(), contexts.named(name)?),
             None => global.connection.context()?.ok_or_else(|| {
-                Usage("no context is in use: give a name from `registryctl context list`".to_owned())
+                Usage(
+                    "no context is in use: give a name from `registryctl context list`".to_owned(),
+                )
             })?,
         };
         Ok(Page::default().one(record(name, settings, contexts).and(file(contexts))))

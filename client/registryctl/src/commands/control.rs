@@ -117,7 +117,9 @@ pub(crate) struct Checker {
 impl Checker {
     pub(crate) fn officers(&self, global: &Global) -> Result<TwoOfficers> {
         let Some(checker_identity) = &self.checker_identity else {
-            bail!(Usage("--checker-identity is missing: a second officer must approve this".to_owned()));
+            bail!(Usage(
+                "--checker-identity is missing: a second officer must approve this".to_owned()
+            ));
         };
         let maker = global.own_identity()?.holder();
         let checker = global.identity_of(checker_identity)?.holder();
@@ -221,7 +223,9 @@ pub(super) async fn propose_each(
     const RESUME: &str = "run the same command again: it keeps the proposals that are already \
                           waiting (`control list`) and makes the remaining ones";
     if orders.len() > 1 && global.request_id.is_some() {
-        bail!(Usage("--request-id cannot be used here: this command creates several proposals".to_owned()));
+        bail!(Usage(
+            "--request-id cannot be used here: this command creates several proposals".to_owned()
+        ));
     }
     let (count, mut proposals, mut at) = (orders.len(), Vec::new(), None);
     let mut open = OpenProposals::default();

@@ -106,7 +106,9 @@ impl GenerateDay {
         };
         let asked = asked.unwrap_or(instrument);
         if names_others && asked != instrument {
-            notes::tell(&format!("the figures of {instrument} are used to generate trades of {asked}"));
+            notes::tell(&format!(
+                "the figures of {instrument} are used to generate trades of {asked}"
+            ));
         }
         Ok(PublishedDay::new(asked, day.figures.clone()).with_auctions(day.auctions))
     }

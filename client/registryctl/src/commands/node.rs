@@ -225,7 +225,9 @@ impl Move {
         }
         let health = Health::new(nodes);
         let Some(leader) = health.leader() else {
-            return Err(format!("no leader responds, so it is unknown whether node {node_id} receives the log"));
+            return Err(format!(
+                "no leader responds, so it is unknown whether node {node_id} receives the log"
+            ));
         };
         let member = leader.members.iter().find(|of| of.node_id == *node_id);
         let has_it = member.is_some_and(|of| of.matched_log_index >= decided_at);

@@ -117,7 +117,8 @@ impl Release {
         };
         let reply = global.firm()?.release_offset(request).await;
         let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
-        let told = "given back: the CCER are available again once the CCER registry has released them";
+        let told =
+            "given back: the CCER are available again once the CCER registry has released them";
         Ok(Page::default()
             .with_headline(told.to_owned())
             .one(offset::instruction(&reply.instruction.unwrap_or_default()))

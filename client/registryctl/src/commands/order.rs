@@ -51,6 +51,9 @@ pub(super) async fn propose_own(global: &Global, order: Order) -> Result<Page> {
 }
 
 fn only_of_a_firm() -> Usage {
-    Usage("only a representative of the firm can propose this: select a representative's identity \
-         with --as".to_owned())
+    Usage(
+        "only a representative of the firm can propose this: select a representative's identity \
+         with --as"
+            .to_owned(),
+    )
 }

@@ -96,7 +96,8 @@ impl Refused<'_> {
             ErrorKind::InvalidSubcommand => self.no_command(&name),
             ErrorKind::UnknownArgument if flag.starts_with('-') => self.no_flag(&name, &flag),
             ErrorKind::UnknownArgument => {
-                let message = format!("`{name}` got the unexpected argument {flag:?}: values need a flag");
+                let message =
+                    format!("`{name}` got the unexpected argument {flag:?}: values need a flag");
                 (message, self.example())
             }
             ErrorKind::MissingRequiredArgument => {

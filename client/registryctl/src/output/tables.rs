@@ -171,12 +171,16 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
     if is_stale {
         warn(match stamp.get("stale_ms").and_then(|age| age.value.as_u64()) {
             Some(ms) => {
-                format!("node {node} answered from its local state: changes of the last {ms} ms may \
-                     be missing")
+                format!(
+                    "node {node} answered from its local state: changes of the last {ms} ms may \
+                     be missing"
+                )
             }
             None => {
-                format!("node {node} answered from its local state: it may be out of date by an \
-                     unknown time")
+                format!(
+                    "node {node} answered from its local state: it may be out of date by an \
+                     unknown time"
+                )
             }
         });
     }

@@ -14,8 +14,10 @@ pub(crate) fn withdrawal(withdrawal: &Withdrawal) -> Record {
 
 /// Returns the sentence that says which bank must confirm a withdrawal.
 pub(crate) fn set_aside(bank: u32) -> String {
-    format!("set aside, and not paid out yet: bank {bank} confirms the payment with `cash \
-         confirm-withdrawal`")
+    format!(
+        "set aside, and not paid out yet: bank {bank} confirms the payment with `cash \
+         confirm-withdrawal`"
+    )
 }
 
 pub(crate) fn pots(pots: &BankPots) -> Record {

@@ -105,9 +105,11 @@ pub(crate) fn next_step(topology: &Topology) -> String {
 pub(crate) fn changing(topology: &Topology) -> String {
     match topology.in_force == topology.commanded {
         true => String::new(),
-        false => "decided, not done yet: stop no other node of the city until `cluster record` shows \
+        false => {
+            "decided, not done yet: stop no other node of the city until `cluster record` shows \
              `voters in force` equal to `voters commanded`"
-            .to_owned(),
+                .to_owned()
+        }
     }
 }
 

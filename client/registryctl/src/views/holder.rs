@@ -14,9 +14,8 @@ use crate::words::grouped;
 pub(crate) fn with_standing(page: Page, account: &Account) -> Page {
     let page = page.one(standing(account)).list("restrictions", &account.restrictions, restriction);
     match account.closure {
-        Some(_) => {
-            page.with_headline("this account is closed and accepts no further operations".to_owned())
-        }
+        Some(_) => page
+            .with_headline("this account is closed and accepts no further operations".to_owned()),
         None => page,
     }
 }

@@ -5,8 +5,7 @@ use registry_client::proto::Lock;
 use super::message::columns;
 use crate::output::Record;
 
-pub(crate) const OFFERED: &str =
-    "offered: the allowances are set aside, and are locked once the clearing house accepts with \
+pub(crate) const OFFERED: &str = "offered: the allowances are set aside, and are locked once the clearing house accepts with \
      `lock accept`";
 
 pub(crate) fn lock(lock: &Lock) -> Record {

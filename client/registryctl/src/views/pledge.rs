@@ -16,12 +16,10 @@ use crate::output::Record;
 
 /// The legal notice that accompanies every pledge. It applies even though older nodes do not send
 /// it.
-pub(crate) const NOTICE: &str =
-    "This record shows only the registration of the pledge; priority over other creditors is \
+pub(crate) const NOTICE: &str = "This record shows only the registration of the pledge; priority over other creditors is \
      not assured.";
 
-pub(crate) const OTHER_TONNES_OFFERED: &str =
-    "offered: the substitute collateral is pledged once the bank accepts it with `pledge \
+pub(crate) const OTHER_TONNES_OFFERED: &str = "offered: the substitute collateral is pledged once the bank accepts it with `pledge \
      accept-substitution`";
 
 /// Returns whether a proposed command concerns a pledge, and so needs the legal notice.

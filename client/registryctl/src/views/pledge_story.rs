@@ -38,9 +38,12 @@ fn sentence(what: &What) -> String {
     match what {
         What::PledgeProposed(offer) => offered(offer),
         What::PledgeAccepted(_) => "accepted by the bank; not in force yet".to_owned(),
-        What::PledgeDeclined(_) => "declined or withdrawn: the allowances are available again".to_owned(),
+        What::PledgeDeclined(_) => {
+            "declined or withdrawn: the allowances are available again".to_owned()
+        }
         What::PledgeExpired(_) => {
-            "expired, because it was not accepted in time: the allowances are available again".to_owned()
+            "expired, because it was not accepted in time: the allowances are available again"
+                .to_owned()
         }
         What::PledgeActivated(of) => {
             format!("in force in both cities (filing reference {})", of.filing_reference)
@@ -124,9 +127,9 @@ fn released(of: &PledgeReleased) -> String {
         (0, document) => format!(
             "{tonnes} t were released by order of a court: the pledge has ended ({document})"
         ),
-        (_, document) => format!(
-            "{tonnes} t were released by order of a court; {left} t are left ({document})"
-        ),
+        (_, document) => {
+            format!("{tonnes} t were released by order of a court; {left} t are left ({document})")
+        }
     }
 }
 

@@ -23,8 +23,11 @@ pub(crate) fn report(reply: &GetDailyReportReply) -> Page {
     let page = Page::default()
         .one(columns(reply, &["date", "average_price_yuan", "counted_from_date"]))
         .many("lines", lines.flat_map(|(code, line)| methods(reply, code, line)).collect())
-        .note("the average price is total turnover divided by total volume; it is not the \
-             composite index".into());
+        .note(
+            "the average price is total turnover divided by total volume; it is not the \
+             composite index"
+                .into(),
+        );
     match reply.counted_from_date.as_str() {
         "" => page,
         first => page.note(format!("the totals since 2021 exclude trades before {first}")),
@@ -66,8 +69,11 @@ pub(crate) fn index(reply: &ListCompositeIndexReply) -> Page {
     Page::default()
         .list("days", &reply.days, day)
         .one(Record::default().with("next_from_date", reply.next_from_date.as_str()))
-        .note("the composite index is a weighted average of closing prices; it is not an average \
-             of trades".to_owned())
+        .note(
+            "the composite index is a weighted average of closing prices; it is not an average \
+             of trades"
+                .to_owned(),
+        )
 }
 
 pub(crate) fn status(year: u32, reply: &ListSurrenderStatusReply) -> Page {

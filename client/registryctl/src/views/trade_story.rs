@@ -127,8 +127,10 @@ fn held(trade: &Trade, reason: &str, again: bool) -> String {
              sold"
         ),
         ("ACCOUNT_FROZEN", false) => {
-            format!("held, nothing moved: a court froze account {seller} or {buyer}, or its \
-                 allowances")
+            format!(
+                "held, nothing moved: a court froze account {seller} or {buyer}, or its \
+                 allowances"
+            )
         }
         ("ACCOUNT_FROZEN", true) => format!(
             "tried again and still held: a court froze account {seller} or {buyer}, or its \

@@ -314,8 +314,11 @@ impl Consensus {
             ));
         }
         if hello.has_log && !has_members {
-            return foreign("it already has a log: the cluster was bootstrapped before, its data folder is \
-                 not empty, or it holds a restored registry and must run the bootstrap itself".into());
+            return foreign(
+                "it already has a log: the cluster was bootstrapped before, its data folder is \
+                 not empty, or it holds a restored registry and must run the bootstrap itself"
+                    .into(),
+            );
         }
         Ok(())
     }

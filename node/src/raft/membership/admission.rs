@@ -163,7 +163,9 @@ impl Consensus {
         // A node that was added earlier may already have log entries.
         let is_known = known.is_some_and(|member| member.storage_id[..] == hello.storage_id[..]);
         if hello.has_log && !is_known {
-            return Err("it already has a log: a new node must join with an empty data folder".to_owned());
+            return Err(
+                "it already has a log: a new node must join with an empty data folder".to_owned()
+            );
         }
         Ok(())
     }

@@ -39,7 +39,8 @@ pub(in crate::raft) async fn ask(
     let mut client = client.ok_or(NoHello::Nowhere)?;
     let mut request = Request::new(HelloRequest { promise_bootstrap, stopping: false });
     request.set_timeout(within);
-    let unanswered = || NoHello::Unreachable(format!("no response within {} ms", within.as_millis()));
+    let unanswered =
+        || NoHello::Unreachable(format!("no response within {} ms", within.as_millis()));
     let reply = tokio::time::timeout(within, client.hello(request)).await;
     let refused = match reply.map_err(|_elapsed| unanswered())? {
         Ok(hello) => return Ok(hello.into_inner()),

@@ -154,7 +154,9 @@ impl Consensus {
             }
             // This leader cannot accept entries any more, so stop its heartbeats to force an
             // election.
-            tracing::warn!("no node took over the leadership; suspending heartbeats to force an election");
+            tracing::warn!(
+                "no node took over the leadership; suspending heartbeats to force an election"
+            );
             let _silent = Silent::new(self.raft());
             if let Some(next) = self.next_leader((from, before), SILENCE).await {
                 return led_by(next);
@@ -189,7 +191,9 @@ impl Consensus {
         };
         match transferred {
             Ok(_) | Err(NotTransferred::NotLeader) => {}
-            Err(why) => tracing::warn!(%why, "this node should step down, but could not transfer leadership"),
+            Err(why) => {
+                tracing::warn!(%why, "this node should step down, but could not transfer leadership")
+            }
         }
     }
 

@@ -171,7 +171,11 @@ async fn step(
                 .collect();
             let command = Command::ConfirmVoters(ConfirmVoters { voter_sets });
             let answer = consensus.propose_own(command).await?;
-            tracing::info!(?voters, confirmed = answer.outcome.is_ok(), "the voters match the desired membership");
+            tracing::info!(
+                ?voters,
+                confirmed = answer.outcome.is_ok(),
+                "the voters match the desired membership"
+            );
         }
     }
     Ok(())

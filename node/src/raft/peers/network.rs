@@ -101,7 +101,9 @@ impl Interceptor for CallerHeaders {
         metadata.insert(header::NODE_ID, self.node_id.clone());
         metadata.insert(protocol::HEADER, protocol::spoken());
         let epoch = self.directory.epochs().own_id().to_string();
-        let epoch = epoch.parse().map_err(|_| Status::internal("the recovery epoch is not a valid header value"))?;
+        let epoch = epoch
+            .parse()
+            .map_err(|_| Status::internal("the recovery epoch is not a valid header value"))?;
         metadata.insert(header::RECOVERY_EPOCH, epoch);
         metadata.insert_bin(STORAGE_ID, self.storage_id.clone());
         incarnation::name(metadata, &self.incarnation);
@@ -340,7 +342,9 @@ impl Peers {
         if self.stuck.is_stuck(target, vote.leader_id)
             && self.freshness.without_commit() > self.stall_after
         {
-            return Err(unreachable("the snapshot cannot be delivered: another node should become leader"));
+            return Err(unreachable(
+                "the snapshot cannot be delivered: another node should become leader",
+            ));
         }
         self.takes_part()
     }

@@ -138,7 +138,8 @@ impl PeerService {
             return Ok(());
         }
         let own = epochs.own_id();
-        let message = format!("this node is in recovery epoch {own}, but the caller is in {callers:?}");
+        let message =
+            format!("this node is in recovery epoch {own}, but the caller is in {callers:?}");
         Err(self.of_epoch(Status::permission_denied(message), own))
     }
 
@@ -396,8 +397,9 @@ impl RaftService for PeerService {
     ) -> Result<Response<peer::CosignReply>, Status> {
         self.admit_leading(&request)?;
         let peer::CosignRequest { policy_event, checkpoint } = request.into_inner();
-        let checkpoint =
-            checkpoint.parse().map_err(|_| Status::invalid_argument("not a valid log checkpoint"))?;
+        let checkpoint = checkpoint
+            .parse()
+            .map_err(|_| Status::invalid_argument("not a valid log checkpoint"))?;
         let signed = self.consensus.cosign_to_the_end(policy_event, checkpoint).await;
         let signature = signed.map_err(Status::failed_precondition)?.to_string();
         Ok(self.answer(peer::CosignReply { signature }))

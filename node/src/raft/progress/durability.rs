@@ -46,8 +46,10 @@ const PATIENCE: Duration = Duration::from_secs(5);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NoPart {
     /// The node has just started and is querying its watermark.
-    #[error("this node has just started, and is checking with its peers that it has every entry it \
-         acknowledged")]
+    #[error(
+        "this node has just started, and is checking with its peers that it has every entry it \
+         acknowledged"
+    )]
     Asking,
     /// The node has lost acknowledged entries. This state is permanent.
     #[error(
@@ -300,7 +302,9 @@ impl Durability {
     fn wait_no_longer(&self) {
         let mut state = self.state.lock();
         if state.no_part == Some(NoPart::Asking) {
-            tracing::warn!("too few peers responded to the startup check for lost log entries; continuing");
+            tracing::warn!(
+                "too few peers responded to the startup check for lost log entries; continuing"
+            );
             state.no_part = None;
         }
     }

@@ -32,7 +32,8 @@ impl Consensus {
             Ok(tail) => tail.iter().filter_map(|entry| own.changed_by(entry)).collect(),
             Err(error) => vec![format!("cannot read the log after entry {applied}: {error}")],
         };
-        let unknown = |what: String| format!("{what}, and this node does not know whether it was committed");
+        let unknown =
+            |what: String| format!("{what}, and this node does not know whether it was committed");
         out.into_iter().chain(tail.into_iter().map(unknown)).collect()
     }
 }
@@ -84,7 +85,9 @@ impl Own<'_> {
         for command in &batch.commands {
             match decode_command(command) {
                 Ok((_, command)) if self.may_be_changed(&command) => {
-                    return Some(format!("log entry {index} contains a decision about the cluster"));
+                    return Some(format!(
+                        "log entry {index} contains a decision about the cluster"
+                    ));
                 }
                 Ok(_) => {}
                 Err(_) => return unreadable(),

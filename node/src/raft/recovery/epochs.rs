@@ -166,7 +166,9 @@ impl Epochs {
                 // If the queue is full, the next check requests it again.
                 let _ = self.told.try_send(survivor.node_id);
             }
-            return Err(needed(format!("{why}; requesting a newly signed proof from the survivors")));
+            return Err(needed(format!(
+                "{why}; requesting a newly signed proof from the survivors"
+            )));
         }
         let (plan, evidence) = (own.plan.encode_to_vec(), own.evidence.clone());
         let anew = state(config, plan, own.approved_by.clone(), evidence, own.recorded);

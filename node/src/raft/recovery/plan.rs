@@ -154,8 +154,10 @@ pub(crate) enum NotRecovered {
         needed: usize,
     },
     /// This node cannot sign the epoch statement.
-    #[error("this node cannot sign the statement for the new recovery epoch: {0}; correct its peer \
-         key")]
+    #[error(
+        "this node cannot sign the statement for the new recovery epoch: {0}; correct its peer \
+         key"
+    )]
     NotSigned(String),
     /// The preflight found that this node would fail.
     #[error(

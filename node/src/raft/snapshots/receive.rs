@@ -94,7 +94,8 @@ pub(crate) async fn write(
 ) -> Result<SnapshotFolder, StorageError> {
     let bad = |why: &str| StorageError::BadSnapshot(why.to_owned());
     let begun = Instant::now();
-    let mut next = async || arriving.recv().await.ok_or_else(|| bad("the transfer was interrupted"));
+    let mut next =
+        async || arriving.recv().await.ok_or_else(|| bad("the transfer was interrupted"));
     let Arrival::Part(Some(Part::File(start))) = next().await? else {
         return Err(bad("no file follows its header"));
     };

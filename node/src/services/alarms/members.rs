@@ -193,9 +193,13 @@ fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) ->
     };
     let out = &one.city_out;
     let text = match one.returning {
-        true => format!("{out} is rejoining the quorum; a commit is still durable in {durable} only"),
+        true => {
+            format!("{out} is rejoining the quorum; a commit is still durable in {durable} only")
+        }
         false if topology.is_changing() => {
-            format!("{out} is leaving the quorum: keep its nodes running until the change is complete")
+            format!(
+                "{out} is leaving the quorum: keep its nodes running until the change is complete"
+            )
         }
         false => format!("a commit is durable in {durable} only: {out} is out of the quorum"),
     };

@@ -73,7 +73,8 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
     if let Some(disk) = disk(config).filter(|disk| disk.free_bytes < disk.total_bytes / DISK_PARTS)
     {
         let gib = disk.free_bytes >> 30;
-        let text = format!("the disk of the data folder has {gib} GiB free, less than 5% of its size");
+        let text =
+            format!("the disk of the data folder has {gib} GiB free, less than 5% of its size");
         alarms.push(Alarm::new(Code::DiskLow, text));
     }
     alarms

@@ -10,14 +10,19 @@ pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
     };
     let stall = ended.map(|why| why.message).or_else(|| consensus.checkpoints_stall());
     let stall = stall.map(|why| {
-        Alarm::new(Code::CheckpointsStall, format!("new proof certificates cannot be verified: {why}"))
+        Alarm::new(
+            Code::CheckpointsStall,
+            format!("new proof certificates cannot be verified: {why}"),
+        )
     });
     let unable = consensus.cannot_cosign().map(|why| {
         Alarm::new(Code::CannotCosign, format!("this node cannot sign log checkpoints: {why}"))
     });
     let conflict = consensus.conflict_of_histories().map(|why| {
-        let text = format!("this node refused a log checkpoint because {why}: preserve all disks and run an \
-             audit");
+        let text = format!(
+            "this node refused a log checkpoint because {why}: preserve all disks and run an \
+             audit"
+        );
         Alarm::new(Code::HistoriesDiffer, text)
     });
     let unguarded = consensus.missing_accepted_policies().await.map(|path| {

@@ -140,13 +140,15 @@ impl Pins {
             file.seek(std::io::SeekFrom::Start(offset)).await?;
             Ok::<File, std::io::Error>(file)
         };
-        let file =
-            opened.await.map_err(|e| status::fault(&format!("cannot open backup file {name}: {e}")))?;
+        let file = opened
+            .await
+            .map_err(|e| status::fault(&format!("cannot open backup file {name}: {e}")))?;
         let from = (self.clone(), id.to_owned(), file);
         Ok(futures::stream::try_unfold(from, |(pins, id, mut file)| async move {
             let mut chunk = vec![0; CHUNK_BYTES];
             let read = file.read(&mut chunk).await;
-            let read = read.map_err(|e| status::fault(&format!("cannot read a backup file: {e}")))?;
+            let read =
+                read.map_err(|e| status::fault(&format!("cannot read a backup file: {e}")))?;
             if read == 0 {
                 return Ok(None);
             }

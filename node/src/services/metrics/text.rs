@@ -80,7 +80,11 @@ fn of_quotas(text: &mut Text, quotas: &Quotas) {
     for resource in Resource::ALL {
         text.line("client_resources_used", &label(resource), quotas.total_used(resource) as f64);
     }
-    text.about("gauge", "client_resources_limit", "Limit on the resources that all callers together may use on this node.");
+    text.about(
+        "gauge",
+        "client_resources_limit",
+        "Limit on the resources that all callers together may use on this node.",
+    );
     for resource in Resource::ALL {
         text.line("client_resources_limit", &label(resource), quotas.total_limit(resource) as f64);
     }
@@ -146,7 +150,11 @@ fn of_cluster(text: &mut Text, replica: &Replica, raft: &RaftStatus, applied: u6
             "Time since this node last learned of a commit, or -1 if it never has.",
             seconds(raft.commit_age),
         ),
-        ("last_log_index", "Index of the last entry in this node's Raft log.", raft.last_log_index as f64),
+        (
+            "last_log_index",
+            "Index of the last entry in this node's Raft log.",
+            raft.last_log_index as f64,
+        ),
         ("applied_log_index", "Index of the last log entry applied to the ledger.", applied as f64),
         ("snapshot_log_index", "Log index of the newest snapshot.", raft.snapshot_log_index as f64),
     ] {
@@ -159,7 +167,11 @@ fn of_node(text: &mut Text, config: &Config, certificates: &Certificates, starte
     let certificate_end_s = certificates.first_end_s().unwrap_or(0);
     let files_differ = certificates.served().iter().any(|of| of.files_differ);
     for (name, help, value) in [
-        ("rules_known", "Newest rules version that this binary supports.", f64::from(config.rules_known)),
+        (
+            "rules_known",
+            "Newest rules version that this binary supports.",
+            f64::from(config.rules_known),
+        ),
         (
             "certificate_expiry_timestamp_seconds",
             "Earliest expiry of a TLS certificate in use, as Unix time.",
@@ -170,8 +182,16 @@ fn of_node(text: &mut Text, config: &Config, certificates: &Certificates, starte
             "1 while the TLS certificates in use differ from the files on disk.",
             flag(files_differ),
         ),
-        ("disk_free_bytes", "Free space on the disk of the data folder.", disk.map_or(0, |disk| disk.free_bytes) as f64),
-        ("disk_size_bytes", "Size of the disk of the data folder.", disk.map_or(0, |disk| disk.total_bytes) as f64),
+        (
+            "disk_free_bytes",
+            "Free space on the disk of the data folder.",
+            disk.map_or(0, |disk| disk.free_bytes) as f64,
+        ),
+        (
+            "disk_size_bytes",
+            "Size of the disk of the data folder.",
+            disk.map_or(0, |disk| disk.total_bytes) as f64,
+        ),
         (
             "process_resident_memory_bytes",
             "Resident memory of this process, or 0 if the operating system does not report it.",
@@ -200,14 +220,38 @@ fn of_counters(text: &mut Text, raft: &RaftStatus) {
     let counters = &raft.counters;
     for (name, help, value) in [
         ("log_fsyncs_total", "Fsyncs of the Raft log.", counters.log_fsyncs as f64),
-        ("log_fsync_seconds_total", "Time spent in fsyncs of the Raft log.", counters.log_fsync_total_us as f64 / 1e6),
-        ("log_appended_entries_total", "Entries appended to the Raft log.", counters.log_appended_entries as f64),
-        ("log_appended_bytes_total", "Bytes appended to the Raft log.", counters.log_appended_bytes as f64),
+        (
+            "log_fsync_seconds_total",
+            "Time spent in fsyncs of the Raft log.",
+            counters.log_fsync_total_us as f64 / 1e6,
+        ),
+        (
+            "log_appended_entries_total",
+            "Entries appended to the Raft log.",
+            counters.log_appended_entries as f64,
+        ),
+        (
+            "log_appended_bytes_total",
+            "Bytes appended to the Raft log.",
+            counters.log_appended_bytes as f64,
+        ),
         ("proposals_total", "Log entries proposed by this node.", counters.proposals as f64),
-        ("commands_applied_total", "Commands applied to the ledger.", counters.commands_applied as f64),
-        ("snapshots_installed_total", "Snapshots installed from other nodes.", counters.snapshots_installed as f64),
+        (
+            "commands_applied_total",
+            "Commands applied to the ledger.",
+            counters.commands_applied as f64,
+        ),
+        (
+            "snapshots_installed_total",
+            "Snapshots installed from other nodes.",
+            counters.snapshots_installed as f64,
+        ),
         ("read_rounds_total", "Quorum rounds for linearizable reads.", counters.read_rounds as f64),
-        ("read_round_seconds_total", "Time spent in quorum rounds for linearizable reads.", counters.read_round_total_us as f64 / 1e6),
+        (
+            "read_round_seconds_total",
+            "Time spent in quorum rounds for linearizable reads.",
+            counters.read_round_total_us as f64 / 1e6,
+        ),
     ] {
         text.put("counter", name, help, value);
     }
@@ -216,7 +260,11 @@ fn of_counters(text: &mut Text, raft: &RaftStatus) {
 /// Writes the metrics of every method that has been called since the node started.
 fn of_requests(text: &mut Text, requests: &Requests) {
     const DURATION: &str = "request_duration_seconds";
-    text.about("histogram", DURATION, "Time until the response, or until a response stream begins.");
+    text.about(
+        "histogram",
+        DURATION,
+        "Time until the response, or until a response stream begins.",
+    );
     for method in requests.called() {
         let name = method.name;
         let cumulative = method.cumulative();
@@ -229,8 +277,7 @@ fn of_requests(text: &mut Text, requests: &Requests) {
         text.line(&format!("{DURATION}_sum"), &labels, method.seconds());
         text.line(&format!("{DURATION}_count"), &labels, cumulative[BOUNDS.len()] as f64);
     }
-    let help =
-        "Calls that ended in an error. refused: the caller must deal with it. failed: the \
+    let help = "Calls that ended in an error. refused: the caller must deal with it. failed: the \
          registry could not respond.";
     text.about("counter", "request_errors_total", help);
     for method in requests.called() {

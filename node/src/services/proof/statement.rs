@@ -73,9 +73,10 @@ fn summed(
         let page = history::entries_after(source, account, after, through_event, ENTRIES_PER_PAGE)?;
         entries += page.entries.len() as u64;
         if entries > ENTRIES_LIMIT {
-            let text =
-                format!("the period has more than {ENTRIES_LIMIT} entries; split it into shorter \
-                     periods");
+            let text = format!(
+                "the period has more than {ENTRIES_LIMIT} entries; split it into shorter \
+                     periods"
+            );
             return Err(Rejection::new(Reason::OutOfRange, "to_date", text).into());
         }
         for (of, net) in page.entries.iter().flat_map(|entry| netted(&entry.postings)) {

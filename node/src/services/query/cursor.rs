@@ -66,7 +66,9 @@ impl Cursor {
         if same {
             return Ok(cursor);
         }
-        refuse("the cursor belongs to another account, bank or period; start again without a cursor")
+        refuse(
+            "the cursor belongs to another account, bank or period; start again without a cursor",
+        )
     }
 
     fn read(text: &str) -> Option<Self> {

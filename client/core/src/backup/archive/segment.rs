@@ -78,8 +78,8 @@ impl Head {
         }
         let mut name = vec![0; name_bytes as usize];
         from.read_exact(&mut name).map_err(head)?;
-        let cluster_id =
-            String::from_utf8(name).map_err(|_| broken(path, "its cluster id is not valid UTF-8"))?;
+        let cluster_id = String::from_utf8(name)
+            .map_err(|_| broken(path, "its cluster id is not valid UTF-8"))?;
         Ok(Self {
             cluster_id,
             recovery_epoch: u64::from_be_bytes(array(from).map_err(head)?),
@@ -201,7 +201,8 @@ pub(super) fn entry_id(entry: &[u8], path: &Path) -> Result<EntryId, BackupError
     let entry = peer::Entry::decode(entry).map_err(|e| broken(path, e.to_string()))?;
     let id = entry.log_id.zip(entry.payload).map(|(id, _)| id);
     let placed = id.and_then(|id| Some((id.leader_id?, id.index)));
-    let (leader, index) = placed.ok_or_else(|| broken(path, "a record is not a valid log entry"))?;
+    let (leader, index) =
+        placed.ok_or_else(|| broken(path, "a record is not a valid log entry"))?;
     Ok(EntryId { index, term: leader.term, leader_node_id: leader.node_id })
 }
 

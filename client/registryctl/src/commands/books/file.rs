@@ -159,7 +159,8 @@ fn add(
     }
     if let Some(cash) = cash {
         if books.cash.iter().any(|money| money.bank_id == cash.bank_id) {
-            let remedy = "use one row for each bank of an account; this bank is already listed above";
+            let remedy =
+                "use one row for each bank of an account; this bank is already listed above";
             return Err(row.refuse("bank_id", remedy));
         }
         books.cash.push(cash);
@@ -207,7 +208,10 @@ fn tonnes(row: &Row<'_>, column: &str) -> Result<i64, Fault> {
     let digits = text.bytes().all(|byte| byte.is_ascii_digit());
     match text.parse() {
         Ok(tonnes) if digits => Ok(tonnes),
-        _ => Err(row.refuse(column, "write a whole number of tonnes such as 901715, or leave the cell empty")),
+        _ => Err(row.refuse(
+            column,
+            "write a whole number of tonnes such as 901715, or leave the cell empty",
+        )),
     }
 }
 
@@ -220,8 +224,7 @@ fn cash(row: &Row<'_>) -> Result<Option<OpeningCash>, Fault> {
         };
     }
     let bank = bank.parse().ok().filter(|bank| (100..=999).contains(bank));
-    let bank_id =
-        bank.ok_or_else(|| row.refuse("bank_id", "write the bank's three-digit code"))?;
+    let bank_id = bank.ok_or_else(|| row.refuse("bank_id", "write the bank's three-digit code"))?;
     let fen = parse_fen(amount).ok().filter(|fen| *fen > 0).ok_or_else(|| {
         row.refuse(
             "amount_yuan",

@@ -48,15 +48,24 @@ fn figures(row: &Row<'_>) -> Result<CarryOverFigures, Fault> {
         _ => return Err(row.refuse("sector", "write power, steel, cement or aluminium")),
     };
     let net_sold_tco2e = row.text("net_sold_tco2e").parse().map_err(|_| {
-        row.refuse("net_sold_tco2e", "write whole tonnes, with a minus sign if the firm bought more than it sold")
+        row.refuse(
+            "net_sold_tco2e",
+            "write whole tonnes, with a minus sign if the firm bought more than it sold",
+        )
     })?;
     let held = row.text("taken_over_tco2e");
     let held_tco2e = if held.is_empty() { Some(0) } else { held.parse().ok() };
     let held_tco2e = held_tco2e.filter(|tonnes| *tonnes >= 0).ok_or_else(|| {
-        row.refuse("taken_over_tco2e", "write the firm's holding in whole tonnes, or leave the cell empty")
+        row.refuse(
+            "taken_over_tco2e",
+            "write the firm's holding in whole tonnes, or leave the cell empty",
+        )
     })?;
     let until: Day = row.text("apply_until_date").parse().map_err(|_| {
-        row.refuse("apply_until_date", "write the firm's own application deadline, or leave the cell empty")
+        row.refuse(
+            "apply_until_date",
+            "write the firm's own application deadline, or leave the cell empty",
+        )
     })?;
     Ok(CarryOverFigures {
         account_id,

@@ -60,7 +60,8 @@ impl Limit {
             .one(record.and(carry_over::standing(&reply)))
             .list("fixed", reply.fixed.as_slice(), carry_over::limit)
             .stamp(stamp(reply.stamp));
-        let unfixed = "the registry has not set a limit yet, and accepts no application until it has";
+        let unfixed =
+            "the registry has not set a limit yet, and accepts no application until it has";
         Ok(match (exclusion(&reply), &reply.fixed) {
             (Some((_, why)), _) => page.with_headline(why),
             (None, None) => page.with_headline(unfixed.to_owned()),
@@ -78,7 +79,10 @@ async fn standing(global: &Global, account_id: u64, to: &str) -> Result<GetCarry
 /// Returns the reason code and the explanation if a firm may not carry allowances over.
 fn exclusion(standing: &GetCarryOverLimitReply) -> Option<(&'static str, String)> {
     if !standing.is_emitter {
-        return Some(("ACCOUNT_KIND", "it is not an emitter, so it cannot carry allowances over".to_owned()));
+        return Some((
+            "ACCOUNT_KIND",
+            "it is not an emitter, so it cannot carry allowances over".to_owned(),
+        ));
     }
     let year = standing.missed_years.first()?;
     Some((
@@ -136,8 +140,10 @@ impl FixLimits {
             Page::default().one(summary).many("excluded", excluded).many("differing", differing);
         if unequal > 0 {
             return Ok(page.with_alarm(Alarm {
-                text: format!("nothing was proposed; firms whose net sales differ from the registry's \
-                     figures: {unequal}"),
+                text: format!(
+                    "nothing was proposed; firms whose net sales differ from the registry's \
+                     figures: {unequal}"
+                ),
                 exit_code: exit::REJECTED,
                 hint: "compare these firms' trades with the exchange's records, or remove the \
                      firms from the file"
@@ -148,7 +154,9 @@ impl FixLimits {
             return Ok(page.list("firms", &firms, carry_over::figures));
         }
         if firms.is_empty() {
-            bail!(Usage("no firm in the file may carry allowances over; --dry-run shows why".to_owned()));
+            bail!(Usage(
+                "no firm in the file may carry allowances over; --dry-run shows why".to_owned()
+            ));
         }
         let order = |firms: &[CarryOverFigures]| {
             Command::CarryOverLimits(CarryOverLimits {

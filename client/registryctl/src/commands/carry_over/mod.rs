@@ -192,7 +192,9 @@ impl Process {
             Command::CarryOverProcessing(CarryOverProcessing { application_ids, document })
         };
         match numbers.len() {
-            0 => bail!(Usage("there is no pending application from that day or earlier".to_owned())),
+            0 => {
+                bail!(Usage("there is no pending application from that day or earlier".to_owned()))
+            }
             1..=PER_ORDER => control::propose(global, order(&numbers)).await,
             _ => {
                 let orders = numbers.chunks(PER_ORDER).map(order).collect();

@@ -76,7 +76,9 @@ impl Save {
         // Generate the text from the signed content, not from the response's unsigned fields.
         let said = ComplianceStatement::decode(document.content.clone()).unwrap_or_default();
         if said.kind() != kind {
-            bail!(ClientError::Protocol("the response does not contain the signed document".to_owned()));
+            bail!(ClientError::Protocol(
+                "the response does not contain the signed document".to_owned()
+            ));
         }
         crate::commands::files::write_new(&self.out, &file::written(&said, &document))?;
         let headline = "saved: anyone who has the file can verify it with `compliance verify`";
@@ -101,8 +103,10 @@ impl Verify {
         })?;
         let headline = match said.kind() {
             Kind::Certificate => "genuine: a node certified by this CA signed this certificate",
-            _ => "genuine: a node certified by this CA signed this notice, which is not a \
-                 certificate",
+            _ => {
+                "genuine: a node certified by this CA signed this notice, which is not a \
+                 certificate"
+            }
         };
         let page = signed(Page::default(), &self.file, &said, signed_at_ms);
         let note = "it shows the state at the time of signing, without any later correction of the \

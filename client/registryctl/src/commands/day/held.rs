@@ -48,13 +48,13 @@ pub(super) async fn list(global: &Global, asked: &AskedDate) -> Result<Page> {
         return Ok(page);
     }
     if holders.is_cut {
-        let told =
-            "more accounts may be short: top up the listed accounts, retry their trades and run \
+        let told = "more accounts may be short: top up the listed accounts, retry their trades and run \
              this command again";
         page = page.note(told.to_owned());
     }
     if trades.iter().any(|trade| trade.reason == "ACCOUNT_FROZEN") {
-        page = page.note("assets under a court freeze cannot be delivered, see `freeze list`".to_owned());
+        page = page
+            .note("assets under a court freeze cannot be delivered, see `freeze list`".to_owned());
     }
     let numbers: Vec<String> = trades
         .iter()

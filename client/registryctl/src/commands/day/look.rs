@@ -76,8 +76,10 @@ impl Difference {
                 format!("the registry has trade {number}, but the file does not")
             }
             Kind::OnlyInDay { settled_at_once: true } => {
-                format!("the registry has trade {number}, which was settled immediately, but the \
-                     file does not")
+                format!(
+                    "the registry has trade {number}, which was settled immediately, but the \
+                     file does not"
+                )
             }
         }
     }

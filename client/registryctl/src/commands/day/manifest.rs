@@ -172,9 +172,10 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<Explained> {
         return Some(Explained {
             told: format!("the day has only the first {taken} of the file's {all} trades"),
             place,
-            advice: "send the remaining trades first: run `day submit` with this file and the same \
+            advice:
+                "send the remaining trades first: run `day submit` with this file and the same \
                  --chunk-trades as before; no trade is accepted twice"
-                .to_owned(),
+                    .to_owned(),
         });
     }
     let advice = match &first.kind {
@@ -199,9 +200,10 @@ fn reordered(file: &Rows<Trade>, order: &[usize]) -> Option<Explained> {
              registry has trade {of_day}"
         ),
         place: file.place(at),
-        advice: "give the file as it was submitted; if you have only this file, repeat the command \
+        advice:
+            "give the file as it was submitted; if you have only this file, repeat the command \
              with --any-order"
-            .to_owned(),
+                .to_owned(),
     })
 }
 

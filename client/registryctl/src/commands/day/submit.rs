@@ -143,11 +143,10 @@ impl Submit {
             Some(difference) => Explained {
                 told: difference.told(),
                 place: difference.place(trades),
-                advice:
-                    "the registry has accepted a different file for this day: continue with \
+                advice: "the registry has accepted a different file for this day: continue with \
                      that file. Send any additional trades in a separate file, with \
                      --first-chunk set to the `chunk_count` of `day show` plus 1"
-                        .to_owned(),
+                    .to_owned(),
             },
             None => Explained {
                 told: "the day has these trades, but in different chunks or in a different order"

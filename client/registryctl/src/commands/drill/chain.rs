@@ -209,7 +209,10 @@ fn checked(folder: &Path, line: &str, before: &str) -> Result<(Link, Value)> {
     let told: Value = serde_json::from_slice(&report)
         .map_err(|error| broken(format!("{} is not a valid report: {error}", link.file)))?;
     if told["previous_sha256"] != *before {
-        bail!(broken(format!("{} names a different previous report than the chain does", link.file)));
+        bail!(broken(format!(
+            "{} names a different previous report than the chain does",
+            link.file
+        )));
     }
     Ok((link, told))
 }
@@ -240,7 +243,8 @@ fn plain_file(folder: &Path, name: &str) -> Result<Vec<u8>> {
 }
 
 fn broken(text: String) -> anyhow::Error {
-    let hint = "restore the folder from your archive of reports, or start a new folder with --reports";
+    let hint =
+        "restore the folder from your archive of reports, or start a new folder with --reports";
     Coded { reason: "REPORT_BROKEN", text, hint }.into()
 }
 

@@ -73,7 +73,9 @@ impl Drill {
             Self::NodeLoss => "A follower's process is killed and started again",
             Self::RollingRestart => "Every node is restarted, the leader last",
             Self::ClockBehind => "The leader's clock is set back by ten minutes",
-            Self::CertificateRenewal => "Every node's TLS certificates are renewed without a restart",
+            Self::CertificateRenewal => {
+                "Every node's TLS certificates are renewed without a restart"
+            }
             Self::DiskFull => "A node's disk is full for a while",
             Self::DiskPutBack => "A node's disk is rolled back to an older copy",
             Self::CityIsolation => "The leader's city is disconnected and then reconnected",

@@ -435,7 +435,8 @@ fn page(kept: &[chain::Kept], left_out: &[LeftOut], reports: &Path) -> Page {
     if kept.is_empty() {
         let text = "no drill took place: all drills were skipped".to_owned();
         let hint = "check which commands or nodes are missing from the target file: `registryctl \
-             runbook drills`".to_owned();
+             runbook drills`"
+            .to_owned();
         return page.with_alarm(Alarm { text, exit_code: exit::OTHER, hint });
     }
     if failed.is_empty() {

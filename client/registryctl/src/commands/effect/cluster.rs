@@ -60,7 +60,9 @@ fn returned(topology: &Topology, answered: &BTreeSet<u64>, city: &str) -> String
     let voters = topology.nodes.iter().filter(|of| of.city == city && of.standing == "voter");
     let (there, silent): (Vec<_>, Vec<_>) = voters.partition(|of| answered.contains(&of.node_id));
     match there.len() > silent.len() {
-        true => format!("{city} rejoins the quorum once a majority of its voters has the whole log"),
+        true => {
+            format!("{city} rejoins the quorum once a majority of its voters has the whole log")
+        }
         false => {
             let silent: Vec<&str> = silent.iter().map(|of| of.node_name.as_str()).collect();
             let silent = silent.join(", ");

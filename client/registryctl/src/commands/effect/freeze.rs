@@ -52,8 +52,10 @@ impl Look<'_> {
         let (court, frozen) = (&freeze.court, frozen(&freeze));
         let yuan = &freeze.frozen_yuan;
         let mut effects = vec![match yuan.is_empty() {
-            true => format!("{who} gets back the assets that {court} froze; this freeze currently covers \
-                 {frozen} t"),
+            true => format!(
+                "{who} gets back the assets that {court} froze; this freeze currently covers \
+                 {frozen} t"
+            ),
             false => format!("{who} gets back the {yuan} yuan that {court} froze"),
         }];
         let account_id = freeze.account_id;

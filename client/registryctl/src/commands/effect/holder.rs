@@ -37,8 +37,9 @@ impl Look<'_> {
         let mut effects = closed(&self.account(order.account_id).await?);
         if order.successor_account_id != 0 {
             let successor = named(&self.account(order.successor_account_id).await?);
-            effects
-                .push(format!("{successor} is recorded as its successor, which transfers no assets"));
+            effects.push(format!(
+                "{successor} is recorded as its successor, which transfers no assets"
+            ));
         }
         Ok(effects)
     }

@@ -50,9 +50,10 @@ impl Look<'_> {
             };
             let (account, tonnes) = (open.account_id, grouped(open.quantity_tco2e));
             let (from, to) = (&open.from_instrument, &open.to_instrument);
-            effects
-                .push(format!("account {account} exchanges {tonnes} t of {from} for the same quantity of \
-                     {to}"));
+            effects.push(format!(
+                "account {account} exchanges {tonnes} t of {from} for the same quantity of \
+                     {to}"
+            ));
         }
         Ok(effects)
     }

@@ -56,9 +56,10 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
         if change.valid_from_date.is_empty() { &now.date } else { &change.valid_from_date };
     let later = rows().filter(|row| scope_of(row) == own_scope && row.valid_from_date > *begins);
     if let Some(day) = later.map(|row| &row.valid_from_date).min() {
-        effects
-            .push(format!("an entry that was made earlier takes effect on {day}, and replaces this value \
-                 from then on"));
+        effects.push(format!(
+            "an entry that was made earlier takes effect on {day}, and replaces this value \
+                 from then on"
+        ));
     }
     let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
     if own_scope.is_none() && !apart.is_empty() {

@@ -107,7 +107,9 @@ impl Recover {
             }
             match refused.take() {
                 Some((before, error)) if before == plan => return Err(error),
-                Some(_) => output::note("the survivors have received more entries, so this is a new plan"),
+                Some(_) => {
+                    output::note("the survivors have received more entries, so this is a new plan")
+                }
                 None => {}
             }
             if consent::is_asked(global) {

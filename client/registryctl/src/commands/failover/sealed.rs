@@ -207,8 +207,9 @@ impl SealedFile {
     pub(super) fn read(path: &Path) -> Result<Self> {
         let text = std::fs::read_to_string(path)
             .with_context(|| format!("reading the override {}", path.display()))?;
-        let content = serde_json::from_str(&text)
-            .map_err(|error| Usage(format!("{} is not a valid sealed override: {error}", path.display())))?;
+        let content = serde_json::from_str(&text).map_err(|error| {
+            Usage(format!("{} is not a valid sealed override: {error}", path.display()))
+        })?;
         Ok(Self { path: path.to_owned(), content })
     }
 
@@ -234,7 +235,9 @@ impl SealedFile {
         let digits = self.content["secret"].as_str().unwrap_or_default();
         match unhex(digits).filter(|bytes| bytes.len() == SECRET_BYTES) {
             Some(bytes) => Ok(bytes),
-            None => bail!(Usage(format!("the secret in {} is missing or damaged", self.path.display()))),
+            None => {
+                bail!(Usage(format!("the secret in {} is missing or damaged", self.path.display())))
+            }
         }
     }
 }

@@ -60,10 +60,13 @@ impl Switchover {
             .with("term", moved.term)
             .with("took_ms", moved.took_ms);
         let page = page.with_headline(headline).one(record).many("postcheck", check_lines(&after));
-        Ok(match failed_checks(&after, "the leader has moved, but a check failed afterwards", HINT) {
-            Some(alarm) => page.with_alarm(alarm),
-            None => page,
-        })
+        Ok(
+            match failed_checks(&after, "the leader has moved, but a check failed afterwards", HINT)
+            {
+                Some(alarm) => page.with_alarm(alarm),
+                None => page,
+            },
+        )
     }
 
     /// Runs the preflight checks, and repeats them while all failures are transient.

@@ -57,7 +57,9 @@ impl Load {
         let run = self.run.clone().unwrap_or_else(|| file::name(&file.rows));
         let longest = format!("inclusive:{run}:credit:{}", u64::MAX);
         if !is_valid_request_id(&longest) {
-            bail!(Usage("--run must be a short name made of the characters [A-Za-z0-9._:-]".to_owned()));
+            bail!(Usage(
+                "--run must be a short name made of the characters [A-Za-z0-9._:-]".to_owned()
+            ));
         }
         if open {
             check_once(&file)?;

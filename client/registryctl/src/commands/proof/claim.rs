@@ -40,9 +40,7 @@ impl Claim {
                 title: "Policy of the registry's log",
                 record: Record::default().with("policy_sha256", hex(&Sha256::digest(policy))),
                 lists: Vec::new(),
-                limits: vec![
-                    "It proves that the previously trusted keys have signed this policy.",
-                ],
+                limits: vec!["It proves that the previously trusted keys have signed this policy."],
             }),
             _ => None,
         }?;

@@ -142,9 +142,9 @@ impl Monitor {
         };
         let page = Page::default().many("checkpoints", seen.iter().map(row).collect());
         Ok(match alarms.is_empty() {
-            true => {
-                page.with_headline("one history: all checkpoints are consistent with each other".to_owned())
-            }
+            true => page.with_headline(
+                "one history: all checkpoints are consistent with each other".to_owned(),
+            ),
             false => alarms.into_iter().fold(page, Page::with_alarm),
         })
     }

@@ -121,9 +121,7 @@ impl Draft {
             recorded.iter().filter(|it| it.standing == "voter").map(|it| it.node_id).collect();
         nodes.retain(|node| voters.contains(&node.node_id));
         if let Some(id) = voters.iter().find(|id| nodes.iter().all(|node| node.node_id != **id)) {
-            bail!(
-                "node {id} does not answer, so its key is not known: restart or replace it"
-            );
+            bail!("node {id} does not answer, so its key is not known: restart or replace it");
         }
         let mut text = draft_policy(&self.origin, &nodes)?;
         let policies = client(global)?.list_policies(ListPoliciesRequest::default()).await;

@@ -61,8 +61,7 @@ async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoin
     let signed: SignedCheckpoint = reply.checkpoint.parse()?;
     let (size, first) = (signed.checkpoint.size, reply.first_public_leaf);
     if size < first {
-        let text =
-            format!("the log has {size} events, and is public only after event {first}");
+        let text = format!("the log has {size} events, and is public only after event {first}");
         let hint = "the hashes of events without a salt could be guessed: publish later".to_owned();
         bail!(Alarm { text, exit_code: UNAVAILABLE, hint });
     }

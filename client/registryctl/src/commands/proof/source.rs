@@ -47,7 +47,8 @@ pub(super) fn broken(text: String) -> Coded {
 
 /// Reports that a published log cannot be read or is late, which is no evidence of a forgery.
 pub(super) fn outage(text: String) -> Alarm {
-    let hint = "check that `journal publish` is running there; the next run checks again".to_owned();
+    let hint =
+        "check that `journal publish` is running there; the next run checks again".to_owned();
     Alarm { text, exit_code: UNAVAILABLE, hint }
 }
 

@@ -104,8 +104,9 @@ pub(super) fn certificate(text: &str) -> Result<Certificate, String> {
 pub(super) fn policy(path: &Path) -> Result<(Policy, String)> {
     let text = read(path)?.replace("\r\n", "\n").replace('\r', "\n");
     let text: String = text.lines().flat_map(|line| [line.trim(), "\n"]).collect();
-    let policy =
-        text.parse().map_err(|why| Usage(format!("{} is not a valid policy: {why}", path.display())))?;
+    let policy = text
+        .parse()
+        .map_err(|why| Usage(format!("{} is not a valid policy: {why}", path.display())))?;
     Ok((policy, text))
 }
 
