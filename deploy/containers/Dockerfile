@@ -1,4 +1,5 @@
-# One image with both programs: docker build -f deploy/containers/Dockerfile -t carbon-registry .
+# Builds one image with registry-node and registryctl:
+#   docker build -f deploy/containers/Dockerfile -t carbon-registry .
 FROM docker.io/library/rust:1.95-bookworm AS build
 ENV REGISTRY_CACHE=/cache CARGO_TARGET_DIR=/target
 WORKDIR /source
@@ -8,7 +9,7 @@ RUN .ci/setup && . /cache/build.env && \
     install -D -s -t /programs /target/release/registry-node /target/release/registryctl
 
 FROM docker.io/library/debian:bookworm-slim
-# By number, so that Kubernetes can see that it is not root.
+# The user has a fixed numeric id, so that Kubernetes can verify that it is not root.
 RUN groupadd --gid 10001 registry && \
     useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/lib/registry --shell /usr/sbin/nologin registry && \
     install -d -o registry -g registry -m 0700 /var/lib/registry /pki && \

@@ -16,7 +16,7 @@ x-node: &node
   depends_on: { pki: { condition: service_completed_successfully } }
 
 services:
-  # Certificates for development, a folder for each node.
+  # Creates development TLS certificates, in one folder for each node.
   pki:
     <<: *image
     entrypoint: [sh, -euc]
@@ -32,7 +32,8 @@ services:
         mv /pki/new /pki/all
     volumes: [pki:/pki]
 
-  # registryctl as an operator; with `-e REGISTRY_IDENTITY=/pki/all/exchange-sh` as somebody else.
+  # Runs registryctl as an operator. To use another identity, pass an option such as
+  # `-e REGISTRY_IDENTITY=/pki/all/exchange-sh`.
   ctl:
     <<: *image
     profiles: [ctl]

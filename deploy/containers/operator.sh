@@ -56,7 +56,7 @@ retry() {
 }
 
 # restart_pods POD...
-# Restarts the pods one at a time. Stops at the first pod that the cluster cannot do without.
+# Restarts the pods one at a time. Stops at the first pod that the quorum depends on.
 restart_pods() {
   local pod node
   for pod; do

@@ -1,18 +1,18 @@
 # Prometheus alert rules for the registry. Scrape every node of one cluster under one job name.
-# Route by the label `severity` in Alertmanager. `registryctl runbook` prints the page that a
-# rule's `runbook` names.
+# Route alerts by the label `severity` in Alertmanager. To read an alert's runbook, pass its
+# `runbook` annotation to `registryctl runbook`.
 #
-# severity: page wakes the person on call. It is used only when
-#   - the registry does not serve, or fails its callers;
-#   - the ledger's integrity is in doubt (two leaders, two histories, a serving node that
-#     accepts revoked certificates);
-#   - service or settlement will stop unless somebody acts (a nearly full disk, a certificate that
-#     expires within three days, a disputed settlement day).
-# severity: ticket is everything else, including the loss of nodes that the registry survives.
+# severity: page wakes the person on call. It is used in three cases:
+#   - The registry does not serve, or it fails requests.
+#   - The ledger's integrity is in doubt. Examples are two leaders, two histories, and a serving
+#     node that accepts revoked certificates.
+#   - Service or settlement will stop unless somebody acts. Examples are a nearly full disk, a
+#     certificate that expires within three days, and a disputed settlement day.
+# severity: ticket covers all other alerts, including the loss of nodes that the registry survives.
 # To be woken for lost redundancy as well, route RegistryMemberUnreachable to the pager.
 #
 # A node that is cut off reports an outdated view of the cluster. While any other node serves, the
-# rules ignore what that node says about the cluster, and open the ticket RegistryNodeNotServing.
+# rules ignore that node's alarms about the cluster, and open the ticket RegistryNodeNotServing.
 #
 # Planned work does not page. A node that receives SIGTERM informs its peers (MEMBER_STOPPED
 # instead of MEMBER_UNREACHABLE), and a city leaves the quorum before its nodes stop (ONE_CITY).
@@ -21,7 +21,7 @@
 # against the metrics of real nodes.
 #
 # For dashboards: registry_log_fsync_seconds_total divided by registry_log_fsyncs_total is the
-# disk's latency. In registry_request_errors_total, a redirect to the leader counts as "refused".
+# disk's mean fsync latency. In registry_request_errors_total, a redirect to the leader counts as "refused".
 groups:
   - name: registry-alarms
     rules:
@@ -39,7 +39,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Nothing is committed: the registry does not serve"
+          summary: "No entries are being committed, and the registry is unavailable"
           runbook: docs/runbooks/commits-stall.md
 
       - alert: RegistryCityWithoutQuorum
@@ -50,7 +50,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Most voters of a city do not answer"
+          summary: "A majority of a city's voters do not respond"
           runbook: docs/runbooks/commits-stall.md
 
       - alert: RegistryDiskStalls
@@ -59,7 +59,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node's disk does not take what is written"
+          summary: "Writes to a node's disk are stalled"
           runbook: docs/runbooks/disk.md
 
       - alert: RegistryDiskLow
@@ -79,7 +79,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A recovery could not copy a node's data folder"
+          summary: "A recovery would be unable to copy a node's data folder"
           runbook: docs/runbooks/disk.md
 
       - alert: RegistryLimitReached
@@ -99,7 +99,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A voter is lost, and nobody told it to stop"
+          summary: "A voter is unreachable, and was not shut down deliberately"
           runbook: docs/runbooks/member-unreachable.md
 
       - alert: RegistryMemberStopped
@@ -110,7 +110,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A voter was told to stop and is not back"
+          summary: "A voter was shut down and has not restarted"
           runbook: docs/runbooks/member-unreachable.md
 
       - alert: RegistryMemberLags
@@ -121,7 +121,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A member does not keep up with the log"
+          summary: "A member is lagging behind the leader's log"
           runbook: docs/runbooks/member-lags.md
 
       - alert: RegistryMemberFenced
@@ -130,7 +130,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A voter came back without its data and is refused"
+          summary: "A voter has lost acknowledged entries and is fenced"
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryCityFenced
@@ -141,7 +141,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "So many voters of a city are fenced that nothing is written"
+          summary: "Writes have stopped because too many of a city's voters are fenced"
           runbook: docs/runbooks/city-lost.md
 
       - alert: RegistrySuperseded
@@ -150,7 +150,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node belongs to the time before a recovery"
+          summary: "A node is still running although the cluster was recovered without it"
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryRetired
@@ -159,7 +159,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node that was let go still runs"
+          summary: "A retired node is still running"
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryVotersMissing
@@ -170,7 +170,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A city has fewer voters than places"
+          summary: "A city has fewer voters than voter slots"
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryVotersChangeWaits
@@ -181,7 +181,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A change of voters waits for nodes that do not answer"
+          summary: "A membership change is waiting for nodes that do not respond"
           runbook: docs/runbooks/node-replaced.md
 
       - alert: RegistryMembershipWrong
@@ -192,7 +192,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The voters are not those that the ledger commands"
+          summary: "The actual voters differ from the desired membership in the ledger"
           runbook: docs/runbooks/membership-wrong.md
 
       - alert: RegistryOneCity
@@ -203,7 +203,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A commit is durable in one city only"
+          summary: "Commits are durable in only one city"
           runbook: docs/runbooks/city-returns.md
 
       - alert: RegistryReturnWaits
@@ -214,7 +214,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A city cannot come back: its nodes do not answer"
+          summary: "A city cannot rejoin the quorum because its nodes do not respond"
           runbook: docs/runbooks/city-returns.md
 
       - alert: RegistryRecoveryUnfinished
@@ -225,7 +225,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "A recovery was begun and is not finished"
+          summary: "A recovery was started and has not finished"
           runbook: docs/runbooks/city-lost.md
 
       - alert: RegistryClockAhead
@@ -234,7 +234,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node's clock runs ahead"
+          summary: "A node's clock is ahead of a majority of the voters"
           runbook: docs/runbooks/clock-wrong.md
 
       - alert: RegistryClockBehind
@@ -243,7 +243,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node's clock runs behind"
+          summary: "A node's clock is behind a majority of the voters"
           runbook: docs/runbooks/clock-wrong.md
 
       - alert: RegistryHeartbeatTooShort
@@ -252,7 +252,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Heartbeats follow each other faster than they are answered"
+          summary: "A member's round-trip time exceeds the heartbeat interval"
           runbook: docs/runbooks/heartbeat-too-short.md
 
       - alert: RegistryCertificateEnds
@@ -261,7 +261,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A certificate ends within 30 days"
+          summary: "A node's TLS certificate expires within 30 days, or a CA certificate within 90 days"
           runbook: docs/runbooks/certificates.md
 
       - alert: RegistryCertificateNotTaken
@@ -270,7 +270,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The files hold certificates that cannot be used"
+          summary: "A node cannot use the TLS certificate files on its disk"
           runbook: docs/runbooks/certificates.md
 
       - alert: RegistryRevocationListBehind
@@ -310,7 +310,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The archive of the log ended, or fell behind"
+          summary: "Log archiving has stopped or fallen behind"
           runbook: docs/runbooks/backup-behind.md
 
       - alert: RegistryDayLate
@@ -321,7 +321,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A settlement day is not final on its own date"
+          summary: "A settlement day is not final although its date is over"
           runbook: docs/runbooks/day-late.md
 
       - alert: RegistryCalendarMissing
@@ -332,7 +332,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The closed days of the coming year are missing"
+          summary: "The market's closed days for the coming year have not been entered"
           runbook: docs/runbooks/calendar-missing.md
 
       - alert: RegistryDayDisputed
@@ -354,7 +354,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The registry of CCER has not answered for an hour"
+          summary: "The CCER registry has not responded to an instruction for over an hour"
           runbook: docs/runbooks/bridge-waits.md
 
       - alert: RegistryCheckpointsStall
@@ -365,7 +365,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "No new certificate verifies"
+          summary: "Log checkpoints are not being signed, so new proof certificates do not verify"
           runbook: docs/runbooks/checkpoints.md
 
       - alert: RegistryCannotCosign
@@ -374,7 +374,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node signs no checkpoints"
+          summary: "A node cannot sign log checkpoints"
           runbook: docs/runbooks/checkpoints.md
 
       - alert: RegistryAcceptedPoliciesMissing
@@ -391,7 +391,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "A node has met two histories of the ledger"
+          summary: "A node has seen two conflicting histories of the journal"
           runbook: docs/runbooks/checkpoints.md
 
       - alert: RegistryLedgerInconsistent
@@ -410,7 +410,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Every node knows later rules than those in force"
+          summary: "Every node supports a newer rules version than the version in force"
           runbook: docs/runbooks/rolling-upgrade.md
 
   - name: registry-service
@@ -421,7 +421,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "No node tells anything: all are down, or monitoring does not reach them"
+          summary: "No node reports metrics: all nodes are down, or Prometheus cannot reach them"
           runbook: docs/runbooks/commits-stall.md
 
       # Older releases still report is_leader on a leader that was cut off and replaced.
@@ -433,7 +433,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Two nodes lead: the cluster may be split"
+          summary: "Two nodes are leaders: the cluster may be split"
           runbook: docs/runbooks/membership-wrong.md
 
       # A spare node has no log, and is not expected to serve.
@@ -443,7 +443,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node does not serve, but the registry does"
+          summary: "A node is not serving, although other nodes are"
           runbook: docs/runbooks/commits-stall.md
 
       - alert: RegistryNodeRestarts
@@ -452,7 +452,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A node ends and is started again and again"
+          summary: "A node has restarted more than three times in an hour"
           runbook: docs/runbooks/member-unreachable.md
 
       - alert: RegistryRequestsFail
@@ -465,7 +465,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "More than one request in twenty gets no answer"
+          summary: "More than 5% of requests fail"
           runbook: docs/runbooks/requests-fail.md
 
       - alert: RegistryRequestsSlow
@@ -478,7 +478,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "More than one request in twenty takes longer than half a second"
+          summary: "More than 5% of requests take longer than 500 ms"
           runbook: docs/runbooks/requests-fail.md
 
       - alert: RegistryCertificateEndsSoon
@@ -489,7 +489,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "A certificate ends within three days: its node will be refused"
+          summary: "A TLS certificate expires within three days, after which its node will be refused"
           runbook: docs/runbooks/certificates.md
 
       - alert: RegistryBackupOld
@@ -500,5 +500,5 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "There is no backup of the last day and a half"
+          summary: "No backup was taken in the last 36 hours"
           runbook: docs/runbooks/backup-behind.md

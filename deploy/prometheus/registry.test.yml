@@ -54,7 +54,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: ticket }
             exp_annotations:
-              summary: A voter was told to stop and is not back
+              summary: "A voter was shut down and has not restarted"
               runbook: docs/runbooks/member-unreachable.md
 
   # Two operators take a city out; then its nodes may stop.
@@ -73,7 +73,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: ticket }
             exp_annotations:
-              summary: A commit is durable in one city only
+              summary: "Commits are durable in only one city"
               runbook: docs/runbooks/city-returns.md
       - { eval_time: 2h, alertname: RegistryCityWithoutQuorum }
       - { eval_time: 2h, alertname: RegistryMemberUnreachable }
@@ -93,7 +93,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: ticket }
             exp_annotations:
-              summary: A voter is lost, and nobody told it to stop
+              summary: "A voter is unreachable, and was not shut down deliberately"
               runbook: docs/runbooks/member-unreachable.md
 
   - name: a registry that commits nothing wakes somebody at once, an election nobody
@@ -108,7 +108,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: page }
             exp_annotations:
-              summary: "Nothing is committed: the registry does not serve"
+              summary: "No entries are being committed, and the registry is unavailable"
               runbook: docs/runbooks/commits-stall.md
 
   - name: silence is an alarm
@@ -123,7 +123,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page }
             exp_annotations:
-              summary: "No node tells anything: all are down, or monitoring does not reach them"
+              summary: "No node reports metrics: all nodes are down, or Prometheus cannot reach them"
               runbook: docs/runbooks/commits-stall.md
 
   - name: a node that ends again and again is told, one that was upgraded is not
@@ -139,7 +139,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, instance: sh-1, severity: ticket }
             exp_annotations:
-              summary: "A node ends and is started again and again"
+              summary: "A node has restarted more than three times in an hour"
               runbook: docs/runbooks/member-unreachable.md
 
   - name: requests that get no answer, or a late one, are told; refusals are not
@@ -163,14 +163,14 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: page }
             exp_annotations:
-              summary: "More than one request in twenty gets no answer"
+              summary: "More than 5% of requests fail"
               runbook: docs/runbooks/requests-fail.md
       - eval_time: 30m
         alertname: RegistryRequestsSlow
         exp_alerts:
           - exp_labels: { job: registry, severity: ticket }
             exp_annotations:
-              summary: "More than one request in twenty takes longer than half a second"
+              summary: "More than 5% of requests take longer than 500 ms"
               runbook: docs/runbooks/requests-fail.md
 
   # The node has waited an hour before it says so; whoever leads tells of it.
@@ -190,7 +190,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: ticket }
             exp_annotations:
-              summary: "The registry of CCER has not answered for an hour"
+              summary: "The CCER registry has not responded to an instruction for over an hour"
               runbook: docs/runbooks/bridge-waits.md
       - { eval_time: 30m, alertname: RegistryBridgeWaits }
 
@@ -222,7 +222,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: page }
             exp_annotations:
-              summary: "A node has met two histories of the ledger"
+              summary: "A node has seen two conflicting histories of the journal"
               runbook: docs/runbooks/checkpoints.md
       - { eval_time: 6m, alertname: RegistryCheckpointsStall }
       - eval_time: 16m
@@ -230,7 +230,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: registry, severity: ticket }
             exp_annotations:
-              summary: "No new certificate verifies"
+              summary: "Log checkpoints are not being signed, so new proof certificates do not verify"
               runbook: docs/runbooks/checkpoints.md
 
   - name: a backup that is too old, or never was, is missed
@@ -248,7 +248,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: none, severity: ticket }
             exp_annotations: &backup
-              summary: "There is no backup of the last day and a half"
+              summary: "No backup was taken in the last 36 hours"
               runbook: docs/runbooks/backup-behind.md
       - eval_time: 48h
         alertname: RegistryBackupOld

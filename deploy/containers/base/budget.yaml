@@ -1,4 +1,4 @@
-# Nothing is written once a city has lost two of its three nodes.
+# Allows one eviction at a time, because writes stop when two of a city's three nodes are down.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

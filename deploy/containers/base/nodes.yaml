@@ -1,18 +1,18 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: nodes # A city's own: the pods are its nodes, sh-1 to sh-3.
+  name: nodes # Each city renames it, so that the pods are named like sh-1 to sh-3.
 spec:
   serviceName: peers
   replicas: 3
   ordinals: { start: 1 }
-  # A node serves only once the cluster is formed, for which all must be there.
+  # Start all pods together. No pod is ready before the bootstrap, which needs every node.
   podManagementPolicy: Parallel
   # Applying a change restarts no pod; the operator restarts them with `restart_pods`. A rolling
   # update ignores the disruption budget and stops a healthy pod even while another pod is down,
   # which leaves the city without a quorum.
   updateStrategy: { type: OnDelete, rollingUpdate: null }
-  # The ledger outlives whoever deletes or shrinks the set.
+  # Keep the ledger's volumes when the StatefulSet is deleted or scaled down.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   template:
     metadata:
@@ -32,7 +32,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
-          # A machine that is lost must not take two nodes of a city with it.
+          # The loss of one machine must not stop two nodes of a city.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: { matchLabels: {} }
@@ -86,14 +86,14 @@ spec:
             - { name: data, mountPath: /var/lib/registry }
             - { name: configuration, mountPath: /etc/registry/registry.toml, subPath: registry.toml }
             - { name: places, mountPath: /etc/registry/places }
-            # A node sees its own keys only. It takes renewed ones when it is restarted.
+            # A pod mounts only its own node's keys. Renewed keys take effect after a restart.
             - { name: tls, mountPath: /etc/registry/tls/client.pem, subPathExpr: $(POD).client.pem }
             - { name: tls, mountPath: /etc/registry/tls/client.key, subPathExpr: $(POD).client.key }
             - { name: tls, mountPath: /etc/registry/tls/peer.pem, subPathExpr: $(POD).peer.pem }
             - { name: tls, mountPath: /etc/registry/tls/peer.key, subPathExpr: $(POD).peer.key }
             - { name: tls, mountPath: /etc/registry/tls/cosigner.key, subPathExpr: $(POD).cosigner.key }
             - { name: tls, mountPath: /etc/registry/tls/log.key, subPath: log.key }
-            # A whole folder follows its secret, so a revocation needs no restart.
+            # Kubernetes updates a mounted folder with its Secret, so a revocation needs no restart.
             - { name: authorities, mountPath: /etc/registry/authorities }
       volumes:
         - name: tls
